@@ -17,17 +17,14 @@ import type { Random } from '../../streams/random.ts';
 import { repeat } from '../../streams/repeat.ts';
 import { withDeadline } from '../../streams/run-work.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
+import { type AnyBrokerPorts, createAnyBroker } from './any-broker.ts';
 import type { Sample } from './collector.ts';
 import { createProblemLog, LASTING_MS } from './problem-log.ts';
 
-export interface LastWordsPorts {
+export interface LastWordsPorts extends AnyBrokerPorts<Pick<MonitorClient, 'sendLogLines'>> {
   readonly hostId: HostId;
   /** Resolves to the output. The message of an error says what to do, and has no lines. */
   readonly journalctl: (args: readonly string[], signal: AbortSignal) => Promise<string>;
-  /** The broker that has the agent's session, and the seed addresses. */
-  readonly broker: () => string | null;
-  readonly brokers: readonly string[];
-  readonly clients: (address: string) => Pick<MonitorClient, 'sendLogLines'>;
   readonly clock: Clock;
   readonly random: Random;
   readonly warn: (message: string) => void;
@@ -72,15 +69,14 @@ function factsOf({ series, values }: Sample) {
 function createOutbox(ports: LastWordsPorts, signal: AbortSignal) {
   const { clock, hostId } = ports;
   const report = createProblemLog('sending log lines', ports, LASTING_MS);
+  const anyBroker = createAnyBroker(ports);
   const unsent = new Map<string, vedette.v1.IExcerpt>();
   let [sendAt, failures] = [0, 0];
 
   async function send(): Promise<void> {
     const excerpts = [...unsent.values()].slice(0, perHostMax);
-    const addresses = [...new Set([ports.broker() ?? [], ports.brokers].flat())];
     try {
-      const client = ports.clients(addresses[failures % addresses.length] ?? '');
-      const { refused } = await client.sendLogLines({ hostId, excerpts }, { signal });
+      const { refused } = await anyBroker((client) => client.sendLogLines({ hostId, excerpts }, { signal }));
       for (const [unit, excerpt] of unsent) if (excerpts.includes(excerpt)) unsent.delete(unit);
       [sendAt, failures] = [clock.monotonic() + callGapMs, 0];
       report('');

@@ -13,16 +13,17 @@ import { vedette } from '../../core/proto.ts';
 import type { Timer } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
 import type { AgentScraper } from '../agent/agent.ts';
+import { type AnyBrokerPorts, createAnyBroker } from '../agent/any-broker.ts';
 import { createProblemLog } from '../agent/problem-log.ts';
 import { type ScrapeSenderPorts, startScrapeSender } from '../agent/scrape/scrape-sender.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
 import { createRuns, type RunsPorts } from './runs.ts';
 
-export interface RunnerPorts extends Omit<ScrapeSenderPorts, 'signal'>, Pick<RunsPorts, 'probe'> {
+export interface RunnerPorts
+  extends Omit<ScrapeSenderPorts, 'signal' | 'broker' | 'clients'>,
+    AnyBrokerPorts<Pick<MonitorClient, 'write' | 'reportMetrics' | 'syncChecks'>>,
+    Pick<RunsPorts, 'probe'> {
   readonly labels: Readonly<Record<string, string>>;
-  /** The seed addresses. They are asked if the broker that has the session fails. */
-  readonly brokers: readonly string[];
-  readonly clients: (address: string) => Pick<MonitorClient, 'write' | 'reportMetrics' | 'syncChecks'>;
 }
 
 const { syncMs, syncTimeoutMs, gatherMs, queueMs, queueBehindMs } = limits.checks;
@@ -37,12 +38,11 @@ export function startCheckRunner(ports: RunnerPorts): AgentScraper {
   const samples = startSampleQueue(ports, signal);
   const runs = createRuns({ ...ports, record: samples.add, changed: () => syncWithin(gatherMs) });
   const report = createProblemLog('asking for checks', ports);
+  const anyBroker = createAnyBroker(ports);
   let next: { readonly timer: Timer; readonly at: Millis } | null = null;
   let isSyncing = false;
   let sequence = 0;
   let failures = 0;
-  /** Counts all failures, so that the agent stays with a broker that works. */
-  let turn = 0;
 
   function syncWithin(ms: Millis): void {
     const at = clock.monotonic() + ms;
@@ -55,16 +55,13 @@ export function startCheckRunner(ports: RunnerPorts): AgentScraper {
     next = null;
     if (isSyncing) return syncWithin(gatherMs);
     isSyncing = true;
-    const addresses = [...new Set([ports.broker() ?? [], ports.brokers].flat())];
-    const address = addresses[turn % addresses.length] ?? '';
     try {
       const request = { hostId, agentId, labels, sequence: ++sequence, checks: runs.reports() };
-      const answer = await ports.clients(address).syncChecks(request, { deadlineMs: syncTimeoutMs, signal });
+      const answer = await anyBroker((client) => client.syncChecks(request, { deadlineMs: syncTimeoutMs, signal }));
       if (!answer.undecided && !signal.aborted) runs.assign(answer.checks);
       failures = 0;
       report('');
     } catch (error) {
-      turn++;
       const isOld = error instanceof VedetteError && error.code === 'UNIMPLEMENTED';
       if (++failures >= FAILURES_BEFORE_WARNING && !signal.aborted)
         report(isOld ? 'the brokers must be newer than release 0.1.0' : describeError(error));

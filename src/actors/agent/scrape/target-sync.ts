@@ -17,16 +17,16 @@ import type { Owns, ScrapeTargets, TargetState } from '../../../core/scrape-targ
 import type { Timer } from '../../../streams/clock.ts';
 import type { MonitorClient } from '../../api/monitor-client.ts';
 import type { AgentScraper } from '../agent.ts';
+import { type AnyBrokerPorts, createAnyBroker } from '../any-broker.ts';
 import { createProblemLog } from '../problem-log.ts';
 import type { ScrapeSenderPorts } from './scrape-sender.ts';
 import { TargetChanges } from './target-changes.ts';
 
-export interface TargetSyncPorts extends Pick<ScrapeSenderPorts, 'hostId' | 'agentId' | 'clock' | 'warn' | 'broker'> {
+export interface TargetSyncPorts
+  extends Pick<ScrapeSenderPorts, 'hostId' | 'agentId' | 'clock' | 'warn'>,
+    AnyBrokerPorts<Pick<MonitorClient, 'syncTargets'>> {
   /** '' if the agent shares no targets. */
   readonly group: string;
-  /** The seed addresses. They are asked if the broker that has the session fails. */
-  readonly brokers: readonly string[];
-  readonly clients: (address: string) => Pick<MonitorClient, 'syncTargets'>;
 }
 
 /** The ports of a scraper that shares its targets. */
@@ -62,11 +62,10 @@ export function withTargetSync(
     ports,
     SILENT_MS,
   );
+  const anyBroker = createAnyBroker(ports);
   /** The last call that the leader has applied. */
   let last = { sequence: 0, at: clock.monotonic(), problem: '' };
   let sequence = 0;
-  /** Counts all failures, so that the agent stays with a broker that works. */
-  let turn = 0;
   /** Null while calls succeed. */
   let trouble: { readonly since: Millis; refusal: VedetteError | null } | null = null;
   let inTouchSince = clock.monotonic();
@@ -87,10 +86,10 @@ export function withTargetSync(
     const problem = secretsHider('')(scraper.configProblem());
     const isDue = group !== '' || isNews || hasMore || problem !== last.problem || at - last.at >= aloneSyncMs;
     if (!isDue) return syncMs;
-    const addresses = [...new Set([ports.broker() ?? [], ports.brokers].flat())];
-    const client = ports.clients(addresses[turn % addresses.length] ?? '');
     const call = { ...fields, hostId, agentId, group, problem, sequence: ++sequence, base: last.sequence };
-    const answer = await client.syncTargets(call, { deadlineMs: syncTimeoutMs, signal: stopping.signal });
+    const answer = await anyBroker((client) =>
+      client.syncTargets(call, { deadlineMs: syncTimeoutMs, signal: stopping.signal }),
+    );
     if (!isInTouch()) inTouchSince = clock.monotonic();
     answeredAt = Math.min(answeredAt, clock.monotonic());
     trouble = null;
@@ -107,7 +106,6 @@ export function withTargetSync(
 
   function failed(error: unknown): Millis {
     if (stopping.signal.aborted) return 0;
-    turn++;
     trouble ??= { since: clock.monotonic(), refusal: null };
     if (error instanceof VedetteError && !UNREACHABLE.has(error.code)) trouble.refusal = error;
     const { since, refusal } = trouble;

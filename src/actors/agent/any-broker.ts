@@ -1,0 +1,23 @@
+// Chooses the broker for the calls that an agent makes beside its session.
+export interface AnyBrokerPorts<Client> {
+  /** The address of the broker that has the agent's session; null while there is none. */
+  readonly broker: () => string | null;
+  /** The seed addresses. They are asked if the broker that has the session fails. */
+  readonly brokers: readonly string[];
+  readonly clients: (address: string) => Client;
+}
+
+/** Returns a function that makes one attempt. After a failure, the next attempt goes to the next broker. */
+export function createAnyBroker<Client>(ports: AnyBrokerPorts<Client>) {
+  /** Counts all failures, so that the agent stays with a broker that works. */
+  let turn = 0;
+  return async <T>(ask: (client: Client) => Promise<T>): Promise<T> => {
+    const addresses = [...new Set([ports.broker() ?? [], ports.brokers].flat())];
+    try {
+      return await ask(ports.clients(addresses[turn % addresses.length] ?? ''));
+    } catch (error) {
+      turn++;
+      throw error;
+    }
+  };
+}
