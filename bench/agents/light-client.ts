@@ -5,7 +5,7 @@ import type { SecureContext } from 'node:tls';
 import { firstValueFrom, Subject } from 'rxjs';
 import type { ReporterPorts } from '../../src/actors/agent/broker-link.ts';
 import { agentChannelOptions } from '../../src/actors/transports/grpc/grpc-client.ts';
-import { type Method, monitorDefinition } from '../../src/actors/transports/grpc/grpc-definitions.ts';
+import { callDefinition, type Method, streamDefinition } from '../../src/actors/transports/grpc/grpc-definitions.ts';
 import { unavailable, VedetteError } from '../../src/core/errors.ts';
 import type { Wire } from '../../src/streams/wire.ts';
 
@@ -31,9 +31,9 @@ export function createLightClients(secureContext: SecureContext, token: string):
 
   return {
     get: (address) => ({
-      reportMetrics: () => openCall(sessionWith(address), token, monitorDefinition.ReportMetrics),
+      reportMetrics: () => openCall(sessionWith(address), token, streamDefinition.reportMetrics),
       listBrokers() {
-        const { inbox, outbox } = openCall(sessionWith(address), token, monitorDefinition.ListBrokers);
+        const { inbox, outbox } = openCall(sessionWith(address), token, callDefinition.listBrokers);
         outbox.next({});
         return firstValueFrom(inbox);
       },

@@ -123,7 +123,7 @@ async function checkSameCluster(
   const cluster = identity?.cluster ?? '';
   const clients = createMonitorClients(credentials);
   const requests = addresses.map((address) =>
-    clients.get(address).listBrokers({ deadlineMs: SAME_CLUSTER_TIMEOUT_MS }),
+    clients.get(address).listBrokers({}, { deadlineMs: SAME_CLUSTER_TIMEOUT_MS }),
   );
   // Brokers that do not answer are ignored. This broker already knows its peers.
   const answers = await Promise.allSettled(requests);

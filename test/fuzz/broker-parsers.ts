@@ -119,31 +119,31 @@ const METHODS = [
   method(
     v1.AggregateRequest,
     { metric: 'load', function: 'p99', groupBy: ['region'], stepMs: 10_000, ...range },
-    ({ service }, request) => service.aggregate(request),
+    ({ service }, request) => service.aggregate(request, CONTEXT),
   ),
   method(v1.TopKRequest, { metric: 'load', by: 'max', k: 5, ...range }, ({ service }, request) =>
-    service.topK(request),
+    service.topK(request, CONTEXT),
   ),
   method(
     v1.ExplainRequest,
     { hostIds: ['web-1'], k: 5, findOnset: true, onsetMetrics: ['load'], ...range },
-    ({ service }, request) => service.explain(request),
+    ({ service }, request) => service.explain(request, CONTEXT),
   ),
   method(v1.PrometheusRequest, { path: 'query', parameters: 'query=sum(load)' }, ({ service }, request) =>
     service.prometheus(request, CONTEXT),
   ),
   method(v1.HistoryRequest, { shard: 0, level: 'raw', name: 'a', offset: 1 }, ({ service }, request) =>
-    service.readHistory(v1.HistoryRequest.encode(request).finish()),
+    service.readHistory(v1.HistoryRequest.encode(request).finish(), CONTEXT),
   ),
   method(v1.SetConfigRequest, { version: 0, config: { 'agents.heartbeatMs': 2_000 } }, ({ admin }, request) =>
-    adminAnswers(admin).setConfig(request),
+    adminAnswers(admin).SetConfig(request),
   ),
   method(v1.AddBrokerRequest, { id: 'b2', grpc: 'b2:1', http: 'b2:2', zone: 'a' }, ({ admin }, request) =>
-    adminAnswers(admin).addBroker(request),
+    adminAnswers(admin).AddBroker(request),
   ),
-  method(v1.RemoveBrokerRequest, { id: 'b2', call }, ({ admin }, request) => adminAnswers(admin).removeBroker(request)),
+  method(v1.RemoveBrokerRequest, { id: 'b2', call }, ({ admin }, request) => adminAnswers(admin).RemoveBroker(request)),
   method(v1.TransferLeadershipRequest, { group: 'shard-0', to: ID }, ({ admin }, request) =>
-    adminAnswers(admin).transferLeadership(request),
+    adminAnswers(admin).TransferLeadership(request),
   ),
 ];
 

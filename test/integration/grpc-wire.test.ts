@@ -29,47 +29,18 @@ import type { Wire } from '../../src/streams/wire.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { wireContract } from '../contract/wire-contract.ts';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
+import { everyCall } from '../support/calls.ts';
 import { until } from '../support/until.ts';
 
 const nobody = () => Promise.reject(new VedetteError('UNIMPLEMENTED', 'not here'));
 const service: MonitorService = {
+  ...everyCall(nobody),
   reportMetrics: ({ responses }) => responses.close(),
-  getMetrics: nobody,
   streamMetrics: (_request, sink) => sink.close(),
-  batchGetMetrics: nobody,
-  aggregate: nobody,
-  topK: nobody,
-  explain: nobody,
-  prometheus: nobody,
-  reduce: nobody,
-  select: nobody,
-  compare: nobody,
-  readHistory: nobody,
-  syncChecks: nobody,
-  readVotes: nobody,
-  syncTargets: nobody,
-  sendLogLines: nobody,
-  write: nobody,
-  listHosts: nobody,
-  listBrokers: nobody,
   subscribe: (_request, sink) => sink.close(),
 };
 
-const admin: AdminService = {
-  status: () => {
-    throw new VedetteError('UNIMPLEMENTED', 'not here');
-  },
-  nodes: () => [],
-  config: nobody,
-  openSession: nobody,
-  setConfig: nobody,
-  addBroker: nobody,
-  removeBroker: nobody,
-  acceptLoss: nobody,
-  forgetHost: nobody,
-  snapshot: nobody,
-  transfer: nobody,
-};
+const admin = {} as AdminService;
 
 /** A TCP relay that can be cut. All its connections then break at once. */
 async function cableTo(port: number) {

@@ -41,7 +41,7 @@ async function startRelay(host: string, port: number, isSilent = false) {
 const answersAt = (port: number) => () =>
   clients
     .get(`broker.test:${port}`)
-    .listBrokers({ deadlineMs: 500 })
+    .listBrokers({}, { deadlineMs: 500 })
     .then(Boolean, () => false);
 
 test.before(() => until('the broker is ready', () => broker.output().includes('ready'), 30_000));

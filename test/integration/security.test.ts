@@ -17,6 +17,7 @@ import * as assert from 'uvu/assert';
 import type { Json } from '../../src/actors/api/table/json.ts';
 import WebSocket from 'ws';
 import { GRPC_ACCESS } from '../../src/actors/access/rules.ts';
+import { mayCall, type Role } from '../../src/actors/api/caller.ts';
 import { hostCheck, hostsOf } from '../../src/actors/access/tokens.ts';
 import { openCertificates } from '../../src/actors/transports/certificates.ts';
 import { type Credentials, noCredentials } from '../../src/actors/transports/credentials.ts';
@@ -246,12 +247,15 @@ test('each role is refused every gRPC method that it does not need', async () =>
     dashboard: `${forAll} ${reads} ${reports}`,
     admin: `${forAll} ${reads} ${reports} SyncChecks SyncTargets SendLogLines ${changes}`,
   };
+  const isIn = (names: string, path: string) => names.split(' ').some((name) => path.endsWith(`/${name}`));
+  // The rules of these methods must not change by accident. Any other one is refused as its entry in the table says.
+  const fixed = `${allowed['admin']} Peer InstallSnapshot Reduce Select Compare ReadHistory ReadVotes`;
   const session = connect(`https://${grpc}`, { ca: certificatesOf(null).current.ca });
   session.unref();
   for (const [role, names] of Object.entries(allowed)) {
     const token = role === 'nobody' ? {} : { authorization: `Bearer ${(await create({ role })).token}` };
-    for (const path of Object.keys(GRPC_ACCESS)) {
-      if (names.split(' ').some((name) => path.endsWith(`/${name}`))) continue;
+    for (const [path, access] of Object.entries(GRPC_ACCESS)) {
+      if (isIn(fixed, path) ? isIn(names, path) : role !== 'nobody' && mayCall(role as Role, access)) continue;
       const call = session.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc', ...token });
       const [headers] = (await once(call.end(Buffer.alloc(5)), 'response')) as [IncomingHttpHeaders];
       const refusal = role === 'nobody' ? status.UNAUTHENTICATED : status.PERMISSION_DENIED;

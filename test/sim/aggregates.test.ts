@@ -12,10 +12,10 @@ import { bruteForce, type Sample } from '../support/brute-force.ts';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
 import { settled } from '../support/settled.ts';
+import { CALL } from '../support/calls.ts';
 
 const { AggregateRequest, TopKRequest, BatchMetricsRequest, MetricsRequest, Consistency } = vedette.v1;
 const test = suite('aggregates of a cluster');
-const CALLER = { forwarded: false, remoteAddress: 'a test' };
 const REGIONS = ['eu', 'us', 'asia'];
 const SECONDS = 30;
 const FROM = 1_700_000_000_000 - SECONDS * 1_000;
@@ -65,9 +65,9 @@ async function started(seed: number): Promise<World> {
 }
 
 const aggregate = (cluster: World, broker: BrokerId, request: vedette.v1.IAggregateRequest) =>
-  cluster.broker(broker).service.aggregate(AggregateRequest.create({ metric: 'load', ...RANGE, ...request }));
+  cluster.broker(broker).service.aggregate(AggregateRequest.create({ metric: 'load', ...RANGE, ...request }), CALL);
 const topK = (cluster: World, broker: BrokerId, request: vedette.v1.ITopKRequest = {}) =>
-  cluster.broker(broker).service.topK(TopKRequest.create({ metric: 'load', k: 5, ...RANGE, ...request }));
+  cluster.broker(broker).service.topK(TopKRequest.create({ metric: 'load', k: 5, ...RANGE, ...request }), CALL);
 
 const AVERAGES = bruteForce(
   { fn: parseFunction('avg'), metrics: [], hosts: [], labels: {}, by: ['host'], top: null, ...rangeMs(null) },
@@ -219,7 +219,7 @@ test('if one request of BatchGetMetrics fails, the others succeed', async () => 
   const batch = BatchMetricsRequest.create({ requests });
   const { results } = await settled(
     cluster,
-    cluster.broker('broker-2' as BrokerId).service.batchGetMetrics(batch, CALLER),
+    cluster.broker('broker-2' as BrokerId).service.batchGetMetrics(batch, CALL),
   );
   assert.equal(
     results?.map(
@@ -243,7 +243,7 @@ test('StreamMetrics sends one page after another, as fast as the client reads, a
     close: (error?: VedetteError) => ended.next(error),
   };
   const request = MetricsRequest.create({ hostId: 'host-3', maxRows: 7, ...RANGE });
-  cluster.broker('broker-4' as BrokerId).service.streamMetrics(request, sink, CALLER);
+  cluster.broker('broker-4' as BrokerId).service.streamMetrics(request, sink, CALL);
   await cluster.until('the reader is full', () => pages.length === 2);
   await cluster.advance(200);
   assert.is(pages.length, 2, 'nothing more comes before there is room');

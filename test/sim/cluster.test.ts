@@ -16,7 +16,9 @@ import { shardOf } from '../../src/core/placement.ts';
 import { prometheus, vedette } from '../../src/core/proto.ts';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
+import { CALL } from '../support/calls.ts';
 
+const LIST = vedette.v1.ListBrokersRequest.create();
 const id = (number: number) => `broker-${number}` as BrokerId;
 const statusAt = (cluster: World, broker: BrokerId) => cluster.broker(broker).view.status();
 const ready = (cluster: World, brokers = cluster.ids) =>
@@ -108,7 +110,7 @@ test('a broker without a replica finds the new leader of a shard at once', async
   // Nobody has reported this host, and only the leader of its shard can say that it does not exist.
   const began = cluster.clock.monotonic();
   const request = vedette.v1.MetricsRequest.decode(vedette.v1.MetricsRequest.encode({ hostId: host }).finish());
-  const refusal = await refusalOf(cluster, service.getMetrics(request, { forwarded: false, remoteAddress: 't' }));
+  const refusal = await refusalOf(cluster, service.getMetrics(request, CALL));
   assert.equal(refusal.code, 'NOT_FOUND');
   assert.ok(cluster.clock.monotonic() - began <= 200, `asked for ${cluster.clock.monotonic() - began} ms`);
 });
@@ -132,8 +134,7 @@ function session(cluster: World, broker: BrokerId, host: string) {
     closed: new ReplaySubject<void>(1),
     close() {},
   };
-  const context = { forwarded: false, remoteAddress: 't' };
-  cluster.broker(broker).service.reportMetrics({ requests, responses, pause() {}, resume() {} }, context);
+  cluster.broker(broker).service.reportMetrics({ requests, responses, pause() {}, resume() {} }, CALL);
   const say = (request: vedette.v1.IReportRequest) =>
     requests.next(vedette.v1.ReportRequest.decode(vedette.v1.ReportRequest.encode(request).finish()));
   say({ hello: { agentId: 'agent', hostId: host } });
@@ -234,7 +235,7 @@ test('after a failed sync a broker accepts nothing more, and the others take ove
   for (const other of rest) cluster.crash(other);
   for (const other of rest) cluster.start(other);
   await cluster.until('it fails', () => cluster.failures.length > 0);
-  const refusal = await refusalOf(cluster, broken.service.listBrokers({ forwarded: false, remoteAddress: 't' }));
+  const refusal = await refusalOf(cluster, broken.service.listBrokers(LIST, CALL));
   assert.equal(refusal.code, 'UNAVAILABLE');
   assert.match(refusal.message, /has failed/);
   assert.equal(broken.health().ready, false);
@@ -255,7 +256,6 @@ test('after a failed sync a broker accepts nothing more, and the others take ove
 test('a stopped broker refuses calls, ends its streams and reports when its log is closed; stop() can be called again', async () => {
   const cluster = await started(3, 4, 8);
   const broker = cluster.broker(id(2));
-  const context = { forwarded: false, remoteAddress: 't' };
   const streams: string[] = [];
   const subscribe = (name: string) =>
     broker.service.subscribe(
@@ -266,7 +266,7 @@ test('a stopped broker refuses calls, ends its streams and reports when its log 
         closed: new ReplaySubject<void>(1),
         close: (error) => streams.push(`${name}: ${error?.code}`),
       },
-      context,
+      CALL,
     );
   const report = (name: string) =>
     broker.service.reportMetrics(
@@ -281,7 +281,7 @@ test('a stopped broker refuses calls, ends its streams and reports when its log 
         pause() {},
         resume() {},
       },
-      context,
+      CALL,
     );
   subscribe('open subscription');
   report('open session');
@@ -296,7 +296,7 @@ test('a stopped broker refuses calls, ends its streams and reports when its log 
   assert.deepEqual(streams.slice(2).toSorted(), ['open session: UNAVAILABLE', 'open subscription: UNAVAILABLE']);
   broker.stop(() => stops++);
   await cluster.until('a third call is answered, too', () => stops === 3);
-  assert.equal((await refusalOf(cluster, broker.service.listBrokers(context))).code, 'UNAVAILABLE');
+  assert.equal((await refusalOf(cluster, broker.service.listBrokers(LIST, CALL))).code, 'UNAVAILABLE');
   assert.ok(
     statusAt(cluster, id(1)).shards.every(({ leader }) => leader !== null && leader !== id(2)),
     'the others lead all shards by then',

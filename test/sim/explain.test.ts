@@ -230,9 +230,9 @@ test('`metric` limits the changes and the onset to a resource, a word or a selec
   for (const id of cluster.ids) {
     const { service } = cluster.broker(id);
     const compare = service.compare.bind(service);
-    service.compare = (bytes, signal) => {
+    service.compare = (bytes, context) => {
       const asked = decodeQuestion(bytes);
-      return compare(encodeQuestion({ ...asked, request: { ...asked.request, metrics: [] } }), signal);
+      return compare(encodeQuestion({ ...asked, request: { ...asked.request, metrics: [] } }), context);
     };
   }
   const mixed = await explain(cluster, `${RANGE}&metric=cpu&k=100`);

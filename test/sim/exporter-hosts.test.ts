@@ -11,6 +11,7 @@ import { collect, door, firing, get, type Page, promql, STALE, write } from '../
 import { hostRows } from '../support/rows.ts';
 import { reportFromRemoteWrite } from '../support/remote-write.ts';
 import { allReady, answerOf, commit, listHosts, started } from '../support/scenes.ts';
+import { CALL } from '../support/calls.ts';
 
 const test = suite('hosts of exporters');
 const GIB = 2 ** 30;
@@ -20,7 +21,7 @@ async function top(cluster: World, metric: string, fn = 'avg'): Promise<Record<s
   await cluster.advance(1_100);
   const client = cluster.broker(door(cluster, 0)).service;
   const request = vedette.v1.TopKRequest.create({ metric, by: fn, k: 10 });
-  const { rows, hostsConsidered } = await answerOf(cluster, metric, client.topK(request));
+  const { rows, hostsConsidered } = await answerOf(cluster, metric, client.topK(request, CALL));
   assert.is(hostsConsidered, rows?.length);
   return Object.fromEntries((rows ?? []).map(({ hostId, value }) => [hostId, Number(value?.toPrecision(4))]));
 }
@@ -273,7 +274,7 @@ test('rules, silences and Top take the name of a host as well as its id', async 
   assert.equal(await warningsOf('POST', '/api/v1/silences', { hosts, for: '1h' }), []);
   for (const host of ['büro', 'b~C3~BCro', 'b?ro']) {
     const request = vedette.v1.TopKRequest.create({ metric: 'queue', by: 'avg', k: 10, hostIds: [host] });
-    const { rows } = await answerOf(cluster, host, cluster.broker(door(cluster, 0)).service.topK(request));
+    const { rows } = await answerOf(cluster, host, cluster.broker(door(cluster, 0)).service.topK(request, CALL));
     assert.equal(
       rows?.map(({ hostId }) => hostId),
       ['b~C3~BCro'],

@@ -11,10 +11,10 @@ import { bruteForce, type Sample } from '../support/brute-force.ts';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
 import { settled } from '../support/settled.ts';
+import { CALL } from '../support/calls.ts';
 
 const { AggregateRequest, MetricsRequest } = vedette.v1;
 const test = suite('history of a cluster');
-const CALLER = { forwarded: false, remoteAddress: 'a test' };
 const HOUR = 3_600_000;
 /** Shortly before an hour ends. */
 const START = Date.UTC(2026, 11, 17, 12) - 5_000;
@@ -86,7 +86,7 @@ async function check(cluster: World, broker: BrokerId, sent: readonly Sample[]):
       endTime: timestamp(endMs),
     };
     const { service } = cluster.broker(broker);
-    const answer = await settled(cluster, service.aggregate(AggregateRequest.create(query)));
+    const answer = await settled(cluster, service.aggregate(AggregateRequest.create(query), CALL));
     assert.equal([answer.complete, answer.incompleteReason], [true, '']);
     const request = { fn: parseFunction(fn), metrics: [], hosts: [], labels: {}, by: ['host'], top: null };
     const expected = bruteForce(
@@ -109,7 +109,7 @@ async function check(cluster: World, broker: BrokerId, sent: readonly Sample[]):
   const times: number[] = [];
   for (let pageToken = ''; times.length === 0 || pageToken !== ''; ) {
     const request = MetricsRequest.create({ hostId: 'b', startTime: timestamp(startMs), pageToken, maxRows: 1_000 });
-    const page = await settled(cluster, cluster.broker(broker).service.getMetrics(request, CALLER));
+    const page = await settled(cluster, cluster.broker(broker).service.getMetrics(request, CALL));
     assert.is(page.complete, true, page.incompleteReason ?? '');
     times.push(...(page.frame?.timestampsMs ?? []));
     pageToken = page.nextPageToken ?? '';
@@ -202,7 +202,7 @@ test('queries for old rows wait for their turn, and are refused if too many are 
   const ask = () =>
     cluster
       .broker(id)
-      .service.getMetrics(request, CALLER)
+      .service.getMetrics(request, CALL)
       .then(({ frame }) => frame?.timestampsMs?.[0], describeError);
   const answers = await settled(cluster, Promise.all(Array.from({ length: 2 * waitingMax }, ask)));
   assert.equal(
@@ -239,7 +239,10 @@ test('the rates of hosts add up across files and memory, even if one of them end
   await cluster.until('it is acknowledged', () => isAcknowledged);
 
   const query = { metric: 'io', function: 'rate', startTime: timestamp(START - 20 * HOUR), endTime: timestamp(START) };
-  const { series } = await settled(cluster, cluster.broker(broker).service.aggregate(AggregateRequest.create(query)));
+  const { series } = await settled(
+    cluster,
+    cluster.broker(broker).service.aggregate(AggregateRequest.create(query), CALL),
+  );
   // The simulated history store leaves out the growth between its last sample and the next one.
   assert.ok(Math.abs((series?.[0]?.values?.[0] ?? 0) - 2) < 0.01, `${series?.[0]?.values?.[0]}`);
 });
@@ -358,7 +361,7 @@ test('a broker that was cut off, and then received a snapshot, never reports a p
       endTime: timestamp(START),
     };
     const query = AggregateRequest.create({ ...request, consistency: vedette.v1.Consistency.EVENTUAL });
-    const { complete, series } = await settled(cluster, cluster.broker(away).service.aggregate(query));
+    const { complete, series } = await settled(cluster, cluster.broker(away).service.aggregate(query, CALL));
     return complete === true ? series?.[0]?.values?.[0] : null;
   };
   const lacking = () =>

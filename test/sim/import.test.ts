@@ -12,6 +12,7 @@ import { prometheus } from '../../src/core/proto.ts';
 import { DAY_MS, HOUR_MS } from '../../src/core/units.ts';
 import { door, firing, promql, write } from '../support/exporters.ts';
 import { allReady, answerOf, listHosts } from '../support/scenes.ts';
+import { CALL } from '../support/calls.ts';
 
 const test = suite('import');
 
@@ -35,8 +36,7 @@ function importUp(world: World, instance: string, times: readonly number[], at =
   const labels = Object.entries({ __name__: 'up', instance, job: 'node' }).map(([name, value]) => ({ name, value }));
   const samples = times.map((timestamp) => ({ timestamp, value: 1 }));
   const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries: [{ labels, samples }] }).finish());
-  const call = { forwarded: false, remoteAddress: '', isImport: true } as const;
-  return answerOf(world, 'the import', world.broker(door(world, at)).service.write({ body }, call));
+  return answerOf(world, 'the import', world.broker(door(world, at)).service.import({ body }, CALL));
 }
 
 const count = (world: World, instance: string) => promql(world, `count_over_time(up{instance="${instance}"}[30d])`);

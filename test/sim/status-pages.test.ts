@@ -11,6 +11,7 @@ import type { BrokerId } from '../../src/core/ids.ts';
 import { prometheus } from '../../src/core/proto.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../src/core/units.ts';
 import { allReady, answerOf } from '../support/scenes.ts';
+import { CALL } from '../support/calls.ts';
 
 const test = suite('status pages');
 const TODAY = Date.UTC(2026, 5, 1);
@@ -67,11 +68,7 @@ test('a page shows days and outages, leaves days without data empty, and has no 
     value,
   }));
   const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries: [{ labels, samples }] }).finish());
-  await answerOf(
-    world,
-    'the import',
-    world.broker(id).service.write({ body }, { forwarded: false, remoteAddress: '', isImport: true }),
-  );
+  await answerOf(world, 'the import', world.broker(id).service.import({ body }, CALL));
   await assert.rejects(visit(), /no such status page/);
   await call('PUT', 'status-pages/acme', PAGE);
   await call('POST', 'checks/inner-job/ping/7');

@@ -10,6 +10,7 @@ import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { prometheus, vedette } from '../../src/core/proto.ts';
 import { allReady, answerOf } from '../support/scenes.ts';
+import { CALL } from '../support/calls.ts';
 
 const test = suite('alerts about targets');
 const MINUTE = 60_000;
@@ -114,7 +115,7 @@ test('a label of a target selects it in receivers, silences, rules and Top, in e
   assert.equal(await news(), ['db: db-1 is full', 'eu: db-1 is full', 'others: web-1 is full']);
   const top = vedette.v1.TopKRequest.create({ metric: 'system.memory.utilization', by: 'avg', k: 9 });
   top.labelFilters = { 'cloud.region': 'eu', role: 'db' };
-  const { rows } = await world.ask(cluster.broker(id).service.topK(top));
+  const { rows } = await world.ask(cluster.broker(id).service.topK(top, CALL));
   assert.equal(
     rows?.map(({ hostId }) => hostId),
     ['db-1'],

@@ -1,5 +1,7 @@
 // Every call of every port has a rule that says who may use it.
+import { readdirSync } from 'node:fs';
 import { Server } from '@grpc/grpc-js';
+import { loadSync } from '@grpc/proto-loader';
 import { Subject } from 'rxjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -22,7 +24,7 @@ import type { BrokerId } from '../../src/core/ids.ts';
 
 const test = suite('access rules');
 
-test('every gRPC method that a broker serves has a rule', async () => {
+test('a broker serves the gRPC methods of the proto files, and each has a rule', async () => {
   const served: string[] = [];
   const { register } = Server.prototype;
   Server.prototype.register = function (...method) {
@@ -41,6 +43,10 @@ test('every gRPC method that a broker serves has a rule', async () => {
     Server.prototype.register = register;
   }
   assert.equal(served.toSorted(), Object.keys(GRPC_ACCESS).toSorted());
+  const protos = loadSync(readdirSync('proto/vedette/v1'), { includeDirs: ['proto/vedette/v1', 'proto'] });
+  const methods = Object.values(protos).flatMap((part) => ('format' in part ? [] : Object.values(part)));
+  const declared = methods.map(({ path }) => path);
+  assert.equal(served.filter((path) => path.startsWith('/vedette.')).toSorted(), declared.toSorted());
 });
 
 const READERS = 'viewer admin dashboard operator';

@@ -20,6 +20,7 @@ import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createVirtualClock, type VirtualClock } from '../../src/streams/virtual-clock.ts';
 import { createMemoryDisk, type MemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
+import { everyCall } from '../support/calls.ts';
 
 const test = suite('agent');
 
@@ -48,6 +49,7 @@ function start({
   const warnings: string[] = [];
   let refusals = 0;
   const client = (address: string): MonitorClient => ({
+    ...everyCall(unexpectedCall),
     address,
     reportMetrics() {
       const inbox = new Subject<vedette.v1.ReportResponse>();
@@ -63,21 +65,6 @@ function start({
         });
       return { inbox, outbox: { next: (request) => requests.push(request), error() {}, complete() {} } };
     },
-    getMetrics: unexpectedCall,
-    aggregate: unexpectedCall,
-    topK: unexpectedCall,
-    explain: unexpectedCall,
-    prometheus: unexpectedCall,
-    reduce: unexpectedCall,
-    select: unexpectedCall,
-    compare: unexpectedCall,
-    readHistory: unexpectedCall,
-    syncChecks: unexpectedCall,
-    readVotes: unexpectedCall,
-    syncTargets: unexpectedCall,
-    sendLogLines: unexpectedCall,
-    write: unexpectedCall,
-    listHosts: unexpectedCall,
     listBrokers: async () => vedette.v1.ListBrokersResponse.create({ brokers: [{ grpcAddress: 'listed:1' }] }),
     subscribe() {
       throw new Error('not asked for');

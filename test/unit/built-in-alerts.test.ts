@@ -5,7 +5,8 @@ import * as assert from 'uvu/assert';
 import { builtInWords } from '../../src/core/alerts/built-in-words.ts';
 import { createEvaluator } from '../../src/actors/alerts/evaluator.ts';
 import { createReadings } from '../../src/actors/alerts/readings.ts';
-import type { QueryClient, QueryPool } from '../../src/actors/api/query-client.ts';
+import type { CallClient } from '../../src/actors/api/monitor-client.ts';
+import type { QueryPool } from '../../src/actors/api/query-client.ts';
 import { createAlertLog } from '../../src/core/alerts/alert-log.ts';
 import { builtInAlerts, builtInRules } from '../../src/core/alerts/built-in.ts';
 import type { Rule } from '../../src/core/alerts/rule.ts';
@@ -80,7 +81,7 @@ async function firedIn(samples: Samples, { hasTooManySeries = false, points = 13
         hosts: [{ hostId: 'web-1', state: 'online', clockSkewMs: 20 }],
         complete: true,
       }),
-  } as unknown as QueryClient;
+  } as unknown as CallClient;
   const pool: QueryPool = { call: (ask) => ask(client, 1_000) };
   const log = createAlertLog();
   const fired = new Set<string>();

@@ -15,6 +15,7 @@ import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { createTestBrowser } from '../support/test-browser.ts';
+import { everyCall } from '../support/calls.ts';
 
 const test = suite('dashboard');
 
@@ -37,23 +38,9 @@ function dashboard(answer: Partial<MonitorClient> = {}, fetchJson: FetchJson = (
   const upstreams: Upstream[] = [];
   const asked: string[] = [];
   const clients = (address: string): MonitorClient => ({
+    ...everyCall(never<never>),
     address,
     reportMetrics: () => assert.unreachable() as never,
-    getMetrics: never,
-    aggregate: never,
-    topK: never,
-    explain: never,
-    prometheus: never,
-    reduce: never,
-    select: never,
-    compare: never,
-    readHistory: never,
-    syncChecks: never,
-    readVotes: never,
-    syncTargets: never,
-    sendLogLines: never,
-    write: never,
-    listHosts: never,
     async listBrokers() {
       if (states.get(address) === 'frozen') await never();
       const brokers = BROKERS.map((brokerId) => ({

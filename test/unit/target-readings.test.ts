@@ -3,7 +3,8 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createHostList } from '../../src/actors/alerts/host-list.ts';
 import { createTargetReadings } from '../../src/actors/alerts/target-readings.ts';
-import type { QueryClient, QueryPool } from '../../src/actors/api/query-client.ts';
+import type { CallClient } from '../../src/actors/api/monitor-client.ts';
+import type { QueryPool } from '../../src/actors/api/query-client.ts';
 import { alertFromProto, createAlertLog } from '../../src/core/alerts/alert-log.ts';
 import { builtInRules } from '../../src/core/alerts/built-in.ts';
 import { parseRule } from '../../src/core/alerts/rule.ts';
@@ -20,7 +21,7 @@ async function readings(active: readonly vedette.v1.IAlert[] = []) {
       const hosts = hostIds?.includes('deleted') ? [{ hostId: 'deleted', state: 'retired' }] : [];
       return vedette.v1.ListHostsResponse.create({ hosts, complete: true });
     },
-  } as QueryClient;
+  } as CallClient;
   const pool = { call: (ask) => ask(client, 1_000) } as QueryPool;
   const list = createHostList({ pool, clock, warn: () => {} });
   await list.refresh();

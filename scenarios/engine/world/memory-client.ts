@@ -1,24 +1,23 @@
 // A client whose calls go to the broker that runs on a machine, and fail when it crashes. Messages are encoded and decoded, so that both
-// ends see what they would see over gRPC. Only those of `reduce`, `select`, `compare` and `readHistory` are passed as they are.
+// ends see what they would see over gRPC.
 import { Observable, ReplaySubject, Subject } from 'rxjs';
-import type { CallContext, MonitorService } from '../../../src/actors/api/monitor-service.ts';
-import type { MonitorClient } from '../../../src/actors/api/monitor-client.ts';
+import type { Codec } from '../../../src/actors/api/grpc-method.ts';
+import { METHODS } from '../../../src/actors/api/grpc-methods.ts';
+import type { CallContext, Handlers, MonitorService } from '../../../src/actors/api/monitor-service.ts';
+import { type CallOptions, clientOf, type MonitorClient } from '../../../src/actors/api/monitor-client.ts';
 import { unavailable, type VedetteError } from '../../../src/core/errors.ts';
 import { vedette } from '../../../src/core/proto.ts';
 import type { Clock } from '../../../src/streams/clock.ts';
 import type { ClockView } from '../../../src/streams/clock-view.ts';
 import { createMemoryWirePair } from '../../../src/streams/memory-wire.ts';
+import { whenAborted } from '../../../src/streams/run-work.ts';
 import type { Sink, Source } from '../../../src/streams/sink.ts';
 import { createMemoryStream } from './memory-stream.ts';
 
 const { v1 } = vedette;
 
-interface Codec<T> {
-  encode(message: object): { finish(): Uint8Array };
-  decode(bytes: Uint8Array): T;
-}
-
-const copy = <T>(codec: Codec<T>, message: object): T => codec.decode(codec.encode(message).finish());
+const copy = <Plain, Full extends Plain>(codec: Codec<Plain, Full>, message: NoInfer<Plain>): Full =>
+  codec.decode(codec.encode(message).finish());
 
 /** The part of a machine that calls need. */
 export interface Callee {
@@ -37,10 +36,16 @@ export function createMemoryClient(
   caller: () => string,
 ): MonitorClient {
   const running = () => machine?.running ?? null;
-  const context = (forwarded = false): CallContext => ({ forwarded, remoteAddress: caller() });
+  const context = ({ forwarded = false, signal }: CallOptions = {}): CallContext => ({
+    forwarded,
+    remoteAddress: caller(),
+    signal,
+  });
 
-  function call<T>(ask: (service: MonitorService) => Promise<T>): Promise<T> {
+  function call<T>(ask: (service: MonitorService) => Promise<T>, signal?: AbortSignal): Promise<T> {
+    let stopListening = () => {};
     return new Promise<T>((resolve, reject) => {
+      stopListening = whenAborted(signal, reject);
       const broken = () => reject(unavailable(`${address} is gone`));
       clock.after(1, () => {
         const process = running();
@@ -55,10 +60,13 @@ export function createMemoryClient(
             .finally(() => machine.breaks.delete(broken));
         });
       });
-    });
+    }).finally(() => stopListening());
   }
 
-  function subscribe(request: object, callContext: CallContext): Source<vedette.v1.SubscribeResponse> {
+  function subscribe(
+    request: vedette.v1.ISubscribeRequest,
+    callContext: CallContext,
+  ): Source<vedette.v1.SubscribeResponse> {
     const { sink, source, fail } = createMemoryStream(clock);
     const process = running();
     if (machine === undefined || process === null) {
@@ -79,6 +87,12 @@ export function createMemoryClient(
   }
 
   return {
+    ...clientOf((name, message, options) => {
+      const { request, response } = METHODS[name];
+      const ask = async (service: Handlers) =>
+        copy(response, await service[name](copy(request, message), context(options)));
+      return call(ask, options?.signal);
+    }),
     address,
     reportMetrics() {
       const pair = createMemoryWirePair<vedette.v1.IReportRequest, vedette.v1.ReportResponse>(clock);
@@ -119,75 +133,7 @@ export function createMemoryClient(
       process.broker.service.reportMetrics({ requests, responses, pause() {}, resume() {} }, context());
       return pair.a;
     },
-    write: (request, options) =>
-      call(async (service) =>
-        copy(
-          v1.WriteResponse,
-          await service.write(copy(v1.WriteRequest, request), { ...context(), signal: options?.signal }),
-        ),
-      ),
-    getMetrics: (request, options) =>
-      call(async (service) =>
-        copy(
-          v1.MetricsResponse,
-          await service.getMetrics(copy(v1.MetricsRequest, request), context(options?.forwarded)),
-        ),
-      ),
-    aggregate: (request, options) =>
-      call(async (service) =>
-        copy(v1.AggregateResponse, await service.aggregate(copy(v1.AggregateRequest, request), options?.signal)),
-      ),
-    topK: (request, options) =>
-      call(async (service) =>
-        copy(v1.TopKResponse, await service.topK(copy(v1.TopKRequest, request), options?.signal)),
-      ),
-    explain: (request, options) =>
-      call(async (service) =>
-        copy(v1.ExplainResponse, await service.explain(copy(v1.ExplainRequest, request), options?.signal)),
-      ),
-    prometheus: (request, options) =>
-      call(async (service) =>
-        copy(
-          v1.PrometheusResponse,
-          await service.prometheus(copy(v1.PrometheusRequest, request), {
-            ...context(options?.forwarded),
-            signal: options?.signal,
-          }),
-        ),
-      ),
-    reduce: (request, options) => call((service) => service.reduce(request, options?.signal)),
-    select: (request, options) => call((service) => service.select(request, options?.signal)),
-    compare: (request, options) => call((service) => service.compare(request, options?.signal)),
-    readHistory: (request) => call((service) => service.readHistory(request)),
-    syncChecks: (request, options) =>
-      call(async (service) =>
-        copy(
-          v1.SyncChecksResponse,
-          await service.syncChecks(copy(v1.SyncChecksRequest, request), context(options?.forwarded)),
-        ),
-      ),
-    readVotes: (request) =>
-      call(async (service) => copy(v1.VotesResponse, await service.readVotes(copy(v1.VotesRequest, request)))),
-    syncTargets: (request, options) =>
-      call(async (service) =>
-        copy(
-          v1.SyncTargetsResponse,
-          await service.syncTargets(copy(v1.SyncTargetsRequest, request), context(options?.forwarded)),
-        ),
-      ),
-    sendLogLines: (request) =>
-      call(async (service) =>
-        copy(v1.SendLogLinesResponse, await service.sendLogLines(copy(v1.HostExcerpts, request), context(false))),
-      ),
-    listHosts: (request, options) =>
-      call(async (service) =>
-        copy(
-          v1.ListHostsResponse,
-          await service.listHosts(copy(v1.ListHostsRequest, request), context(options?.forwarded)),
-        ),
-      ),
-    listBrokers: () => call(async (service) => copy(v1.ListBrokersResponse, await service.listBrokers(context()))),
-    subscribe: (request, options) => subscribe(request, context(options?.forwarded)),
+    subscribe: (request, options) => subscribe(request, context(options)),
     close() {},
   };
 }

@@ -358,7 +358,7 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
     membersTimer = clock.after(options.membersIntervalMs, learnMembers);
     ports
       .clients(session.address)
-      .listBrokers()
+      .listBrokers({})
       .then(
         ({ brokers }) => {
           const addresses = brokers.map((broker) => broker.grpcAddress ?? '').filter((address) => address !== '');

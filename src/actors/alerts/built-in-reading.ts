@@ -106,7 +106,7 @@ export function createBuiltInReading(
   async function brokerReading(): Promise<Reading> {
     const ids = [...state.brokers.keys()];
     const away = state.events.observed?.away ?? [];
-    const answers = away.length === 0 ? [] : await askOthers((client, options) => client.listBrokers(options));
+    const answers = away.length === 0 ? [] : await askOthers((client, options) => client.listBrokers({}, options));
     const isUp = (id: BrokerId) =>
       answers.some(({ brokers }) => brokers.some((broker) => broker.brokerId === id && broker.state === 'up'));
     return {

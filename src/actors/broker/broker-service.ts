@@ -1,14 +1,17 @@
 // The public API of a broker, with the parts that take, store, query and stream rows. Calls are refused while the broker cannot serve them.
 import { unavailable, type VedetteError } from '../../core/errors.ts';
-import type { BrokerId, Millis } from '../../core/ids.ts';
+import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import type { vedette } from '../../core/proto.ts';
+import type { Sink } from '../../streams/sink.ts';
 import type { Stops } from '../../streams/stops.ts';
-import type { CallContext, MonitorService } from '../api/monitor-service.ts';
+import { CALLS, CONTROL_CALLS, LEADER_CALLS } from '../api/grpc-methods.ts';
+import { createLeader } from '../api/leader.ts';
+import { type Handlers, handlersOf, type MonitorService } from '../api/monitor-service.ts';
 import { createAggregates } from '../queries/aggregates.ts';
 import { createReader } from '../reader/create-reader.ts';
 import type { ClusterConfig } from '../control/cluster-config.ts';
 import type { ClusterEvents } from '../control/cluster-events.ts';
+import type { ControlGroup } from '../control/control-group.ts';
 import { createExplain } from '../explain/explain.ts';
 import { type BrokerHistoryPorts, createBrokerHistory } from '../history/broker-history.ts';
 import type { Gatherer } from '../ingest/gatherer.ts';
@@ -33,6 +36,8 @@ import type { BrokerPorts } from './broker.ts';
 import type { Directory } from '../shard/directory.ts';
 import type { MemoryGuard } from './memory-guard.ts';
 
+export type ControlHandlers = Handlers<keyof typeof CONTROL_CALLS | keyof typeof LEADER_CALLS>;
+
 export interface BrokerServicePorts {
   readonly broker: BrokerPorts;
   readonly stops: Stops;
@@ -49,16 +54,10 @@ export interface BrokerServicePorts {
   readonly isStrained: PacingPorts['isStrained'];
   readonly budget: WindowBudget;
   readonly guard: MemoryGuard;
-  readonly rules: () => RuleSources;
-  /** The parts that hear from agents on behalf of the control group. */
-  readonly rosters: () => {
-    readonly checks: Pick<MonitorService, 'syncChecks' | 'readVotes'>;
-    readonly targets: Targets;
-    readonly sendLogLines: MonitorService['sendLogLines'];
-  };
+  readonly control: Pick<ControlGroup, 'raft' | 'state'>;
+  /** The parts of control-clients.ts. They are created later. */
+  readonly controlClients: () => RuleSources & { readonly handlers: ControlHandlers; readonly targets: Targets };
   readonly alerts: PromqlPorts['alerts'];
-  /** The leader of the control group, as far as this broker knows. */
-  readonly controlLeader: () => BrokerId | null;
   /** The error for calls at the moment; null if they are accepted. */
   readonly refusal: () => VedetteError | null;
 }
@@ -119,7 +118,7 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
   const memoryBytes = () => guard.rowBytes(config()['memory.windowBytes'] || broker.memoryBytes);
   const promql = createPromql({ directory, clock, reach, reader, warn, alerts: ports.alerts, memoryBytes });
   stops.add(promql.stepCache);
-  const prometheus = createPrometheusApi(promql, clock, ports.rules);
+  const prometheus = createPrometheusApi(promql, clock, ports.controlClients);
   const tsdbStatus = createTsdbStatus({ directory, clock, reach });
   const subscriptions = createSubscriptions({
     directory,
@@ -133,68 +132,66 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
   });
   stops.add(subscriptions);
 
-  /** Only the leader of the control group evaluates rules, so it alone knows their health. */
-  async function askPrometheus(
-    request: vedette.v1.PrometheusRequest,
-    { forwarded, signal }: CallContext,
-  ): Promise<vedette.v1.IPrometheusResponse> {
-    const leader = request.path === 'rules' && !forwarded ? ports.controlLeader() : null;
-    const client = leader === null ? null : directory.client(leader);
-    if (client === null) return prometheus(request, signal);
-    const options = { forwarded: true, deadlineMs: limits.queries.attemptMs + directory.slackMs(), signal };
-    return client.prometheus(request, options).catch(() => prometheus(request, signal));
-  }
+  const { raft, state } = ports.control;
+  const leader = createLeader({
+    isLeading: () => raft.status.serving && state.cluster !== null,
+    client: () => raft.status.leader && directory.client(raft.status.leader),
+    slackMs: () => directory.slackMs(),
+  });
 
-  const answererOf = (path: string) =>
-    path === TSDB_PATH ? tsdbStatus : path === TARGETS_PATH ? ports.rosters().targets.list : askPrometheus;
+  const handlers: Handlers = {
+    ...handlersOf({ ...CONTROL_CALLS, ...LEADER_CALLS }, (name, request, context) =>
+      ports.controlClients().handlers[name](request, context),
+    ),
+    write: samples.write,
+    import: imports.write,
+    getMetrics: queries.getMetrics,
+    batchGetMetrics: queries.batchGetMetrics,
+    listHosts: queries.listHosts,
+    listBrokers: queries.listBrokers,
+    aggregate: aggregates.aggregate,
+    topK: aggregates.topK,
+    reduce: aggregates.reduce,
+    explain: explain.explain,
+    compare: explain.compare,
+    select: (request, { signal }) => promql.answer(request, signal),
+    prometheus(request, context) {
+      if (request.path === TSDB_PATH) return tsdbStatus(request, context);
+      if (request.path === TARGETS_PATH) {
+        const { list } = ports.controlClients().targets;
+        return leader.route('prometheus', request, { ...context, deadlineMs: limits.promql.deadlineMs }, list);
+      }
+      const answerHere = () => prometheus(request, context.signal);
+      if (request.path !== 'rules') return answerHere();
+      // Only the leader evaluates rules, so it alone knows their health. Any broker can list them.
+      return leader.route('prometheus', request, context, answerHere).catch(answerHere);
+    },
+    async readHistory(request) {
+      if (history === null) throw unavailable(`${id} keeps no history`);
+      return history.answer(request);
+    },
+  };
 
-  async function unlessRefused<T>(ask: () => Promise<T>): Promise<T> {
+  function open(sink: Pick<Sink<never>, 'close'>, start: () => void): void {
     const error = refusal();
-    if (error !== null) throw error;
-    return ask();
+    if (error === null) start();
+    else sink.close(error);
   }
 
   const service: MonitorService = {
-    reportMetrics(call, context) {
+    ...handlersOf(CALLS, async (name, request, context) => {
       const error = refusal();
-      if (error === null) ingest.open(call, context);
-      else call.responses.close(error);
-    },
-    write: (request, context) => unlessRefused(() => (context.isImport ? imports : samples).write(request, context)),
-    getMetrics: (request, context) => unlessRefused(() => queries.getMetrics(request, context)),
-    streamMetrics(request, sink, context) {
-      const error = refusal();
-      if (error === null) queries.streamMetrics(request, sink, context);
-      else sink.close(error);
-    },
-    batchGetMetrics: (request, context) => unlessRefused(() => queries.batchGetMetrics(request, context)),
-    aggregate: (request, signal) => unlessRefused(() => aggregates.aggregate(request, signal)),
-    topK: (request, signal) => unlessRefused(() => aggregates.topK(request, signal)),
-    explain: (request, signal) => unlessRefused(() => explain.explain(request, signal)),
-    prometheus: (request, context) => unlessRefused(() => answererOf(request.path)(request, context)),
-    reduce: (request, signal) => unlessRefused(() => aggregates.reduce(request, signal)),
-    select: (request, signal) => unlessRefused(() => promql.answer(request, signal)),
-    compare: (request, signal) => unlessRefused(() => explain.compare(request, signal)),
-    readHistory: (request) =>
-      unlessRefused(async () => {
-        if (history === null) throw unavailable(`${id} keeps no history`);
-        return history.answer(request);
-      }),
-    syncChecks: (request, context) => unlessRefused(() => ports.rosters().checks.syncChecks(request, context)),
-    readVotes: (request) => unlessRefused(() => ports.rosters().checks.readVotes(request)),
-    syncTargets: (request, context) => unlessRefused(() => ports.rosters().targets.syncTargets(request, context)),
-    sendLogLines: (request, context) => unlessRefused(() => ports.rosters().sendLogLines(request, context)),
-    listHosts: (request, context) => unlessRefused(() => queries.listHosts(request, context)),
-    listBrokers: (context) => unlessRefused(() => queries.listBrokers(context)),
-    subscribe(request, sink, context) {
-      const error = refusal();
-      if (error === null) subscriptions.subscribe(request, sink, context);
-      else sink.close(error);
-    },
+      if (error !== null) throw error;
+      return handlers[name](request, context);
+    }),
+    reportMetrics: (call, context) => open(call.responses, () => ingest.open(call, context)),
+    streamMetrics: (request, sink, context) => open(sink, () => queries.streamMetrics(request, sink, context)),
+    subscribe: (request, sink, context) => open(sink, () => subscriptions.subscribe(request, sink, context)),
   };
 
   return {
     service,
+    leader,
     readers,
     ingest,
     pacing,

@@ -17,7 +17,7 @@ import { createRecordingRules } from '../promql/recording-rules.ts';
 import { createRuleErrors, type RunsByKind } from '../promql/rule-errors.ts';
 import { createRemoteWrite } from '../protocols/remote-writers.ts';
 import { createTargets } from '../targets/targets.ts';
-import type { BrokerService } from './broker-service.ts';
+import type { BrokerService, ControlHandlers } from './broker-service.ts';
 import type { Directory } from '../shard/directory.ts';
 
 export interface ControlClientPorts {
@@ -46,7 +46,8 @@ export function createControlClients({
   const { state } = control;
   const { change, caughtUp, reachesLeader } = admin;
   const documents = { state, change, caughtUp, clock, warn, slackMs: () => directory.slackMs() };
-  const isLeading = () => control.raft.status.serving && state.cluster !== null;
+  const { leader } = parts;
+  const { isLeading } = leader;
   const tokenHosts: TokenHosts = () => access.tokens.all.map(({ hosts }) => hosts);
 
   const remoteWrite =
@@ -62,13 +63,7 @@ export function createControlClients({
           random: random.fork('remote-write'),
         });
   stops.add(remoteWrite);
-  const leader = () => control.raft.status.leader && directory.client(control.raft.status.leader);
-  const ruleErrors = createRuleErrors({
-    ...documents,
-    isLeading,
-    leader,
-    own: (): RunsByKind => ({ alerts, recordingRules }),
-  });
+  const ruleErrors = createRuleErrors(leader, (): RunsByKind => ({ alerts, recordingRules }));
   const recordingRules = createRecordingRules({
     ...documents,
     ruleErrors,
@@ -87,8 +82,9 @@ export function createControlClients({
     samples: parts.samples,
   });
   stops.add(checks);
-  const targets = createTargets({ ...documents, isLeading, leader, tokenHosts });
-  stops.add(consume(merge(control.raft.statusChanges, control.changes), () => targets.noteLeader()));
+  const targets = createTargets({ isLeading, tokenHosts, clock });
+  const leaderChanges = merge(control.raft.statusChanges, control.changes);
+  for (const { noteLeader } of [checks.votes, targets]) stops.add(consume(leaderChanges, noteLeader));
   const alerts = createAlerts({
     self: id,
     control,
@@ -124,7 +120,14 @@ export function createControlClients({
     newSecret: broker.newSecret,
   });
   stops.add(access);
-  const sendLogLines = createLogLineIntake({ ...documents, tokenHosts, features: () => control.features });
+  const handlers: ControlHandlers = {
+    sendLogLines: createLogLineIntake({ ...documents, tokenHosts, features: () => control.features }),
+    ...leader.serve({
+      syncChecks: checks.votes.syncChecks,
+      readVotes: checks.votes.readVotes,
+      syncTargets: targets.syncTargets,
+    }),
+  };
 
-  return { sendLogLines, remoteWrite, recordingRules, checks, targets, alerts, access, documents, tokenHosts };
+  return { handlers, remoteWrite, recordingRules, checks, targets, alerts, access, documents, tokenHosts };
 }

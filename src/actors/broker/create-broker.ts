@@ -263,10 +263,9 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     config: () => control.config,
     takesImports: () => control.features.has('imports'),
     isPlanned: (shard) => layouts.current.replicas[shard]?.includes(id) === true,
-    rules: () => clients,
-    rosters: () => clients,
+    control,
+    controlClients: () => clients,
     alerts: () => control.state.alerts,
-    controlLeader: () => control.raft.status.leader,
   });
   const { ingest, history, storage } = parts;
   seriesMemory.intake = parts.samples.known;

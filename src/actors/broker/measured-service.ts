@@ -22,8 +22,8 @@ export function measureQueries(
   let failed = 0;
 
   /** @param isFailure for calls that return their errors as answers. */
-  async function measured<T>(query: Promise<T>, context?: CallContext, isFailure?: (answer: T) => boolean): Promise<T> {
-    if (context?.forwarded === true) return query;
+  async function measured<T>(query: Promise<T>, context: CallContext, isFailure?: (answer: T) => boolean): Promise<T> {
+    if (context.forwarded) return query;
     const startedAt = clock.monotonic();
     try {
       const answer = await query;
@@ -42,9 +42,9 @@ export function measureQueries(
       ...service,
       getMetrics: (request, context) => measured(service.getMetrics(request, context), context),
       batchGetMetrics: (request, context) => measured(service.batchGetMetrics(request, context), context),
-      aggregate: (request, signal) => measured(service.aggregate(request, signal)),
-      topK: (request, signal) => measured(service.topK(request, signal)),
-      explain: (request, signal) => measured(service.explain(request, signal)),
+      aggregate: (request, context) => measured(service.aggregate(request, context), context),
+      topK: (request, context) => measured(service.topK(request, context), context),
+      explain: (request, context) => measured(service.explain(request, context), context),
       prometheus: (request, context) =>
         measured(service.prometheus(request, context), context, ({ status }) => (status ?? 0) >= 500),
       listHosts: (request, context) => measured(service.listHosts(request, context), context),

@@ -19,10 +19,9 @@ import { newCheckKind } from './schedule.ts';
 import { createVotes, type Votes, type VotesPorts } from './votes.ts';
 
 /** Promises reject only with a VedetteError. */
-export interface Checks
-  extends Pick<Votes, 'syncChecks' | 'readVotes'>,
-    Required<DocumentHandlers<StoredCheck, typeof checkKind.path>> {
+export interface Checks extends Required<DocumentHandlers<StoredCheck, typeof checkKind.path>> {
   readonly jobs: Jobs;
+  readonly votes: Votes;
   /** Those of these checks that exist, with their states. */
   named(names: ReadonlySet<string>): Promise<Listed<Json<'Check'>[]>>;
   availability(over: keyof typeof RANGES, signal?: AbortSignal): Promise<Json<'Availability'>>;
@@ -34,7 +33,7 @@ export interface Checks
 export interface ChecksPorts
   extends JobsPorts,
     Omit<VotesPorts, 'checks' | keyof DocumentPorts>,
-    Pick<RecordingPorts, 'samples'> {
+    Pick<RecordingPorts, 'samples' | 'isLeading'> {
   readonly pool: QueryPool;
 }
 
@@ -48,7 +47,7 @@ export function createChecks(ports: ChecksPorts): Checks {
   const checks = documents.all;
   const jobs = createJobs(ports, checks);
   const votes = createVotes({ ...ports, checks });
-  const outages = watchOutages(clock, () => ports.isLeading() || ports.leader() !== null);
+  const outages = watchOutages(clock, () => ports.isLeading() || ports.leader.isElsewhere());
   const recording = recordVerdicts({ ...ports, verdicts });
 
   type Named = readonly [name: string, stored: StoredCheck];
@@ -120,7 +119,7 @@ export function createChecks(ports: ChecksPorts): Checks {
   }
 
   return {
-    ...{ get, jobs, verdicts, syncChecks: votes.syncChecks, readVotes: votes.readVotes },
+    ...{ get, jobs, verdicts, votes },
     completeness: documents.completeness,
     list: () => describe([...checks()]),
     named: (names) => describe([...checks()].filter(([name]) => names.has(name))),

@@ -26,7 +26,7 @@ export interface RunnerPorts
   readonly labels: Readonly<Record<string, string>>;
 }
 
-const { syncMs, syncTimeoutMs, gatherMs, queueMs, queueBehindMs } = limits.checks;
+const { syncMs, gatherMs, queueMs, queueBehindMs } = limits.checks;
 /** Single calls fail in every election, so the log has only the failures that last. */
 const FAILURES_BEFORE_WARNING = 10;
 const RETRY_MS: Millis = 500;
@@ -57,7 +57,7 @@ export function startCheckRunner(ports: RunnerPorts): AgentScraper {
     isSyncing = true;
     try {
       const request = { hostId, agentId, labels, sequence: ++sequence, checks: runs.reports() };
-      const answer = await anyBroker((client) => client.syncChecks(request, { deadlineMs: syncTimeoutMs, signal }));
+      const answer = await anyBroker((client) => client.syncChecks(request, { signal }));
       if (!answer.undecided && !signal.aborted) runs.assign(answer.checks);
       failures = 0;
       report('');

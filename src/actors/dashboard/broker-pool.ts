@@ -113,7 +113,7 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
     }
     /** Tells a heavy query from a broker that hangs or is cut off: a broker at work still answers small calls. */
     async function isWorking(client: MonitorClient): Promise<boolean> {
-      const answer = await client.listBrokers({ deadlineMs: slowMs / 2 }).catch(() => null);
+      const answer = await client.listBrokers({}, { deadlineMs: slowMs / 2 }).catch(() => null);
       const brokers = answer?.brokers ?? [];
       const works = 2 * brokers.filter(({ state }) => state === 'up').length > brokers.length;
       if (!works) balancer.failed(client.address);
@@ -159,7 +159,7 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
   async function ping(address: string): Promise<string | null> {
     const began = clock.monotonic();
     try {
-      const answer = await clients(address).listBrokers({ deadlineMs: callDeadlineMs });
+      const answer = await clients(address).listBrokers({}, { deadlineMs: callDeadlineMs });
       if (stopped) return null;
       balancer.answered(address, clock.monotonic() - began);
       slackOf.set(address, answer.slackMs || 0);

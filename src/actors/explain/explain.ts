@@ -83,11 +83,11 @@ export function createExplain(ports: GatheringPorts & { readonly reader: Reader 
 
   return {
     find,
-    async explain(message, callerSignal) {
+    async explain(message, { signal: callerSignal }) {
       const request = parseExplain(message, clock.now());
       return limited(callerSignal, (signal) => enqueue(() => find(request, signal), signal));
     },
-    compare: (bytes, callerSignal) =>
+    compare: (bytes, { signal: callerSignal }) =>
       limited(callerSignal, async (signal) => encodeChanges(await gathering.readLocal(decodeQuestion(bytes), signal))),
   };
 }

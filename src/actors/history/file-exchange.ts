@@ -5,7 +5,6 @@
 import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
 import { covers, type HistoryFile, parseHistoryFile } from '../../core/history/files.ts';
 import type { BrokerId, LogIndex, ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
 import { vedette } from '../../core/proto.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
 import { HISTORY_LEVELS, type HistoryLevel, type HistoryStore, type MissingFiles } from './history-store.ts';
@@ -53,8 +52,8 @@ export function createFileExchange(
   async function ask(broker: BrokerId, request: vedette.v1.IHistoryRequest): Promise<vedette.v1.HistoryResponse> {
     const remote = client(broker);
     if (remote === null) throw unavailable(`${broker} cannot be reached`);
-    const options = { forwarded: true, deadlineMs: limits.history.copyMs };
-    return HistoryResponse.decode(await remote.readHistory(HistoryRequest.encode(request).finish(), options));
+    const answer = await remote.readHistory(HistoryRequest.encode(request).finish(), { forwarded: true });
+    return HistoryResponse.decode(answer);
   }
 
   async function listingsAt(broker: BrokerId, shard: ShardId): Promise<readonly Listing[]> {

@@ -1,8 +1,6 @@
 // The errors of rules, at any broker. Only the leader of the control group evaluates rules, so the others ask it.
 import { describeError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { MonitorClient } from '../api/monitor-client.ts';
+import type { Leader } from '../api/leader.ts';
 import { failingRules, type RuleRuns } from './rule-runs.ts';
 
 /** A path of the method `Prometheus` that only brokers ask for. Release 0.2.0 answers it with 404. */
@@ -25,22 +23,12 @@ export type HealthOf = (name: string) => { readonly error?: string; readonly err
 /** Never rejects: without a leader, the rules can still be listed. */
 export type AskRuleErrors = (kind: keyof AllErrors) => Promise<HealthOf>;
 
-export interface RuleErrorsPorts {
-  readonly own: () => RunsByKind;
-  readonly isLeading: () => boolean;
-  /** Null if there is no leader, or no connection to it. */
-  readonly leader: () => MonitorClient | null;
-  readonly slackMs: () => Millis;
-}
-
-export function createRuleErrors({ own, isLeading, leader, slackMs }: RuleErrorsPorts): AskRuleErrors {
+export function createRuleErrors(leader: Leader, own: () => RunsByKind): AskRuleErrors {
   /** Resolves to a text if the errors are not known. */
   async function ask(): Promise<AllErrors | string> {
-    if (isLeading()) return ownRuleErrors(own());
-    const client = leader();
-    if (client === null) return 'this broker reaches no leader';
-    const options = { forwarded: true, deadlineMs: limits.queries.attemptMs + slackMs() };
-    const { status, body } = await client.prometheus({ path: RULE_ERRORS_PATH }, options);
+    if (leader.isLeading()) return ownRuleErrors(own());
+    if (!leader.isElsewhere()) return 'this broker reaches no leader';
+    const { status, body } = await leader.ask.prometheus({ path: RULE_ERRORS_PATH });
     if (status !== 200) return 'the leader runs an older version';
     return (JSON.parse(new TextDecoder().decode(body)) as { data: AllErrors }).data;
   }

@@ -91,7 +91,7 @@ export function createAggregates(ports: AggregatesPorts): Aggregates {
   }
 
   return {
-    async aggregate(request, callerSignal) {
+    async aggregate(request, { signal: callerSignal }) {
       const eventual = isEventual(request.consistency);
       const run = limited(async (signal) => {
         const parsed = parseAggregate(request, clock.now());
@@ -101,14 +101,14 @@ export function createAggregates(ports: AggregatesPorts): Aggregates {
       });
       return aggregates.get(keyOf(request), eventual, run, callerSignal);
     },
-    async topK(request, callerSignal) {
+    async topK(request, { signal: callerSignal }) {
       const eventual = isEventual(request.consistency);
       const run = limited(async (signal) =>
         topKResponse(...(await compute(parseTopK(request, clock.now()), eventual, signal))),
       );
       return tops.get(keyOf(request), eventual, run, callerSignal);
     },
-    reduce: async (request, signal) =>
+    reduce: async (request, { signal }) =>
       runWork(encodePart(await gathering.readLocal(decodeRequest(request), signal)), clock, signal),
     get shared() {
       const [ofAggregates, ofTops] = [aggregates.figures, tops.figures];

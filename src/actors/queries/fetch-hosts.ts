@@ -69,7 +69,7 @@ export function createFetchHosts(pool: QueryPool): (hostIds: string[]) => Promis
 
   /** If the cluster has no quorum, that is the better explanation. */
   async function explainMissing(reason: string): Promise<string> {
-    const { brokers } = await pool.call((client, deadlineMs) => client.listBrokers({ deadlineMs }));
+    const { brokers } = await pool.call((client, deadlineMs) => client.listBrokers({}, { deadlineMs }));
     const up = brokers.filter(({ state }) => state === 'up').length;
     return 2 * up > brokers.length
       ? reason

@@ -86,7 +86,7 @@ async function risksOfRunning(self: BrokerId, { cluster, addresses }: RecoveryPl
     const ask = async ([id, address]: [string, string]): Promise<void> => {
       const answer = await clients
         .get(address)
-        .listBrokers({ deadlineMs: TIMEOUT_MS })
+        .listBrokers({}, { deadlineMs: TIMEOUT_MS })
         .catch((error: unknown) => {
           if (!isUnreachable(error)) found.push(`${id} may still be running at ${address} (${describeError(error)})`);
           return null;

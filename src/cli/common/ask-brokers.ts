@@ -30,7 +30,7 @@ export async function listBrokers(seeds: readonly string[], credentials: Credent
   try {
     for (const seed of seeds) {
       try {
-        const { brokers } = await clients.get(seed).listBrokers({ deadlineMs: LIST_BROKERS_DEADLINE_MS });
+        const { brokers } = await clients.get(seed).listBrokers({}, { deadlineMs: LIST_BROKERS_DEADLINE_MS });
         if (brokers.some(({ httpAddress }) => httpAddress)) return brokers;
         problems.push(`${seed}: it does not know its cluster yet`);
       } catch (error) {

@@ -26,7 +26,7 @@ export async function checkBrokers(
     return [{ about: 'ports', state: 'bad', text: describeError(error) }];
   }
   const clients = createMonitorClients(credentials);
-  const ask = (address: string) => clients.get(address).listBrokers({ deadlineMs: TIMEOUT_MS });
+  const ask = (address: string) => clients.get(address).listBrokers({}, { deadlineMs: TIMEOUT_MS });
   try {
     const answers = await Promise.allSettled(seeds.map(ask));
     const first = answers.find((answer) => answer.status === 'fulfilled');

@@ -1,7 +1,7 @@
 // `vedette prometheus import`: copies the old samples of a Prometheus, oldest first, so that files are cut by their times.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AdminClient } from '../../actors/transports/grpc/admin-client.ts';
-import { adminDefinition, monitorDefinition } from '../../actors/transports/grpc/grpc-definitions.ts';
+import { adminDefinition, callDefinition } from '../../actors/transports/grpc/grpc-definitions.ts';
 import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -64,7 +64,7 @@ async function runImport(values: Values, client: AdminClient) {
   const earlier = saved !== null && saved.fromMs <= fromMs + MINUTE_MS && saved.nextMs > fromMs ? saved : null;
   await checkCluster(values, status, from, { fromMs: earlier?.nextMs ?? fromMs, toMs: now });
   const store = (body: Uint8Array) =>
-    client.ask(monitorDefinition.Import, { body }, { attemptMs: MINUTE_MS, deadlineMs: storeMs });
+    client.ask(callDefinition.import, { body }, { attemptMs: MINUTE_MS, deadlineMs: storeMs });
   // An empty request shows at once whether the caller may import.
   await store(Uint8Array.of(0));
   const { rules } = await (await findBrokers(values))('GET /api/v1/alerts/rules');

@@ -2,7 +2,7 @@
 import SnappyJS from 'snappyjs';
 import { crc32c } from '../../actors/stores/native-functions.ts';
 import type { AdminClient } from '../../actors/transports/grpc/admin-client.ts';
-import { monitorDefinition } from '../../actors/transports/grpc/grpc-definitions.ts';
+import { callDefinition } from '../../actors/transports/grpc/grpc-definitions.ts';
 import { beginningOf, httpRequest, type HttpResponse } from '../../actors/transports/outgoing/http-client.ts';
 import { describeError, invalidArgument, unavailable, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
@@ -160,7 +160,7 @@ export const vedetteApi =
     const request = { path, parameters: new URLSearchParams(parameters).toString() };
     const timeouts = { attemptMs: MINUTE_MS, deadlineMs: 2 * MINUTE_MS };
     for (let attempt = 1; ; attempt++) {
-      const { status, body } = await client.ask(monitorDefinition.Prometheus, request, timeouts);
+      const { status, body } = await client.ask(callDefinition.prometheus, request, timeouts);
       const answer = JSON.parse(Buffer.from(body).toString()) as { error?: string; errorType?: string };
       if (status === 200) return answer as never;
       // The brokers keep what they have read of new files, so the next attempt has less to do.

@@ -40,7 +40,7 @@ export interface Sharing {
   readonly recordsFailure: (target: Pick<TargetState, 'key' | 'isLoopback'>, beganAt: Millis) => boolean;
 }
 
-const { syncMs, aloneSyncMs, syncTimeoutMs, silentIntervals } = limits.targets;
+const { syncMs, aloneSyncMs, silentIntervals } = limits.targets;
 const SILENT_MS: Millis = silentIntervals * syncMs;
 const RETRY_MS: Millis = 500;
 /** The pause between the calls of a long list. */
@@ -87,9 +87,7 @@ export function withTargetSync(
     const isDue = group !== '' || isNews || hasMore || problem !== last.problem || at - last.at >= aloneSyncMs;
     if (!isDue) return syncMs;
     const call = { ...fields, hostId, agentId, group, problem, sequence: ++sequence, base: last.sequence };
-    const answer = await anyBroker((client) =>
-      client.syncTargets(call, { deadlineMs: syncTimeoutMs, signal: stopping.signal }),
-    );
+    const answer = await anyBroker((client) => client.syncTargets(call, { signal: stopping.signal }));
     if (!isInTouch()) inTouchSince = clock.monotonic();
     answeredAt = Math.min(answeredAt, clock.monotonic());
     trouble = null;

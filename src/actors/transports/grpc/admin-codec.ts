@@ -1,6 +1,7 @@
 // Converts between AdminService and the messages of proto/vedette/v1/admin.proto.
 import { gapsFrom } from '../../../core/history/gaps.ts';
 import type { vedette } from '../../../core/proto.ts';
+import { changeTexts } from '../../access/change-text.ts';
 import type {
   AdminService,
   Admission,
@@ -10,6 +11,11 @@ import type {
   ShardMove,
   SessionCall,
 } from '../../api/admin-service.ts';
+import type { ADMIN, FullRequest, Response } from '../../api/grpc-methods.ts';
+import { configFrom } from '../../control/cluster-config.ts';
+
+type Answers = { [Name in keyof typeof ADMIN]: (request: FullRequest<Name>) => Promise<Response<Name>> };
+type Changes = { [Name in keyof typeof ADMIN]?: (request: FullRequest<Name>) => string | Promise<string> };
 
 const callOf = (call: vedette.v1.ICall | null | undefined): SessionCall | undefined =>
   call === null || call === undefined ? undefined : { session: call.session ?? 0, sequence: call.sequence ?? 0 };
@@ -18,9 +24,9 @@ const callOf = (call: vedette.v1.ICall | null | undefined): SessionCall | undefi
 const MEMBERSHIPS = ['joining', 'away', 'leaving'] as const;
 
 /** The gRPC handlers for an AdminService. */
-export function adminAnswers(admin: AdminService) {
+export function adminAnswers(admin: AdminService): Answers {
   return {
-    getStatus: async (): Promise<vedette.v1.IClusterStatus> => {
+    GetStatus: async () => {
       const {
         brokers,
         shards,
@@ -50,7 +56,7 @@ export function adminAnswers(admin: AdminService) {
         })),
       };
     },
-    listNodes: async (): Promise<vedette.v1.IListNodesResponse> => ({
+    ListNodes: async () => ({
       nodes: admin.nodes().map((node) => ({
         ...node,
         leads: [...node.leads],
@@ -58,24 +64,14 @@ export function adminAnswers(admin: AdminService) {
         storageUncertain: [...node.storageUncertain],
       })),
     }),
-    getConfig: () => admin.config(),
-    openSession: async (): Promise<vedette.v1.IOpenSessionResponse> => ({ session: await admin.openSession() }),
-    setConfig: ({ version, config, call }: vedette.v1.SetConfigRequest) =>
-      admin.setConfig(version, config, callOf(call)),
-    transferLeadership: async ({
-      group,
-      to,
-    }: vedette.v1.TransferLeadershipRequest): Promise<vedette.v1.ITransferLeadershipResponse> => {
+    GetConfig: () => admin.config(),
+    OpenSession: async () => ({ session: await admin.openSession() }),
+    SetConfig: ({ version, config, call }) => admin.setConfig(version, config, callOf(call)),
+    TransferLeadership: async ({ group, to }) => {
       await admin.transfer(group, to);
       return {};
     },
-    addBroker: async ({
-      id,
-      grpc,
-      http,
-      zone,
-      call,
-    }: vedette.v1.AddBrokerRequest): Promise<vedette.v1.IAddBrokerResponse> => {
+    AddBroker: async ({ id, grpc, http, zone, call }) => {
       // The request's fields are copied by name: protobufjs keeps default values on the prototype, so a spread would miss them.
       const { founders, brokers, membersIndex, ...rest } = await admin.addBroker(
         { id, grpc, http, zone },
@@ -83,22 +79,29 @@ export function adminAnswers(admin: AdminService) {
       );
       return { ...rest, membersAt: membersIndex, founders: [...founders], brokers: [...brokers] };
     },
-    removeBroker: async ({ id, call }: vedette.v1.RemoveBrokerRequest): Promise<vedette.v1.IRemoveBrokerResponse> => {
+    RemoveBroker: async ({ id, call }) => {
       await admin.removeBroker(id, callOf(call));
       return {};
     },
-    forgetHost: async ({ hostId }: vedette.v1.ForgetHostRequest): Promise<vedette.v1.IForgetHostResponse> => {
+    ForgetHost: async ({ hostId }) => {
       await admin.forgetHost(hostId);
       return {};
     },
-    acceptLoss: async ({ broker }: vedette.v1.AcceptLossRequest): Promise<vedette.v1.IAcceptLossResponse> => ({
-      files: await admin.acceptLoss(broker),
-    }),
-    takeSnapshot: async ({ group }: vedette.v1.TakeSnapshotRequest): Promise<vedette.v1.ITakeSnapshotResponse> => ({
-      index: await admin.snapshot(group),
-    }),
+    AcceptLoss: async ({ broker }) => ({ files: await admin.acceptLoss(broker) }),
+    TakeSnapshot: async ({ group }) => ({ index: await admin.snapshot(group) }),
   };
 }
+
+/** The texts for the audit log, for the methods that change something. Each is made before its change. */
+export const adminChanges = (admin: AdminService): Changes => ({
+  SetConfig: async ({ config }) => changeTexts.configChanged((await admin.config()).config, configFrom(config)),
+  AddBroker: ({ id }) => changeTexts.brokerAdded(id),
+  RemoveBroker: ({ id }) => changeTexts.brokerRemoved(id),
+  TransferLeadership: ({ group, to }) => changeTexts.leaderChanged(group, to),
+  ForgetHost: ({ hostId }) => `deleted the host ${hostId}`,
+  AcceptLoss: ({ broker }) => changeTexts.lossAccepted(broker),
+  TakeSnapshot: ({ group }) => changeTexts.snapshotTaken(group),
+});
 
 function movingToProto({ to, from, fetching }: ShardMove): vedette.v1.IShardMove {
   return { to: [...to], from: [...from], fetching: [...fetching] };

@@ -6,24 +6,14 @@ import { VedetteError } from '../../../core/errors.ts';
 import type { vedette } from '../../../core/proto.ts';
 import { whenAborted } from '../../../streams/run-work.ts';
 import type { Source } from '../../../streams/sink.ts';
-import type { CallOptions, MonitorClient } from '../../api/monitor-client.ts';
+import { type CallOptions, clientOf, type MonitorClient } from '../../api/monitor-client.ts';
 import { type Credentials, type GrpcClient, noCredentials } from '../credentials.ts';
 import { runTransportWork } from '../transport-work.ts';
 import { decodeAggregate } from './aggregate-codec.ts';
-import {
-  aggregateAsBytes,
-  checkDefinition,
-  computeDefinition,
-  historyDefinition,
-  logLineDefinition,
-  type Method,
-  monitorDefinition,
-  targetDefinition,
-} from './grpc-definitions.ts';
+import { aggregateAsBytes, callDefinition, type Method, streamDefinition } from './grpc-definitions.ts';
 import { fromStatus } from './grpc-status.ts';
 import { createMovingClient } from './moving-client.ts';
 
-const DEADLINE_MS = 5_000;
 const MESSAGE_BYTES_MAX = 64 * 1024 * 1024;
 
 /**
@@ -61,12 +51,12 @@ function metadataOf(client: GrpcClient, options: CallOptions): Metadata {
 
 export function unaryCall<Request, FullRequest extends Request, Response, FullResponse extends Response>(
   client: GrpcClient,
-  { path, requestSerialize, responseDeserialize }: Method<Request, FullRequest, Response, FullResponse>,
+  { path, deadlineMs, requestSerialize, responseDeserialize }: Method<Request, FullRequest, Response, FullResponse>,
   request: Request,
   options: CallOptions = {},
 ): Promise<FullResponse> {
   return new Promise((resolve, reject) => {
-    const deadline = Date.now() + (options.deadlineMs ?? DEADLINE_MS);
+    const deadline = Date.now() + (options.deadlineMs ?? deadlineMs);
     let stopListening = () => {};
     const call = client.client.makeUnaryRequest(
       path,
@@ -91,16 +81,15 @@ export function unaryCall<Request, FullRequest extends Request, Response, FullRe
 
 function createMonitorClient(address: string, credentials: Credentials, settings: ChannelOptions): MonitorClient {
   const moving = createMovingClient(address, credentials, settings);
-  const unary = <Request, FullRequest extends Request, Response, FullResponse extends Response>(
-    method: Method<Request, FullRequest, Response, FullResponse>,
-    request: Request,
-    options?: CallOptions,
-  ) => unaryCall(moving.current(), method, request, options);
-
   return {
+    ...clientOf((name, request, options) => unaryCall(moving.current(), callDefinition[name], request, options)),
+    async aggregate(request, options) {
+      const answer = await unaryCall(moving.current(), aggregateAsBytes, request, options);
+      return runTransportWork(decodeAggregate(answer), options?.signal);
+    },
     address,
     reportMetrics() {
-      const { path, requestSerialize, responseDeserialize } = monitorDefinition.ReportMetrics;
+      const { path, requestSerialize, responseDeserialize } = streamDefinition.reportMetrics;
       const client = moving.current();
       const stream = client.client.makeBidiStreamRequest(
         path,
@@ -135,25 +124,8 @@ function createMonitorClient(address: string, credentials: Credentials, settings
         },
       };
     },
-    write: (request, options) => unary(monitorDefinition.Write, request, options),
-    getMetrics: (request, options) => unary(monitorDefinition.GetMetrics, request, options),
-    aggregate: async (request, options) =>
-      runTransportWork(decodeAggregate(await unary(aggregateAsBytes, request, options)), options?.signal),
-    topK: (request, options) => unary(monitorDefinition.TopK, request, options),
-    explain: (request, options) => unary(monitorDefinition.Explain, request, options),
-    readHistory: (request, options) => unary(historyDefinition.ReadHistory, request, options),
-    reduce: (request, options) => unary(computeDefinition.Reduce, request, options),
-    select: (request, options) => unary(computeDefinition.Select, request, options),
-    compare: (request, options) => unary(computeDefinition.Compare, request, options),
-    prometheus: (request, options) => unary(monitorDefinition.Prometheus, request, options),
-    syncChecks: (request, options) => unary(checkDefinition.SyncChecks, request, options),
-    readVotes: (request, options) => unary(checkDefinition.ReadVotes, request, options),
-    syncTargets: (request, options) => unary(targetDefinition.SyncTargets, request, options),
-    sendLogLines: (request, options) => unary(logLineDefinition.SendLogLines, request, options),
-    listHosts: (request, options) => unary(monitorDefinition.ListHosts, request, options),
-    listBrokers: (options) => unary(monitorDefinition.ListBrokers, {}, options),
     subscribe(request, options = {}) {
-      const { path, requestSerialize, responseDeserialize } = monitorDefinition.Subscribe;
+      const { path, requestSerialize, responseDeserialize } = streamDefinition.subscribe;
       const client = moving.current();
       return sourceOf(
         client.client.makeServerStreamRequest(

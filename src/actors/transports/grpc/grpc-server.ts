@@ -25,26 +25,23 @@ import { callerLeft } from '../../../streams/run-work.ts';
 import type { Sink } from '../../../streams/sink.ts';
 import type { AdminService } from '../../api/admin-service.ts';
 import type { Headers } from '../../access/token-header.ts';
+import { forEachMethod } from '../../api/grpc-method.ts';
 import type { CallContext, MonitorService } from '../../api/monitor-service.ts';
 import { otlpAnswer } from '../../protocols/protocol-routes.ts';
 import type { Caller } from '../../api/caller.ts';
 import { accessOfCall, type Audit, type Gate, openGate } from '../access.ts';
 import { runTransportWork } from '../transport-work.ts';
 import { encodeAggregate } from './aggregate-codec.ts';
-import { adminAnswers } from './admin-codec.ts';
+import { adminAnswers, adminChanges } from './admin-codec.ts';
 import { type Certificates, disconnectOnNewAuthority, roleIn } from '../certificates.ts';
 import {
   adminDefinition,
   aggregateAsBytes,
-  checkDefinition,
-  computeDefinition,
-  historyDefinition,
+  callDefinition,
   healthDefinition,
-  logLineDefinition,
-  monitorDefinition,
   otlpDefinition,
   raftDefinition,
-  targetDefinition,
+  streamDefinition,
 } from './grpc-definitions.ts';
 import { createHealthService } from './grpc-health.ts';
 import type { GrpcPeers, PeerServerStream } from './grpc-peers.ts';
@@ -54,8 +51,6 @@ import type { GrpcSnapshots, SnapshotServerStream } from './grpc-snapshots.ts';
 import { toStatus } from './grpc-status.ts';
 import { widenWindows } from './grpc-windows.ts';
 import { spaceHandshakes } from './handshake-line.ts';
-import { changeTexts } from '../../access/change-text.ts';
-import { configFrom } from '../../control/cluster-config.ts';
 
 export interface GrpcServer {
   /** Sets the status of the health service. */
@@ -106,23 +101,7 @@ export async function startGrpcServer({
     'grpc.keepalive_timeout_ms': 5_000,
     interceptors: [sizeChecks, accessChecks(gate)],
   });
-  server.addService({ ...monitorDefinition, Aggregate: aggregateAsBytes }, monitorHandlers(service));
-  server.addService(computeDefinition, {
-    Reduce: unary((request: Uint8Array, { signal }) => service.reduce(request, signal)),
-    Select: unary((request: Uint8Array, { signal }) => service.select(request, signal)),
-    Compare: unary((request: Uint8Array, { signal }) => service.compare(request, signal)),
-  });
-  server.addService(historyDefinition, { ReadHistory: unary((request: Uint8Array) => service.readHistory(request)) });
-  server.addService(checkDefinition, {
-    SyncChecks: unary((request: vedette.v1.SyncChecksRequest, context) => service.syncChecks(request, context)),
-    ReadVotes: unary((request: vedette.v1.VotesRequest) => service.readVotes(request)),
-  });
-  server.addService(targetDefinition, {
-    SyncTargets: unary((request: vedette.v1.SyncTargetsRequest, context) => service.syncTargets(request, context)),
-  });
-  server.addService(logLineDefinition, {
-    SendLogLines: unary((request: vedette.v1.HostExcerpts, context) => service.sendLogLines(request, context)),
-  });
+  server.addService({ ...callDefinition, aggregate: aggregateAsBytes, ...streamDefinition }, monitorHandlers(service));
   server.addService(otlpDefinition, {
     Export: unary(async (body: Uint8Array, context) =>
       otlpAnswer(await service.write({ format: vedette.v1.WriteFormat.OTLP_PROTOBUF, body }, context)),
@@ -239,14 +218,16 @@ function contextOf(call: { readonly metadata: { get(key: string): unknown[] }; g
   };
 }
 
-function unary<Request, Response>(answer: (request: Request, context: CallContext) => Promise<Response>) {
+function unary<Request, Response>(
+  answer: (request: Request, context: CallContext, caller?: Caller) => Promise<Response>,
+) {
   return (call: ServerUnaryCall<Request, Response>, reply: sendUnaryData<Response>) => {
     // grpc-js cancels a call when its client leaves or its deadline has passed.
     const left = new AbortController();
     const abort = () => left.abort(callerLeft());
     call.once('cancelled', abort);
     Promise.resolve()
-      .then(() => answer(call.request, { ...contextOf(call), signal: left.signal }))
+      .then(() => answer(call.request, { ...contextOf(call), signal: left.signal }, callers.get(call.metadata)))
       .finally(() => call.off('cancelled', abort))
       .then(
         (response) => reply(null, response),
@@ -257,61 +238,32 @@ function unary<Request, Response>(answer: (request: Request, context: CallContex
 
 function adminHandlers(admin: AdminService, audit: Audit): UntypedServiceImplementation {
   const answers = adminAnswers(admin);
-  /** @param describe says what the caller does. It is called before the change. */
-  const change =
-    <Request, Response>(
-      answer: (request: Request) => Promise<Response>,
-      describe: (request: Request) => string | Promise<string>,
-    ) =>
-    (call: ServerUnaryCall<Request, Response>, reply: sendUnaryData<Response>) =>
-      unary(async (request: Request) => {
-        const what = await describe(request);
-        const response = await answer(request);
-        const caller = callers.get(call.metadata);
-        if (caller !== undefined) audit(caller, what);
-        return response;
-      })(call, reply);
-  return {
-    GetStatus: unary(answers.getStatus),
-    ListNodes: unary(answers.listNodes),
-    GetConfig: unary(answers.getConfig),
-    OpenSession: unary(answers.openSession),
-    SetConfig: change(answers.setConfig, async ({ config }) =>
-      changeTexts.configChanged((await admin.config()).config, configFrom(config)),
-    ),
-    AddBroker: change(answers.addBroker, ({ id }) => changeTexts.brokerAdded(id)),
-    RemoveBroker: change(answers.removeBroker, ({ id }) => changeTexts.brokerRemoved(id)),
-    TransferLeadership: change(answers.transferLeadership, ({ group, to }) => changeTexts.leaderChanged(group, to)),
-    ForgetHost: change(answers.forgetHost, ({ hostId }) => `deleted the host ${hostId}`),
-    AcceptLoss: change(answers.acceptLoss, ({ broker }) => changeTexts.lossAccepted(broker)),
-    TakeSnapshot: change(answers.takeSnapshot, ({ group }) => changeTexts.snapshotTaken(group)),
-  };
+  const changes = adminChanges(admin);
+  return forEachMethod(adminDefinition, (name) =>
+    // The definition of the same name has decoded the request.
+    unary(async (request: unknown, _, caller) => {
+      const what = await changes[name]?.(request as never);
+      const response = await answers[name](request as never);
+      if (what !== undefined && caller !== undefined) audit(caller, what);
+      return response;
+    }),
+  );
 }
 
 function monitorHandlers(service: MonitorService): UntypedServiceImplementation {
   return {
-    ReportMetrics: (stream: ServerDuplexStream<vedette.v1.ReportRequest, vedette.v1.IReportResponse>) =>
+    ...forEachMethod(callDefinition, (name) =>
+      unary(async (request: unknown, context) => service[name](request as never, context)),
+    ),
+    aggregate: unary(async (request: vedette.v1.AggregateRequest, context) =>
+      runTransportWork(encodeAggregate(await service.aggregate(request, context)), context.signal),
+    ),
+    reportMetrics: (stream: ServerDuplexStream<vedette.v1.ReportRequest, vedette.v1.IReportResponse>) =>
       reportMetrics(service, stream),
-    Write: unary((request: vedette.v1.WriteRequest, context) => service.write(request, context)),
-    Import: unary((request: vedette.v1.WriteRequest, context) =>
-      service.write(request, { ...context, isImport: true }),
-    ),
-    GetMetrics: unary((request: vedette.v1.MetricsRequest, context) => service.getMetrics(request, context)),
-    ListHosts: unary((request: vedette.v1.ListHostsRequest, context) => service.listHosts(request, context)),
-    ListBrokers: unary((_request: vedette.v1.ListBrokersRequest, context) => service.listBrokers(context)),
-    BatchGetMetrics: unary((request: vedette.v1.BatchMetricsRequest, context) =>
-      service.batchGetMetrics(request, context),
-    ),
-    Aggregate: unary(async (request: vedette.v1.AggregateRequest, { signal }) =>
-      runTransportWork(encodeAggregate(await service.aggregate(request, signal)), signal),
-    ),
-    TopK: unary((request: vedette.v1.TopKRequest, { signal }) => service.topK(request, signal)),
-    Explain: unary((request: vedette.v1.ExplainRequest, { signal }) => service.explain(request, signal)),
-    Prometheus: unary((request: vedette.v1.PrometheusRequest, context) => service.prometheus(request, context)),
-    StreamMetrics: (stream: ServerWritableStream<vedette.v1.MetricsRequest, vedette.v1.IMetricsResponse>) => {
+    streamMetrics: (stream: ServerWritableStream<vedette.v1.MetricsRequest, vedette.v1.IMetricsResponse>) => {
       service.streamMetrics(stream.request, sinkOf(stream), contextOf(stream));
     },
-    Subscribe: (stream: ServerWritableStream<vedette.v1.SubscribeRequest, vedette.v1.ISubscribeResponse>) => {
+    subscribe: (stream: ServerWritableStream<vedette.v1.SubscribeRequest, vedette.v1.ISubscribeResponse>) => {
       service.subscribe(stream.request, sinkOf(stream), contextOf(stream));
     },
   };
