@@ -124,6 +124,11 @@ test('a journalctl that is missing, may not read, hangs or never ends its output
   assert.is((await readWith(`exec yes '{"MESSAGE":"again","__REALTIME_TIMESTAMP":"1000"}'`)).length, 20);
 });
 
+test('a journalctl that is older than namespaces gives its lines', async () => {
+  const refusal = `case "$*" in *--namespace*) echo "journalctl: unrecognized option '--namespace=*'" >&2; exit 1;; esac`;
+  assert.is((await readWith(`${refusal}\n${real()}`)).length, 4);
+});
+
 test('admins, and receivers that ask, get the lines about a failed unit and an OOM kill', async () => {
   await run('certs', 'init', '--dir', certs, '--hosts', 'b1.example');
   const solo = ['--id', 'solo', '--grpc', grpc, '--http', broker, '--data', join(data, 'solo'), '--shards', '1'];

@@ -217,6 +217,22 @@ test('an OOM kill gets its lines although the journal has them late', async () =
   assert.equal(linesAt(cluster).active, [['Out of memory: Killed process 7 (java)']]);
 });
 
+test('a failure about which the journal has nothing gets one warning', async () => {
+  const cluster = await started();
+  const host = startHost(cluster, { isFailed: true });
+  for (let kills = 0; kills < 4; kills++) {
+    host.kills = kills;
+    await cluster.advance(MINUTE);
+  }
+  assert.equal(
+    host.warnings.map((text) => text.split('. ')[0]),
+    [
+      `an alert gets no log lines: the journal has none about ${UNIT}`,
+      'an alert gets no log lines: the journal has none about the OOM kill',
+    ],
+  );
+});
+
 test('a host that floods is cut and slowed, and costs no other host its lines', async () => {
   const cluster = await started();
   const send = (hostId: string, units: readonly string[], hosts = [hostId]) => {

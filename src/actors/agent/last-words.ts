@@ -11,6 +11,7 @@ import { limits } from '../../core/limits.ts';
 import { journalArguments, parseJournal } from '../../core/log-lines/journal.ts';
 import { KERNEL, type Line } from '../../core/log-lines/lines.ts';
 import type { vedette } from '../../core/proto.ts';
+import { shellWord } from '../../core/services/shell.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Random } from '../../streams/random.ts';
@@ -43,6 +44,7 @@ interface Failure {
   readonly beganAt: Millis;
   readAt: Millis;
   repeatAt: Millis;
+  hasWarning?: true;
 }
 
 const { perHostMax, readMs, readRetryMs, repeatMs, retry, callGapMs, kernelEveryMs, lateMs, lateEveryMs } =
@@ -56,6 +58,14 @@ const KILL_MS: Millis = 30_000;
 /** The window of the rule `oom-kill`. Kills that are further apart have different alerts. */
 const KILLS_APART_MS: Millis = 5 * 60_000;
 const HANGS = `journalctl does not answer within ${readMs / 1000} s. Check the disk of the journal, and "journalctl --verify"`;
+
+function noLinesText(unit: string): string {
+  const about =
+    unit === KERNEL
+      ? 'the OOM kill. The journal of a container lacks the lines of the kernel; try "journalctl --dmesg"'
+      : `${unit}. Try "journalctl --boot --unit=${shellWord(unit)}"`;
+  return `an alert gets no log lines: the journal has none about ${about} as the agent's user`;
+}
 
 function factsOf({ series, values }: Sample) {
   const valueOf = (name: string) => values[series.findIndex(({ metric }) => metric === name)] ?? Number.NaN;
@@ -129,6 +139,10 @@ export function startLastWords(ports: LastWordsPorts): LastWords {
     else if (lines.length === 0 && clock.monotonic() - failure.beganAt < lateMs)
       failure.readAt = clock.monotonic() + lateEveryMs;
     else if (lines.length > 0 && failures.get(unit) === failure) Object.assign(failure, { lines, repeatAt: 0 });
+    else if (failures.get(unit) === failure && failure.lines === null && !failure.hasWarning) {
+      failure.hasWarning = true;
+      ports.warn(noLinesText(unit));
+    }
     tick();
   }
 

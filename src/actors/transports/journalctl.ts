@@ -1,9 +1,13 @@
 // Runs `journalctl`, for agent/last-words.ts.
 import { execFile } from 'node:child_process';
-import { unavailable } from '../../core/errors.ts';
+import { describeError, unavailable } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { plainText } from '../../core/log-lines/lines.ts';
 import { whenAborted } from '../../streams/run-work.ts';
+
+type Journalctl = (args: readonly string[], signal: AbortSignal) => Promise<string>;
+
+const ALL_NAMESPACES = '--namespace=*';
 
 function problemOf(code: unknown, said: string): string | null {
   if (code === 'ENOENT') return 'there is no journalctl on PATH. Install systemd, or leave out --journal';
@@ -16,13 +20,13 @@ function problemOf(code: unknown, said: string): string | null {
   return `journalctl has failed (${plainText(said) || code}). Try "journalctl --system --lines=1" as the agent's user`;
 }
 
-export function createJournalctl(): (args: readonly string[], signal: AbortSignal) => Promise<string> {
+function createRunner(): Journalctl {
+  const env = { ...process.env, LC_ALL: 'C', SYSTEMD_COLORS: '0' };
   // A process that waits for a broken disk cannot be killed. More would pile up.
   let isRunning = false;
   return (args, signal) =>
     new Promise((resolve, reject) => {
       if (isRunning) return reject(unavailable('an earlier journalctl still hangs. Check the disk of the journal'));
-      const env = { ...process.env, LC_ALL: 'C', SYSTEMD_COLORS: '0' };
       const options = { env, maxBuffer: limits.logLines.outputBytesMax, killSignal: 'SIGKILL' } as const;
       const child = execFile('journalctl', args, options, (error, output, said) => {
         isRunning = false;
@@ -38,4 +42,40 @@ export function createJournalctl(): (args: readonly string[], signal: AbortSigna
         for (const pipe of [child.stdout, child.stderr]) pipe?.destroy();
       });
     });
+}
+
+/**
+ * The id that the journal has for this boot; undefined if it is empty. In a container, the sandbox of our unit shows the id of the outer
+ * machine, and `--boot` finds nothing. The newest entry is only the second choice, because the clock may have been set back.
+ * With `--system`, a user who may not read the journal gets an error instead of no lines.
+ */
+async function findBoot(run: Journalctl, signal: AbortSignal): Promise<string | undefined> {
+  const newest = async (...flags: string[]) => {
+    const output = await run(['--system', ...flags, '--lines=1', '--output=json', '--output-fields=_BOOT_ID'], signal);
+    return /"_BOOT_ID" *: *"([\da-f]{32})"/.exec(output)?.[1];
+  };
+  return (await newest('--boot')) ?? newest();
+}
+
+/** A unit with `LogNamespace=` has a journal of its own. systemd has them since version 245. */
+async function namespaceFlags(run: Journalctl, signal: AbortSignal): Promise<string[]> {
+  try {
+    await run([ALL_NAMESPACES, '--version'], signal);
+    return [ALL_NAMESPACES];
+  } catch (error) {
+    if (describeError(error).includes('unrecognized option')) return [];
+    throw error;
+  }
+}
+
+/** Reads the entries of this boot, from all journals of the host. */
+export function createJournalctl(): Journalctl {
+  const run = createRunner();
+  let boot: string | undefined;
+  let namespaces: string[] | undefined;
+  return async (args, signal) => {
+    boot ??= await findBoot(run, signal);
+    namespaces ??= await namespaceFlags(run, signal);
+    return run([boot === undefined ? '--boot' : `--boot=${boot}`, ...namespaces, ...args], signal);
+  };
 }

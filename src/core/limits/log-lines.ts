@@ -2,10 +2,13 @@
 import { KIB, MIB } from './units.ts';
 
 export const logLines = {
-  /** The lines about one failure, their size together, and the characters of each. The oldest lines and the ends of long ones are cut. */
+  /** The lines about one failure, their size together, and the characters of each. The ends of long lines are cut. */
   linesMax: 20,
   bytesMax: 4 * KIB,
   lineLengthMax: 1_000,
+  /** A unit's newest lines, among which the cause of its failure is searched. So many that may name it come before the last lines. */
+  unitLines: 5_000,
+  causesMax: 7,
   /** The failures with lines, of one host and of the cluster. Further alerts have no lines. Alerts that have ended do not count. */
   perHostMax: 20,
   max: 1_000,
@@ -22,7 +25,7 @@ export const logLines = {
   readMs: 10_000,
   outputBytesMax: 4 * MIB,
   readRetryMs: 60_000,
-  /** The journal of a host that is short of memory may be late. While a failure has no lines, it is read for this long, at this interval. */
+  /** The journal of a host that is short of memory may be late. While a failure has no lines, it is read for this long, at this interval. Then the agent warns. */
   lateMs: 30_000,
   lateEveryMs: 5_000,
   /** The kernel's newest lines, among which those about OOM kills are searched. While kills go on, they are read at this interval. */

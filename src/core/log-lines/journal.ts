@@ -2,29 +2,23 @@
 import type { Millis } from '../ids.ts';
 import { isObject } from '../is-object.ts';
 import { limits } from '../limits.ts';
-import { KERNEL, lastLines, type Line } from './lines.ts';
+import { chooseLines, type JournalLine } from './choose-lines.ts';
+import { KERNEL, lastLines, type Line, plainLine } from './lines.ts';
 
-const { linesMax, kernelLines } = limits.logLines;
-const FIELDS = 'MESSAGE,_SYSTEMD_UNIT,_SYSTEMD_INVOCATION_ID,INVOCATION_ID';
+const { unitLines, kernelLines, lineLengthMax } = limits.logLines;
+const FIELDS = 'MESSAGE,PRIORITY,_PID,_SYSTEMD_UNIT,_SYSTEMD_INVOCATION_ID,INVOCATION_ID';
 const ABOUT_OOM = /oom[-_](?:kill|reaper)|out of memory|killed process/i;
 
 /**
  * The matches are those of `--unit`, which would read a name as a glob. `--all` keeps long messages. `--reverse` puts the newest first, so
- * that they are there if the output is cut. With `--system`, a user who may not read the journal gets an error instead of no lines.
+ * that they are there if the output is cut. `--system` would miss the lines of a unit with `User=`, which journald keeps in that user's file.
+ * The caller adds the boot and the namespaces.
  */
 export function journalArguments(unit: string): string[] {
-  const common = [
-    '--system',
-    '--boot',
-    '--no-pager',
-    '--all',
-    '--reverse',
-    '--output=json',
-    `--output-fields=${FIELDS}`,
-  ];
+  const common = ['--no-pager', '--all', '--reverse', '--output=json', `--output-fields=${FIELDS}`];
   if (unit === KERNEL) return [...common, `--lines=${kernelLines}`, '_TRANSPORT=kernel'];
   return [
-    ...[...common, `--lines=${linesMax}`, `_SYSTEMD_UNIT=${unit}`],
+    ...[...common, `--lines=${unitLines}`, `_SYSTEMD_UNIT=${unit}`],
     ...['+', `UNIT=${unit}`, '_PID=1'],
     ...['+', `OBJECT_SYSTEMD_UNIT=${unit}`, '_UID=0'],
     ...['+', `COREDUMP_UNIT=${unit}`, '_UID=0'],
@@ -39,17 +33,35 @@ function textOf(field: unknown): string {
   return isBytes ? new TextDecoder().decode(Uint8Array.from(field)) : field.map(textOf).join(' ');
 }
 
-function entryOf(unit: string, json: string) {
+function entryOf(unit: string, json: string): (JournalLine & { readonly run: string }) | [] {
   try {
     const entry: unknown = JSON.parse(json);
     if (!isObject(entry)) return [];
     // A line of another process about the unit has that process's own id in `_SYSTEMD_INVOCATION_ID`.
     const run = textOf(entry[entry['_SYSTEMD_UNIT'] === unit ? '_SYSTEMD_INVOCATION_ID' : 'INVOCATION_ID']);
-    return [{ atMs: Math.floor(Number(entry['__REALTIME_TIMESTAMP']) / 1000), text: textOf(entry['MESSAGE']), run }];
+    return {
+      atMs: Math.floor(Number(entry['__REALTIME_TIMESTAMP']) / 1000),
+      text: textOf(entry['MESSAGE']),
+      isOfSystemd: entry['_PID'] === '1',
+      isError: /^[0-3]$/.test(textOf(entry['PRIORITY'])),
+      run,
+    };
   } catch {
     // The output was cut here.
     return [];
   }
+}
+
+/** An entry stays one line, unless its end would be cut. It may be a whole stack trace, and Python names the exception last. */
+function linesOf(entries: readonly JournalLine[]): JournalLine[] {
+  const newestFirst: JournalLine[] = [];
+  for (const entry of entries.toReversed()) {
+    const texts = entry.text.length > lineLengthMax ? entry.text.split('\n') : [entry.text];
+    for (const text of texts.reverse())
+      if (newestFirst.length < unitLines && text.trim() !== '')
+        newestFirst.push({ ...entry, ...plainLine({ atMs: entry.atMs, text }) });
+  }
+  return newestFirst.reverse();
 }
 
 /** The lines of the unit's last run, or the kernel's about OOM kills. @param afterMs earlier lines belong to an earlier failure. */
@@ -57,10 +69,9 @@ export function parseJournal(unit: string, output: string, afterMs: Millis): Lin
   const entries = output.split('\n').flatMap((json) => entryOf(unit, json));
   const lastRun = entries.find(({ run }) => run !== '')?.run;
   const earlier = entries.findIndex(({ run }) => run !== '' && run !== lastRun);
-  return lastLines(
-    entries
-      .slice(0, earlier < 0 ? undefined : earlier)
-      .filter(({ atMs, text }) => atMs > afterMs && (unit === KERNEL ? ABOUT_OOM.test(text) : text.trim() !== ''))
-      .reverse(),
-  );
+  const own = entries
+    .slice(0, earlier < 0 ? undefined : earlier)
+    .filter(({ atMs }) => atMs > afterMs)
+    .reverse();
+  return unit === KERNEL ? lastLines(own.filter(({ text }) => ABOUT_OOM.test(text))) : chooseLines(linesOf(own));
 }

@@ -33,13 +33,28 @@ export function plainText(written: string): string {
   return (text.length > lineLengthMax ? `${text.slice(0, lineLengthMax - 1)}…` : text).replace(UNPRINTABLE, '\ufffd');
 }
 
+interface SentLine {
+  readonly atMs?: Millis | null;
+  readonly text?: string | null;
+}
+
+export const plainLine = ({ atMs, text }: SentLine): Line => ({
+  atMs: Math.min(Math.max(atMs || 0, 0), TIME_MAX),
+  text: plainText(text ?? ''),
+});
+
+const bytesOf = ({ text }: Line): number => new TextEncoder().encode(text).length;
+
+export const areWithinLimits = (lines: readonly Line[]): boolean =>
+  lines.length <= linesMax && lines.reduce((sum, line) => sum + bytesOf(line), 0) <= bytesMax;
+
 /** The newest lines that are within the limits. @param lines oldest first. */
-export function lastLines(lines: readonly { readonly atMs?: Millis | null; readonly text?: string | null }[]): Line[] {
+export function lastLines(lines: readonly SentLine[]): Line[] {
   let bytes = 0;
   return lines
     .slice(-linesMax)
-    .map(({ atMs, text }) => ({ atMs: Math.min(Math.max(atMs || 0, 0), TIME_MAX), text: plainText(text ?? '') }))
+    .map(plainLine)
     .reverse()
-    .filter(({ text }) => (bytes += new TextEncoder().encode(text).length) <= bytesMax)
+    .filter((line) => (bytes += bytesOf(line)) <= bytesMax)
     .reverse();
 }

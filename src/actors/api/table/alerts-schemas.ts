@@ -114,7 +114,9 @@ const Alert = z.object({
   logLines: z
     .array(z.object({ atMs: time, unit: text.describe('`kernel` for an OOM kill.'), text }))
     .exactOptional()
-    .describe("The journal's last lines about the failure, oldest first. Present only if an admin asks for them."),
+    .describe(
+      "The journal's lines about the failure, oldest first. Present only if an admin or an operator asks for them.",
+    ),
   escalations: z
     .array(z.object({ receiver: text, atMs: time }))
     .describe('The receivers that will get the alert unless somebody acknowledges it.'),
