@@ -297,7 +297,8 @@ test('the page shows the lines as text when an admin unfolds them, and tells a v
       const page = await browser.newPage({ ignoreHTTPSErrors: true });
       await page.context().addCookies([{ name: SESSION_COOKIE, value, url: `https://${dashboard}` }]);
       await page.goto(`https://${dashboard}/alerts?q=backup.service`);
-      const card = page.locator('.alert', { hasText: 'backup.service' });
+      // After 30 s, the alert about the receiver `echo` names the unit, too.
+      const card = page.locator('.alert', { has: page.locator('.alert-rule', { hasText: 'unit-failed' }) });
       await card.getByRole('button', { expanded: false }).first().click();
       await card.getByText('log line').waitFor();
       assert.not.match(await page.content(), SECRET);
