@@ -20,6 +20,7 @@ export const SHARED_WITH_PAGES = [
   'src/core/host-figures/derived.ts',
   'src/core/host-figures/devices.ts',
   'src/core/is-object.ts',
+  'src/core/json-comments.ts',
   'src/core/labels.ts',
   'src/core/names.ts',
   'src/core/programs/program.ts',

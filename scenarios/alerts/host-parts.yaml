@@ -63,6 +63,7 @@ steps:
   - { at: 1s, fault: metric, target: "agent:host-1", metric: "system.file_handle.utilization", value: 0.8 }
   - { at: 1s, fault: metric, target: "agent:host-1", metric: "node_textfile_scrape_error", value: 1 }
   - { at: 1s, fault: metric, target: "agent:host-1", metric: "vedette_scrape_config_error{error=unreadable}", value: 1 }
+  - { at: 1s, fault: metric, target: "agent:host-1", metric: "vedette.agent.dropping{reason=full}", value: 1 }
   - { at: 1s, fault: metric, target: "agent:host-1", metric: "systemd.unit.failed", value: 1 }
   - at: 1s
     fault: metric
@@ -84,5 +85,6 @@ expect:
   - { alert-once: file-handles-full }
   - { alert-once: textfile-failing }
   - { alert-once: scrape-config-failing }
+  - { alert-once: samples-dropped }
   - { alert-once: unit-failed }
   - { alert-once: oom-kill }

@@ -1,6 +1,12 @@
 // Parses a YAML (or JSON) file, and checks its fields with a codec (fields.ts).
 import { Document, isScalar, LineCounter, parseDocument, visit } from 'yaml';
-import { findMistake, isTypedInRules, keepTexts, mistakeOf } from '../../src/actors/stores/yaml-rules.ts';
+import {
+  findJsonComment,
+  findMistake,
+  isTypedInRules,
+  keepTexts,
+  mistakeOf,
+} from '../../src/actors/stores/yaml-rules.ts';
 import { describeFileError, invalidArgument } from '../../src/core/errors.ts';
 import { isObject } from '../../src/core/is-object.ts';
 import { type Codec, FieldError, pathText, type Schema } from './fields.ts';
@@ -35,7 +41,8 @@ export function readYaml<T>(text: string, file: string, read: Codec<T>['read'], 
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, logLevel: 'error', prettyErrors: false });
   const [broken] = document.errors;
-  const mistake = broken === undefined ? findMistake([document], visit) : mistakeOf(broken, text);
+  const mistake =
+    findJsonComment(text) ?? (broken === undefined ? findMistake([document], visit) : mistakeOf(broken, text));
   if (mistake !== null)
     throw invalidArgument('file', `${file}: line ${lines.linePos(mistake.offset).line}: ${mistake.message}`);
   if (document.contents === null) throw invalidArgument('file', `${file}: this file is empty`);

@@ -25,7 +25,9 @@ import type { BrokerId, ClusterId, GroupId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
 import { parseJournal } from '../../src/core/log-lines/journal.ts';
 import { readConfig as readScrapeConfig } from '../../src/core/scrape-targets/config.ts';
-import { targetsOfDocker, targetsOfGroups } from '../../src/core/scrape-targets/found-targets.ts';
+import { jsonCommentAt } from '../../src/core/json-comments.ts';
+import { groupsIn, targetsOfDocker, targetsOfGroups } from '../../src/core/scrape-targets/found-targets.ts';
+import { withinSize } from '../../src/core/scrape-targets/target-size.ts';
 import type { DockerSettings } from '../../src/core/scrape-targets/source-settings.ts';
 import { serverOfKubeconfig } from '../../src/core/kubernetes/kubeconfig.ts';
 import { readObject } from '../../src/core/kubernetes/objects.ts';
@@ -313,6 +315,7 @@ export const diskParsers: readonly Parser[] = [
         }
     },
   ),
+  ofText('comments in JSON', ['// a\n["/*", /* b */ 1,]'], jsonCommentAt),
   ofText('wildcards of files', ['*.y?ml', '[a-c]\\*[^x].json'], (pattern) => wildcardPattern(pattern).test('a.yaml')),
   ofValues(
     'found targets',
@@ -329,8 +332,14 @@ export const diskParsers: readonly Parser[] = [
       ],
     ],
     (content) => {
-      targetsOfDocker({ port: 80, usesFirstNetwork: true } as DockerSettings, content, content);
-      targetsOfGroups('file', { content, lineOf: () => 1 });
+      withinSize(
+        targetsOfDocker(
+          { port: 80, usesFirstNetwork: true, hostOfHostNetwork: 'a' } as DockerSettings,
+          content,
+          content,
+        ),
+      );
+      withinSize(targetsOfGroups(groupsIn('file', { content, lineOf: () => 1 }, true)));
     },
   ),
   ofValues(

@@ -146,6 +146,38 @@ test('a job logs in, trusts and connects as its settings say', async () => {
   assert.deepEqual(tunnels, ['far.test:2 p']);
 });
 
+test('a redirect keeps the login on the same host, unless it leaves HTTPS; otherwise the error says so', async () => {
+  const { cert, key } = await issue('server', { days: 1, hosts: ['127.0.0.1'] });
+  const serve: RequestListener = ({ url = '', headers }, response) => {
+    const to = new URLSearchParams(url.split('?')[1]).get('to');
+    if (to !== null) response.writeHead(302, { location: to }).end();
+    else response.writeHead(headers.authorization === 'Bearer t' ? 200 : 401).end('in');
+  };
+  const plain = await listen(createServer(serve));
+  const otherPort = await listen(createServer(serve));
+  const secure = await listen(createSecureServer({ cert, key }, serve));
+  const job = (scheme: string, address: string, to: string) => ({
+    scheme,
+    static_configs: [{ targets: [address] }],
+    params: { to: [to] },
+    bearer_token: 't',
+    tls_config: { insecure_skip_verify: true },
+  });
+  const otherHost = `http://${otherPort.replace('127.0.0.1', 'localhost')}`;
+  const targets = await targetsOf({
+    port: job('http', plain, `http://${otherPort}`),
+    up: job('http', plain, `https://${secure}`),
+    down: job('https', secure, `http://${plain}`),
+    host: job('http', plain, otherHost),
+  });
+  const { signal } = new AbortController();
+  const answers = targets.map(({ read }) => text(read(() => null, signal)).catch(describeError));
+  const refusal = (origin: string) => `HTTP 401 after a redirect to ${origin}, which does not get the login`;
+  assert.deepEqual(await Promise.all(answers), ['in', 'in', refusal(`http://${plain}`), refusal(otherHost)]);
+  const ofFlag = text(fetchPage(`http://me:secret@${plain}/?to=http://${otherPort}`, signal));
+  assert.equal(await ofFlag.catch(describeError), refusal(`http://${otherPort}`));
+});
+
 test('targets are found in DNS, and at the socket of Docker', async () => {
   const asked: string[] = [];
   const container = { Id: 'c', Names: ['/web'], NetworkSettings: { Networks: { web: { IPAddress: '172.18.0.2' } } } };

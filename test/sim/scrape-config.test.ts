@@ -241,6 +241,27 @@ test('a token that does not allow a target blocks no other, and is named', async
   agent.stop();
 });
 
+test('a page that is cut raises one alert, although its size changes at each scrape', async () => {
+  const cluster = await started(8, 1, 1);
+  const page = (count: number) =>
+    `${Array.from({ length: count }, (_, n) => `a{n="${n}"} 1\n`).join('')}disk_broken 1\n`;
+  const pages = { 'http://a:1/metrics': page(9) };
+  const { agent } = agentOf(cluster, { [FILE]: file(job(listed('a:1'))) }, pages, { options: { samplesMax: 10 } });
+  await cluster.advance(45_000);
+  assert.deepEqual(firing(cluster), []);
+  for (let count = 11; count < 23; count++) {
+    pages['http://a:1/metrics'] = page(count);
+    await cluster.advance(5_000);
+  }
+  assert.deepEqual(firing(cluster), [
+    'The --scrape-config of scraper-1 has a problem: http://a:1/metrics: it has 12 samples; all after the first 10 are left out',
+  ]);
+  pages['http://a:1/metrics'] = page(9);
+  await cluster.advance(100_000);
+  assert.deepEqual(firing(cluster), []);
+  agent.stop();
+});
+
 test('external labels reach templates and Alertmanager, but no series', async () => {
   const bodies: string[] = [];
   const sendMessage = (_: unknown, { body }: { readonly body: string }) => Promise.resolve(void bodies.push(body));

@@ -159,6 +159,73 @@ test('the *.prom files of a directory become series of the host, and a broken on
   agent.stop();
 });
 
+const firing = (cluster: World) =>
+  cluster
+    .broker(present(cluster.ids[0], () => 'there is a broker'))
+    .alerts.list()
+    .alerts.flatMap(({ state, text }) => (state === 'firing' ? text : []));
+
+test('whatever is left out of a page raises an alert, and a repeated sample does not', async () => {
+  const cluster = await started(5, 1, 1);
+  const host = hostOf(cluster, '');
+  const agent = host.start({ options: { samplesMax: 3, pageSizeMax: 5_000 } });
+  for (const [page, reason] of [
+    ['a 1\nb 1\nc 1\ndisk_broken 1\n', /all after the first 3 are left out/],
+    [`a 1\n# ${'x'.repeat(5_000)}\ndisk_broken 1\n`, /the rest is left out/],
+    ['a 1\ndisk_broken yes\n', /1 line cannot be read: "disk_broken yes"/],
+    ['disk_broken 0\ndisk_broken 1\n', /an earlier one has the same series/],
+    [`disk_broken{a="${'x'.repeat(4_097)}"} 1\n`, /the broker refused 1 of them/],
+  ] as const) {
+    host.service.page = page;
+    await cluster.advance(50_000);
+    assert.match(firing(cluster).join(), /^The agent of web-1 drops samples: http:\/\/shop\/metrics: /);
+    assert.match(firing(cluster).join(), reason);
+    host.service.page = 'a 1\na 1\n';
+    await cluster.advance(80_000);
+    assert.equal(firing(cluster), []);
+  }
+  agent.stop();
+});
+
+test('a queue that overflows in an outage raises an alert afterwards, and one that has room does not', async () => {
+  const cluster = await started(6, 1, 1);
+  const { clock } = cluster;
+  function queueOf(queueAgeMaxMs: number, first?: Uint8Array) {
+    const disk = createMemoryDisk(clock);
+    const queue = openQueue({
+      disk,
+      directory: '/q',
+      clock,
+      crc32c,
+      warn() {},
+      limits: { ...limits.agent, queueAgeMaxMs },
+    });
+    if (first !== undefined) queue.append(first, 1, clock.now());
+    return queue;
+  }
+  // A queue drops whole files, and these records fill one.
+  const filling = new Uint8Array(4 * 2 ** 20);
+  const row = vedette.v1.QueuedRow.encode({ packed: filling }).finish();
+  const scrape = vedette.v1.QueuedScrape.encode({ bodies: [filling] }).finish();
+  const away = { isAway: true };
+  const clients = (address: string) => cluster.client(away.isAway ? 'nowhere:1' : address);
+  const agents = [
+    startAgent(cluster, 'rows', 1, 1_000, { clients, queue: queueOf(20_000, row) }).agent,
+    startAgent(cluster, 'roomy', 1, 1_000, { clients, queue: queueOf(3_600_000) }).agent,
+    hostOf(cluster, 'a 1\n').start({ broker: () => null, queue: queueOf(20_000, scrape) }),
+  ];
+  await cluster.advance(100_000);
+  away.isAway = false;
+  await cluster.advance(90_000);
+  assert.equal(firing(cluster).sort(), [
+    'The agent of rows drops samples: unsent rows are lost: they are too old',
+    'The agent of web-1 drops samples: unsent scrapes are lost: they are too old',
+  ]);
+  await cluster.advance(330_000);
+  assert.equal(firing(cluster), []);
+  for (const agent of agents) agent.stop();
+});
+
 test('a *.prom file is left out if the earlier ones leave no room for it', async () => {
   const directory = tempDirectory('textfile');
   writeFileSync(`${directory}/a.prom`, 'first 1\n');

@@ -199,4 +199,16 @@ test('mistakes in the settings are named', async () => {
   }
 });
 
+test('a pod whose annotations and ports multiply costs only itself', async () => {
+  const { server, watching, pass, pods } = scene(jobs('role: pod'));
+  const ports = Array.from({ length: 1_000 }, (_, n) => ({ containerPort: n + 1, protocol: 'TCP' }));
+  const annotations = { note: 'x'.repeat(200_000) };
+  server.put('pods', { ...pod(1, { annotations }), spec: { containers: [{ name: 'web', ports }] } });
+  server.put('pods', pod(2));
+  await pass(2_000);
+  assert.deepEqual(pods(), ['web-2']);
+  assert.match(watching.problem(), /^kubernetes_sd: the pod shop\/web-1 is left out: .*more than 64 MiB/);
+  watching.stop();
+});
+
 test.run();

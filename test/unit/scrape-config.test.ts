@@ -81,7 +81,7 @@ test('a file is read as people write it', async () => {
     ],
   );
   assert.deepEqual(config?.jobs[0]?.sources, [
-    { kind: 'static', targets: ['a:1', 'b:1'].map((address) => ({ port: '080', empty: '', __address__: address })) },
+    { kind: 'static', group: { addresses: ['a:1', 'b:1'], labels: { port: '080', empty: '' } } },
   ]);
 });
 
@@ -127,6 +127,32 @@ test('a proxy is used for all but the listed hosts', async () => {
     proxyFor(fromEnvironment, 'https://a/', { https_proxy: 'proxy:1', HTTP_PROXY: 'other:1' }),
     'http://proxy:1',
   );
+});
+
+test('names are asked for and checked as the two schemes of Prometheus 3 say', async () => {
+  const [LEGACY, UTF8] = ['legacy', 'utf8'].map((scheme) => `metric_name_validation_scheme: ${scheme}`);
+  const DOTS = 'metric_name_escaping_scheme: dots';
+  for (const [global, own, escaping, isStrict] of [
+    ['', '', 'allow-utf-8', false],
+    [LEGACY, '', 'underscores', true],
+    ['', LEGACY, 'underscores', true],
+    [DOTS, '', 'dots', false],
+    [DOTS, LEGACY, 'underscores', true],
+    [LEGACY, UTF8, 'allow-utf-8', false],
+    [`${LEGACY}, scrape_protocols: [PrometheusText1.0.0]`, DOTS, 'dots', true],
+  ] as const) {
+    const job = (await load(`global: { ${global} }\n${inJob(own ?? '')}`, 3)).config?.jobs[0];
+    assert.deepEqual([...new Set(job?.accept.match(/(?<=escaping=)[\w-]+/g))], [escaping], `${global}; ${own}`);
+    assert.equal(job?.rules.relabel(new Map([['__name__', 'shop.queue.length']])) !== '', isStrict);
+  }
+  const [finding] = (await load(inJob(`${LEGACY}\nmetric_name_escaping_scheme: allow-utf-8`), 3)).findings;
+  assert.match(`${finding?.line} ${finding?.message}`, /^4 .*allow-utf-8 needs .*utf8/);
+});
+
+test('with version 2, a note says that the default of match_first_network depends on the release', async () => {
+  const docker = (more: string) => findingsOf(inJob(`docker_sd_configs: [{ host: "http://docker"${more} }]`));
+  assert.match((await docker('')).join(), /^note 3 .*2\.54.*match_first_network: true/);
+  assert.deepEqual(await docker(', match_first_network: true'), []);
 });
 
 test.run();

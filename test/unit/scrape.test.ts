@@ -151,4 +151,21 @@ test('the long labels of a container are sent once, although its series are all 
   assert.ok(bytesSent < 500 * 420 + 3_000 * 40, `${bytesSent} bytes`);
 });
 
+test('a page of endless lines without samples fails early', () => {
+  for (const line of ['\n', '#\n']) {
+    const scrape = new Scrape({ known: new KnownSeries({}), number: 1, at: NOW, limits: limits.scrape });
+    let pieces = 0;
+    for (; !scrape.isCut && pieces < 100; pieces++) finish(scrape.read(line.repeat(100_000)));
+    finish(scrape.finish(1, () => {}));
+    assert.deepEqual([pieces, scrape.isUp, scrape.problems], [21, false, ['it has more than 2000000 lines']]);
+  }
+});
+
+test('a long label of a target is not multiplied by all series of its page', () => {
+  const known = new KnownSeries({ note: 'x'.repeat(2 ** 20) });
+  const scrape = new Scrape({ known, number: 1, at: NOW, limits: limits.scrape });
+  finish(scrape.read(Array.from({ length: 1_000 }, (_, n) => `a${n} 1\n`).join('')));
+  assert.match(scrape.problems.join(), /^744 lines cannot be read.*more than 256 MiB/);
+});
+
 test.run();

@@ -9,8 +9,10 @@ import { createBatcher } from './batcher.ts';
 import { type BrokerLinkStatus, openBrokerLink, type ReporterPorts } from './broker-link.ts';
 import type { Collector } from './collector.ts';
 import type { LastWords } from './last-words.ts';
+import { type Loss, queueLossReporter, withLosses } from './losses.ts';
 import { startRecorder } from './recorder.ts';
 import type { SchemaTable } from './schema-table.ts';
+import type { QueueLoss } from '../stores/queue-losses.ts';
 import type { SampleQueue } from '../stores/queue.ts';
 
 export interface AgentPorts extends ReporterPorts {
@@ -51,6 +53,10 @@ type Count = 'sampledRows' | 'queuedRows' | 'droppedRows' | 'ackedRows' | 'rejec
 export interface AgentScraper {
   /** A scrape counts as one row, and a request with refused samples as one frame. */
   readonly counts: Pick<AgentStatus, Count>;
+  /** The last loss of its queue. */
+  queueLoss?(): QueueLoss | null | undefined;
+  /** What it leaves out now, unless another alert says so. */
+  losses?(): readonly Loss[];
   stop(): void;
 }
 
@@ -60,11 +66,15 @@ export interface Agent {
   stop(): void;
 }
 
+/** With more rows in the queue, a new row is too old for an alert when it arrives. */
+const BACKLOG_MAX = 30;
+
 export function createAgent(ports: AgentPorts): Agent {
   const { agentId, hostId, labels, version, queue, schemas } = ports;
   const options = { ...limits.agent, ...ports.options };
   let lostRows = 0;
   let lostThrough = 0;
+  let schemaLoss: QueueLoss | null = null;
   let stopped = false;
 
   /** Counts a row whose schema is lost. Each session finds the row again until it is acknowledged, so it is counted only the first time. */
@@ -72,6 +82,7 @@ export function createAgent(ports: AgentPorts): Agent {
     if (sequence <= lostThrough) return;
     lostThrough = sequence;
     lostRows++;
+    schemaLoss = { reason: 'the file with their series is damaged' };
   }
 
   schemas.follow(queue);
@@ -88,15 +99,25 @@ export function createAgent(ports: AgentPorts): Agent {
     },
   });
   const lastWords = ports.startLastWords?.(() => link.status.broker);
+  const scraper = ports.startScraper?.(() => link.status.broker);
+  const checks = ports.startChecks?.(() => link.status.broker);
+  const scrapers = [scraper, checks].flatMap((one) => one ?? []);
+  const isHeard = () => link.status.broker !== null && queue.nextSequence - queue.firstSequence <= BACKLOG_MAX;
+  const lasting = queueLossReporter(ports.clock, isHeard);
   const recorder = startRecorder({
     ...ports,
+    collector: withLosses(ports.collector, ports.clock, () => [
+      ...lasting('rows', queue.losses?.last),
+      ...lasting('rows of an earlier run', schemaLoss),
+      ...lasting('scrapes', scraper?.queueLoss?.()),
+      ...lasting('results of checks', checks?.queueLoss?.()),
+      ...(scraper?.losses?.() ?? []),
+    ]),
     recorded(sample) {
       link.recorded();
       lastWords?.observe(sample);
     },
   });
-
-  const scrapers = [ports.startScraper, ports.startChecks].flatMap((start) => start?.(() => link.status.broker) ?? []);
 
   return {
     get status() {
@@ -117,7 +138,7 @@ export function createAgent(ports: AgentPorts): Agent {
       ports.changingLabels?.stop();
       ports.services?.stop();
       lastWords?.stop();
-      for (const scraper of scrapers) scraper.stop();
+      for (const one of scrapers) one.stop();
       link.stop();
       queue.close();
     },

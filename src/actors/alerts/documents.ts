@@ -33,6 +33,7 @@ const FORMAT_OF_RULE: ReadonlyMap<string, Feature> = new Map<string, Feature>([
   ['history-missing', 'built-in-alerts'],
   ['oom-kill', 'built-in-alerts'],
   ['rule-failing', 'built-in-alerts'],
+  ['samples-dropped', 'release-0.4'],
   ['scrape-config-failing', 'built-in-alerts'],
 ]);
 

@@ -75,6 +75,7 @@ export function startCheckRunner(ports: RunnerPorts): AgentScraper {
     get counts() {
       return samples.counts();
     },
+    queueLoss: () => ports.queue.losses?.last,
     stop() {
       runs.stop();
       stopping.abort();

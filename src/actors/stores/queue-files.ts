@@ -102,6 +102,8 @@ export interface QueueFiles {
   /** Oldest first. Those that are damaged from their beginning are set aside. */
   readonly segments: readonly LoadedSegment[];
   readonly acked: AckedFile;
+  /** Names a file that has lost more than its last write; '' if there is none. */
+  readonly damage: string;
   /** If true, no file may change any more (invariant 2). */
   isFrozen: boolean;
 }
@@ -122,9 +124,11 @@ export function openQueueFiles(ports: FilePorts & { readonly crc32c: Crc32c }, l
     else unusable(directory, error);
   }
   deleteOldDamaged(ports, names);
-  const segments = names.filter(isSegmentName).flatMap((name) => loadSegment({ ...ports, unusable }, name));
+  let damage = '';
+  const damaged = (path: string): void => void (damage = `${path} is damaged`);
+  const segments = names.filter(isSegmentName).flatMap((name) => loadSegment({ ...ports, unusable, damaged }, name));
   const acked = openAckedFile({ ...ports, unusable });
-  return { segments, acked, isFrozen };
+  return { segments, acked, damage, isFrozen };
 }
 
 interface LoadPorts extends FilePorts {
@@ -133,7 +137,10 @@ interface LoadPorts extends FilePorts {
   readonly unusable: (path: string, error: unknown) => void;
 }
 
-function loadSegment(ports: LoadPorts, name: string): LoadedSegment[] {
+/** A loss of power may tear the last page of a file. */
+const TORN_BYTES_MAX = 4_096;
+
+function loadSegment(ports: LoadPorts & { readonly damaged: (path: string) => void }, name: string): LoadedSegment[] {
   const { disk, directory, crc32c, warn } = ports;
   const path = `${directory}/${name}`;
   let file: DiskFile | null = null;
@@ -143,6 +150,7 @@ function loadSegment(ports: LoadPorts, name: string): LoadedSegment[] {
     const { places, end } = recordsIn(bytes, crc32c);
     // A loss of power may leave zeros, which are not worth keeping.
     const isDamaged = !isZero(bytes.subarray(end));
+    if (isDamaged && bytes.length - end > TORN_BYTES_MAX) ports.damaged(path);
     if (!isDamaged || end > 0) {
       const rest = `${bytes.length - end} bytes at the end that are not a valid record`;
       if (end < bytes.length) warn(`${path}: ${isDamaged ? 'ignored' : 'removed'} ${rest}`);

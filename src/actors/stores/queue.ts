@@ -23,6 +23,7 @@ import type { Clock } from '../../streams/clock.ts';
 import type { Disk, DiskFile } from './disk.ts';
 import { createMemoryFile } from './memory-file.ts';
 import { HEADER_BYTES, openQueueFiles, type Position, setAside, withHeader } from './queue-files.ts';
+import { QueueLosses } from './queue-losses.ts';
 import { createSegmentSyncs, type SegmentSyncs, type StoredFile } from './queue-syncs.ts';
 
 export interface QueuedRecord {
@@ -54,6 +55,7 @@ export interface SampleQueue {
   readonly nextSequence: number;
   /** Rows removed by a limit since the process started. */
   readonly droppedRows: number;
+  readonly losses?: Pick<QueueLosses, 'last'>;
   /** The size of the queue, on disk and in memory. */
   readonly bytes: number;
   close(): void;
@@ -137,7 +139,7 @@ export function openQueue(ports: QueuePorts): SampleQueue {
   }));
   let acked = files.acked.found;
   let next = Math.max(acked + 1, ...segments.map((segment) => segment.first + segment.places.length));
-  let droppedRows = 0;
+  const losses = new QueueLosses(files.damage, warn);
   let saved = acked;
   const syncs = createSegmentSyncs(clock, warn);
   syncs.listen(savePosition);
@@ -181,8 +183,7 @@ export function openQueue(ports: QueuePorts): SampleQueue {
     const [segment] = segments.splice(at, 1);
     if (segment === undefined) return;
     const lostRows = segment.places.reduce((rows, place, n) => rows + (segment.first + n > acked ? place.rows : 0), 0);
-    droppedRows += lostRows;
-    warn(`dropped ${lostRows} unsent rows: ${reason}`);
+    losses.add(lostRows, reason);
     remove(segment);
   }
 
@@ -324,8 +325,9 @@ export function openQueue(ports: QueuePorts): SampleQueue {
     get nextSequence() {
       return next;
     },
+    losses,
     get droppedRows() {
-      return droppedRows;
+      return losses.rows;
     },
     get bytes() {
       return totalBytes();

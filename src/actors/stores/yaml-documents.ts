@@ -12,7 +12,7 @@ import {
   visit,
   type YAMLError,
 } from 'yaml';
-import { findMistake, isTypedInRules, keepTexts, mistakeOf } from './yaml-rules.ts';
+import { findJsonComment, findMistake, isTypedInRules, keepTexts, mistakeOf } from './yaml-rules.ts';
 import { describeError } from '../../core/errors.ts';
 
 export type Path = readonly (string | number)[];
@@ -83,6 +83,8 @@ function offsetOf(document: Document, path: Path): number {
 /** Returns the documents, or the first error: it usually causes the others. */
 export function readDocuments(written: string): YamlDocument[] | YamlProblem {
   let text = written.replaceAll(/\r\n?/g, '\n');
+  const comment = findJsonComment(text);
+  if (comment !== null) return { line: text.slice(0, comment.offset).split('\n').length, message: comment.message };
   let first: YamlProblem | null = null;
   for (let repairs = 0; ; repairs++) {
     const lines = new LineCounter();
@@ -93,6 +95,7 @@ export function readDocuments(written: string): YamlDocument[] | YamlProblem {
       logLevel: 'error',
       merge: true,
       resolveKnownTags: false,
+      uniqueKeys: false,
     });
     const [failed] = documents.flatMap((document) =>
       document.errors.filter((error) => !isHarmless(error)).map((error) => ({ document, error })),
@@ -110,13 +113,11 @@ export function readDocuments(written: string): YamlDocument[] | YamlProblem {
         return { line: 1, message: describeError(error).split('\n')[0] ?? '' };
       }
     const problem = { line: lineAt(failed.error.pos[0]), message: mistakeOf(failed.error, text).message };
-    // A quote that was forgotten takes the next one as its end. Then the error that the repair was for is the real one.
-    const isFurther = first === null || problem.line > first.line;
     // A document that overflowed the parser's stack would overflow it again.
     const isTooDeep = failed.document.errors.some(({ code }) => code === 'RESOURCE_EXHAUSTION');
     const repaired = repairs < REPAIRS_MAX && !isTooDeep ? indented(text, failed.document, failed.error) : null;
-    if (repaired === null)
-      return first === null || (isFurther && failed.error.code === 'DUPLICATE_KEY') ? problem : first;
+    // A quote that was forgotten takes the next one as its end. Then the error that the repair was for is the real one.
+    if (repaired === null) return first ?? problem;
     first = problem;
     text = repaired;
   }

@@ -1,6 +1,7 @@
 // The rules for all YAML files of users: text stays as it was typed, and errors do not quote the file, which may hold a password.
 // The callers pass `visit` from the yaml package, because an agent loads that package only if it must.
 import type { Alias, Document, Node, Pair, Scalar, visit as visitNodes, YAMLError } from 'yaml';
+import { jsonCommentAt, NO_COMMENTS } from '../../core/json-comments.ts';
 import { limits } from '../../core/limits.ts';
 import { sizeText } from '../../core/units.ts';
 
@@ -60,6 +61,12 @@ const COPIED: readonly (readonly [start: RegExp, message: string])[] = [
   [/^[^:\n]*:?\u00a0/, 'this line has a non-breaking space (U+00A0); use a plain one'],
   [/^[^:\n]*\uff1a/, 'this line has a full-width colon (U+FF1A); use a plain one, and a space'],
 ];
+
+/** Call it before the errors of the parser count: a comment may cause any error, or none. */
+export function findJsonComment(text: string): YamlMistake | null {
+  const offset = jsonCommentAt(text);
+  return offset < 0 ? null : { offset, message: NO_COMMENTS };
+}
 
 /** @param text the whole file. */
 export function mistakeOf({ code, message, pos: [offset] }: YAMLError, text: string): YamlMistake {
@@ -152,6 +159,24 @@ function findExcess(documents: readonly Document[]): YamlMistake | null {
   return found[0] ?? null;
 }
 
+/** The package's own check compares each key with all earlier ones. */
+function findRepeatedKey(document: Document, visit: Visit): YamlMistake | null {
+  const found: YamlMistake[] = [];
+  visit(document, {
+    Map(_, { items }) {
+      const keys = new Set<unknown>();
+      for (const key of items.map((pair) => pair.key as Partial<Scalar> | null)) {
+        if (key === null || !('value' in key)) continue;
+        if (keys.has(key.value)) found.push({ offset: key.range?.[0] ?? 0, message: 'Map keys must be unique' });
+        keys.add(key.value);
+      }
+    },
+  });
+  return found[0] ?? null;
+}
+
 /** Checks the documents of a file that has no error of syntax. Call it before anything else walks through them. */
 export const findMistake = (documents: readonly Document[], visit: Visit): YamlMistake | null =>
-  findExcess(documents) ?? documents.flatMap((document) => findUnquoted(document, visit) ?? [])[0] ?? null;
+  findExcess(documents) ??
+  documents.flatMap((document) => findRepeatedKey(document, visit) ?? findUnquoted(document, visit) ?? [])[0] ??
+  null;

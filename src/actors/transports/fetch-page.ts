@@ -17,12 +17,13 @@ export async function* fetchPage(
     { method: form === undefined ? 'GET' : 'POST', url, body: form, signal },
     { timeoutMs, redirectsMax, ...options, headers: { ...HEADERS, ...options.headers } },
   );
-  const { status, body, close } = response;
+  const { status, withoutLoginAt, body, close } = response;
   const decoder = new StringDecoder();
   try {
     if (status < 200 || status >= 300) {
       const details = errorBytesMax && { status, body: await beginningOf(response, errorBytesMax) };
-      throw Object.assign(new Error(`HTTP ${status}`), details);
+      const cause = withoutLoginAt && ` after a redirect to ${withoutLoginAt}, which does not get the login`;
+      throw Object.assign(new Error(`HTTP ${status}${cause}`), details);
     }
     for await (const piece of body) yield decoder.write(piece);
     yield decoder.end();

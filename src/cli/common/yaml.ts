@@ -1,7 +1,7 @@
 // Reads configuration files.
 import { createRequire } from 'node:module';
 import type * as Yaml from 'yaml';
-import { findMistake, type IsTyped, keepTexts, mistakeOf } from '../../actors/stores/yaml-rules.ts';
+import { findJsonComment, findMistake, type IsTyped, keepTexts, mistakeOf } from '../../actors/stores/yaml-rules.ts';
 import { describeError, invalidArgument } from '../../core/errors.ts';
 
 /** A line as `vedette install` writes it: a name, and a word or a string in quotes. */
@@ -27,7 +27,8 @@ export function readYaml(text: string, isTyped: IsTyped = () => false): unknown 
   const { parseDocument, visit } = createRequire(import.meta.url)('yaml') as typeof Yaml;
   const document = parseDocument(text, { prettyErrors: false, logLevel: 'error' });
   const [broken] = document.errors;
-  const mistake = broken === undefined ? findMistake([document], visit) : mistakeOf(broken, text);
+  const mistake =
+    findJsonComment(text) ?? (broken === undefined ? findMistake([document], visit) : mistakeOf(broken, text));
   if (mistake !== null)
     throw invalidArgument('config', `line ${text.slice(0, mistake.offset).split('\n').length}: ${mistake.message}`);
   keepTexts(document, visit, isTyped);

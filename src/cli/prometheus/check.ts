@@ -3,7 +3,8 @@
 import { findServer } from '../../actors/agent/kubernetes/watch.ts';
 import type { ConfigFile } from '../../actors/agent/scrape/config-ports.ts';
 import { findPaths, loadConfig, md5 } from '../../actors/agent/scrape/load-config.ts';
-import { fileReader } from '../../actors/agent/scrape/sources.ts';
+import { foundInGroup } from '../../actors/agent/scrape/sources.ts';
+import { fileReader } from '../../actors/agent/scrape/target-files.ts';
 import { describeError, invalidArgument } from '../../core/errors.ts';
 import { type Finding, findingText } from '../../core/scrape-targets/config-fields.ts';
 import type { Config } from '../../core/scrape-targets/config.ts';
@@ -45,14 +46,13 @@ async function checkJob(job: Job, file: ConfigFile, remarks: Remark[]): Promise<
   }
   const found = [];
   for (const source of job.sources) {
-    if (source.kind === 'static') found.push(source);
     if (source.kind === 'kubernetes')
       // The file may be checked outside the cluster in which it will be used.
       await findServer(source.server, file).catch((error: unknown) =>
         remark(source.server.kubeconfig === '' ? 'note' : 'unsupported', `job ${job.name}: ${describeError(error)}`),
       );
-    if (source.kind !== 'file') continue;
-    const read = await fileReader(source.pattern, files)();
+    if (source.kind !== 'file' && source.kind !== 'static') continue;
+    const read = source.kind === 'file' ? await fileReader(source.pattern, files)() : foundInGroup(source.group);
     if (read.problem !== '') remark('unsupported', `job ${job.name}: ${read.problem}`);
     found.push(read);
   }

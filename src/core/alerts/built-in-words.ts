@@ -31,7 +31,9 @@ const WORDS: Readonly<Record<string, string>> = {
   'oom-kill': 'The kernel has killed a process for lack of memory',
   'clock-not-synchronized': 'Neither NTP nor PTP keeps the clock right',
   'textfile-failing': 'A text file with metrics cannot be read',
-  'scrape-config-failing': 'The scrape configuration has an error, or a source of targets fails',
+  'scrape-config-failing':
+    'The scrape configuration has an error, a source of targets fails, or samples of a target are left out',
+  'samples-dropped': 'An agent leaves out samples of a page, or its queue has lost some',
   'postgresql-down': 'PostgreSQL does not answer',
   'postgresql-connections-full': 'PostgreSQL uses more than {share} of its connections',
   'postgresql-replication-broken': 'A replication slot has no reader',

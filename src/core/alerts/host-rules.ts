@@ -193,7 +193,14 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
     metric: CONFIG_ERROR,
     for: '30s',
     message: 'The --scrape-config of {host} has a problem: {labels.error}',
-    why: 'Its changes do not take effect, or some targets are not scraped. `vedette prometheus check` and the log of the agent have the details.',
+    why: 'Its changes do not take effect, or some targets or samples are missing. `vedette prometheus check` and the log of the agent have the details.',
+  },
+  'samples-dropped': {
+    ...IS_SET,
+    metric: 'vedette.agent.dropping',
+    for: '30s',
+    message: 'The agent of {host} drops samples: {labels.reason}',
+    why: 'These samples are missing, so their alerts cannot fire. The log of the agent has the details.',
   },
 };
 

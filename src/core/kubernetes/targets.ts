@@ -1,8 +1,10 @@
 // Joins the objects of a role with their pods, services, nodes and namespaces, and so makes its targets.
 //
 // Invariant: a target stays the same array for as long as the objects behind it stay the same, so it is relabelled only once.
+import { describeError } from '../errors.ts';
+import { withinSize } from '../scrape-targets/target-size.ts';
 import type { FoundTarget, TargetLabels } from '../scrape-targets/target-state.ts';
-import { each, type Work } from '../work.ts';
+import { mapped, type Work } from '../work.ts';
 import { type Kind, keyOf, type KubeObject, META, meta } from './objects.ts';
 import type { KubernetesSettings } from './settings.ts';
 
@@ -70,15 +72,21 @@ function targetsOfObject(settings: KubernetesSettings, object: KubeObject, find:
   return object.parts.map(({ own, shared = {} }) => [...common, own, shared]);
 }
 
+interface Joined {
+  readonly targets: FoundTarget[];
+  /** The reason why an object is left out, or ''. */
+  readonly problem: string;
+}
+
 /** Returns a function that makes all targets. @param watched the objects of each kind in `kindsOf`, by their keys. */
 export function createTargetJoin(settings: KubernetesSettings) {
   type Used = readonly [kind: Kind, key: string, found: KubeObject | undefined];
-  const joined = new WeakMap<KubeObject, { readonly used: readonly Used[]; readonly targets: FoundTarget[] }>();
+  const joined = new WeakMap<KubeObject, Joined & { readonly used: readonly Used[] }>();
 
-  return function* (watched: ReadonlyMap<Kind, ReadonlyMap<string, KubeObject>>): Work<FoundTarget[]> {
-    function join(object: KubeObject): FoundTarget[] {
+  return function* (watched: ReadonlyMap<Kind, ReadonlyMap<string, KubeObject>>): Work<Joined> {
+    function join(objectKey: string, object: KubeObject): Joined {
       const known = joined.get(object);
-      if (known?.used.every(([kind, key, found]) => watched.get(kind)?.get(key) === found)) return known.targets;
+      if (known?.used.every(([kind, key, found]) => watched.get(kind)?.get(key) === found)) return known;
       const used: Used[] = [];
       const find: Find = (kind, key) => {
         const found = watched.get(kind)?.get(key);
@@ -88,12 +96,22 @@ export function createTargetJoin(settings: KubernetesSettings) {
       const { namespace } = object;
       const common = { [`${META}namespace`]: namespace, ...find('namespace', keyOf('', namespace))?.labels };
       const targets = targetsOfObject(settings, object, find).map((layers) => layers.concat(common));
-      joined.set(object, { used, targets });
-      return targets;
+      let result: Joined;
+      try {
+        result = { targets: withinSize(targets), problem: '' };
+      } catch (error) {
+        const name = objectKey.replace(/^\//, '');
+        result = { targets: [], problem: `the ${settings.role} ${name} is left out: ${describeError(error)}` };
+      }
+      joined.set(object, { used, ...result });
+      return result;
     }
-    const all: FoundTarget[][] = [];
-    const cost = ({ parts }: KubeObject) => PART_UNITS * (1 + parts.length);
-    yield* each([...(watched.get(settings.role)?.values() ?? [])], cost, (object) => all.push(join(object)));
-    return all.flat(1);
+    const objects = [...(watched.get(settings.role) ?? [])];
+    const cost = ([, { parts }]: (typeof objects)[number]) => PART_UNITS * (1 + parts.length);
+    const all = yield* mapped(objects, cost, ([key, object]) => join(key, object));
+    return {
+      targets: all.flatMap(({ targets }) => targets),
+      problem: all.find(({ problem }) => problem !== '')?.problem ?? '',
+    };
   };
 }

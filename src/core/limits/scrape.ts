@@ -2,16 +2,19 @@
 import { KIB, MIB } from './units.ts';
 
 export const scrape = {
-  /** Samples of one page. The later ones are left out, with a warning. */
+  /** Samples of one page. The later ones are left out, with an alert. */
   samplesMax: 100_000,
-  /** Characters of one page. The rest is left out, with a warning. 25,000 series of cAdvisor with 2,000 characters each take 48 MiB. */
+  /** Characters of one page. The rest is left out, with an alert. 25,000 series of cAdvisor with 2,000 characters each take 48 MiB. */
   pageSizeMax: 128 * MIB,
+  /** Lines of one page, including empty ones and comments. With more, the scrape fails. */
+  linesMax: 2_000_000,
   /** Characters of one line; a longer one is left out. 64 labels of 4,096 characters fit, even if all of them are escaped. */
   lineSizeMax: 1 * MIB,
   /** The labels of one line; a line with more is left out. */
   lineLabelsMax: 1_000,
-  /** The labels of all series of a service, and their different names and values. Beyond this, lines with new series are left out. */
+  /** The labels of all series of a service, their characters, and their different names and values. Beyond this, lines with new series are left out. */
   labelsMax: 6_000_000,
+  labelsSizeMax: 256 * MIB,
   wordsMax: 1_000_000,
   /** The characters of the names in comments with a type. Beyond this, the earlier types are forgotten. */
   typesSizeMax: 16 * MIB,
@@ -24,8 +27,18 @@ export const scrape = {
   intervalMinMs: 100,
   /** The connection to a target of --scrape-config stays open for two intervals after a scrape, but at most this long. */
   idleMaxMs: 5 * 60_000,
-  /** The targets of one job, after relabelling. The later ones are left out, with an alert. */
+  /** The targets of one job, after relabelling, and the size of their labels. Its largest sources lose the surplus, with an alert. */
   jobTargetsMax: 10_000,
+  jobSizeMax: 192 * MIB,
+  /**
+   * The size of all targets of one answer, file, static group or object of Kubernetes. A larger one counts as broken. The size of a target
+   * is 256, plus the characters of its labels, plus 64 for each label.
+   */
+  foundSizeMax: 64 * MIB,
+  /** The size of the labels that the rules of relabelling write for one target or series. */
+  relabelSizeMax: 1 * MIB,
+  /** A YAML file of targets is read in parts of whole groups, and a part may have this size. Parsing takes over a hundred times as much memory. */
+  yamlPartSizeMax: 1 * MIB,
   /** The dropped targets of one job that are shown, unless `keep_dropped_targets` is lower. */
   droppedShownMax: 1_000,
   /** A file of --scrape-config, or the answer of a source of targets. A larger one counts as broken. */

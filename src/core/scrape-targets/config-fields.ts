@@ -34,7 +34,7 @@ export const findingText = ({ file, line, message }: Place & { readonly message:
 interface Reading {
   readonly file: string;
   readonly document: ConfigDocument;
-  readonly findings: Finding[];
+  readonly findings: Pick<Finding[], 'push'>;
   readonly maps: Fields[];
 }
 
@@ -44,7 +44,7 @@ const shown = (text: string): string => JSON.stringify(text.slice(0, 100));
 export function readFields<T>(
   file: string,
   document: ConfigDocument,
-  findings: Finding[],
+  findings: Reading['findings'],
   read: (top: Fields) => T,
 ): T {
   const maps: Fields[] = [];

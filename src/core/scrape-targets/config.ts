@@ -66,8 +66,8 @@ function readAlertmanagers(alerting: Fields): string[] {
     ];
     return fields
       .list('static_configs')
-      .flatMap(readGroup)
-      .map((target) => `${scheme}://${target['__address__']?.replace(/.*@/s, '')}${prefix}`);
+      .flatMap((group) => readGroup(group).addresses)
+      .map((address) => `${scheme}://${address.slice(address.lastIndexOf('@') + 1)}${prefix}`);
   });
 }
 

@@ -1,20 +1,47 @@
 // Turns the answers of files, HTTP servers, DNS and Docker into the labels of targets, with Prometheus's names.
+import { cached } from '../cached.ts';
 import { invalidArgument } from '../errors.ts';
+import { isObject } from '../is-object.ts';
 import { type Json, listOf, objectOf, textOf } from '../loose-json.ts';
 import { type ConfigDocument, type Finding, findingText, readFields } from './config-fields.ts';
-import { type DnsType, type DockerSettings, readGroup } from './source-settings.ts';
+import { type DnsType, type DockerSettings, type Group, readGroup } from './source-settings.ts';
 import type { TargetLabels } from './target-state.ts';
 
-/** Reads a list of groups, as `file_sd` and `http_sd` have it. @throws VedetteError INVALID_ARGUMENT */
-export function targetsOfGroups(name: string, { content, lineOf }: ConfigDocument): TargetLabels[] {
-  const findings: Finding[] = [];
-  const document = {
-    content: { 'the groups': content },
-    lineOf: (path: readonly (string | number)[]) => lineOf(path.slice(1)),
+/** More groups than fit into `foundSizeMax`, if each has a target. */
+const GROUPS_MAX = 250_000;
+
+/** Go reads the fields of JSON in any case, and writes them with a capital letter unless a program says otherwise. */
+function withLowerCase(group: unknown): unknown {
+  if (!isObject(group)) return group;
+  const lowered = (name: string) => (/^(?:targets|labels)$/i.test(name) ? name.toLowerCase() : name);
+  return Object.fromEntries(Object.entries(group).map(([name, value]) => [lowered(name), value]));
+}
+
+/** Reads a list of groups, as `file_sd` and `http_sd` have it. @throws VedetteError INVALID_ARGUMENT for the first mistake. */
+export function* groupsIn(name: string, { content, lineOf }: ConfigDocument, isJson: boolean): Generator<Group> {
+  const refusal = (message: string) => invalidArgument('file', findingText({ file: name, line: lineOf([]), message }));
+  const items = content ?? [];
+  if (!Array.isArray(items)) throw refusal('the groups must be a list: begin each item with "- ", or put them in [ ]');
+  if (items.length > GROUPS_MAX) throw refusal(`it has more than ${GROUPS_MAX} groups`);
+  // A list of findings would look up the line of each mistake, and there may be millions.
+  const findings = {
+    push(finding: Finding): never {
+      throw invalidArgument('file', findingText(finding));
+    },
   };
-  const targets = readFields(name, document, findings, (top) => top.list('the groups').flatMap(readGroup));
-  if (findings[0] !== undefined) throw invalidArgument('file', findingText(findings[0]));
-  return targets;
+  for (const [at, item] of items.entries()) {
+    const document: ConfigDocument = {
+      content: { 'the groups': [isJson ? withLowerCase(item) : item] },
+      lineOf: (path) => lineOf([at, ...path.slice(2)]),
+    };
+    yield* readFields(name, document, findings, (top) => top.list('the groups').map(readGroup));
+  }
+}
+
+/** Pass the result through `withinSize`. @param meta the labels of the source. */
+export function* targetsOfGroups(groups: Iterable<Group>, meta: TargetLabels = {}): Generator<TargetLabels[]> {
+  for (const { addresses, labels } of groups)
+    for (const address of addresses) yield [labels, { __address__: address, ...meta }];
 }
 
 export const joinAddress = (host: string, port: number | string): string =>
@@ -48,43 +75,52 @@ function networkLabels({ Id, Name, Scope, Internal = false, Ingress = false, Lab
   };
 }
 
-/** A container has a target for each of its networks and TCP ports. @param containers the answer of Docker's `/containers/json`. */
-export function targetsOfDocker(settings: DockerSettings, containers: unknown, networks: unknown): TargetLabels[] {
+/** In the order of their names. */
+const networksOf = (container: Json): Json[] =>
+  Object.entries(objectOf(objectOf(container['NetworkSettings'])['Networks']))
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([, network]) => objectOf(network));
+
+/**
+ * A container has a target for each of its networks and TCP ports. Pass the result through `withinSize`.
+ * @param containers the answer of Docker's `/containers/json`.
+ */
+export function* targetsOfDocker(
+  settings: DockerSettings,
+  containers: unknown,
+  networks: unknown,
+): Generator<TargetLabels[]> {
   if (!Array.isArray(containers)) throw invalidArgument('host', 'the answer is not a list of containers');
-  const byId = (list: unknown) => new Map(listOf(list).map((item) => [objectOf(item)['Id'], objectOf(item)]));
-  const [containersById, networksById] = [byId(containers), byId(networks)];
-  const networksOf = (container?: Json) =>
-    Object.entries(objectOf(objectOf(container?.['NetworkSettings'])['Networks']));
-  return containers.map(objectOf).flatMap((container) => {
-    const [[name], mode] = [listOf(container['Names']), textOf(objectOf(container['HostConfig'])['NetworkMode'])];
-    if (name === undefined) return [];
+  const containersById = new Map(containers.map(objectOf).map((one) => [one['Id'], one]));
+  const labelsByNetwork = new Map(listOf(networks).map((one) => [objectOf(one)['Id'], networkLabels(objectOf(one))]));
+  const joined = new Map<Json, Json[]>();
+  for (const container of containers.map(objectOf)) {
+    const [name] = listOf(container['Names']);
+    if (name === undefined) continue;
+    const mode = textOf(objectOf(container['HostConfig'])['NetworkMode']);
+    const image = settings.namesImages && { image: container['Image'], image_id: container['ImageID'] };
     const common = {
-      ...prefixed('__meta_docker_container_', { id: container['Id'], name, network_mode: mode }),
+      ...prefixed('__meta_docker_container_', { id: container['Id'], name, network_mode: mode, ...image }),
       ...prefixed('__meta_docker_container_label_', container['Labels']),
     };
     const ports = listOf(container['Ports'])
       .map(objectOf)
       .filter((port) => port['Type'] === 'tcp');
     // A container may use the networks of another one.
-    const joined = networksOf(containersById.get(mode.replace(/^container:/, '')) ?? container).sort(([a], [b]) =>
-      a < b ? -1 : 1,
-    );
-    return joined.slice(0, settings.usesFirstNetwork ? 1 : undefined).flatMap(([, value]) => {
-      const { IPAddress, NetworkID } = objectOf(value);
-      const [ip, network] = [textOf(IPAddress), networksById.get(NetworkID)];
-      const labels = { ...common, ...(network && networkLabels(network)), __meta_docker_network_ip: ip };
-      if (ports.length === 0)
-        return [
-          { ...labels, __address__: mode === 'host' ? settings.hostOfHostNetwork : joinAddress(ip, settings.port) },
+    const owner = containersById.get(mode.replace(/^container:/, '')) ?? container;
+    const all = cached(joined, owner, networksOf);
+    for (const { IPAddress, GlobalIPv6Address, NetworkID } of settings.usesFirstNetwork ? all.slice(0, 1) : all) {
+      const ip = textOf(IPAddress) || textOf(GlobalIPv6Address);
+      const layers = [common, labelsByNetwork.get(NetworkID) ?? {}, { __meta_docker_network_ip: ip }];
+      const address = mode === 'host' ? settings.hostOfHostNetwork : joinAddress(ip, settings.port);
+      if (ports.length === 0) yield [...layers, { __address__: address }];
+      for (const { PrivatePort, PublicPort, IP } of ports) {
+        const port = { private: PrivatePort, ...(Boolean(PublicPort) && { public: PublicPort, public_ip: IP }) };
+        yield [
+          ...layers,
+          { ...prefixed('__meta_docker_port_', port), __address__: joinAddress(ip, textOf(PrivatePort)) },
         ];
-      return ports.map(({ PrivatePort, PublicPort, IP }) => ({
-        ...labels,
-        ...prefixed('__meta_docker_port_', {
-          private: PrivatePort,
-          ...(Boolean(PublicPort) && { public: PublicPort, public_ip: IP }),
-        }),
-        __address__: joinAddress(ip, textOf(PrivatePort)),
-      }));
-    });
-  });
+      }
+    }
+  }
 }

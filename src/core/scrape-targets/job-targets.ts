@@ -4,7 +4,9 @@ import type { Job } from './job.ts';
 import type { Dialect } from './relabel.ts';
 import type { DroppedTarget, FoundTarget, TargetLabels } from './target-state.ts';
 import { type JobTarget, targetOf } from './target.ts';
-import { each, type Work } from '../work.ts';
+import { labelsSize, targetSize } from './target-size.ts';
+import { sizeText } from '../units.ts';
+import type { Work } from '../work.ts';
 
 export interface JobTargets {
   readonly targets: readonly JobTarget[];
@@ -12,7 +14,7 @@ export interface JobTargets {
   readonly problems: readonly string[];
 }
 
-const { jobTargetsMax, droppedShownMax } = limits.scrape;
+const { jobTargetsMax, jobSizeMax, droppedShownMax } = limits.scrape;
 const PROBLEMS_MAX = 5;
 /** Units of work (core/work.ts) to relabel a target. */
 const TARGET_UNITS = 10_000;
@@ -21,6 +23,11 @@ const merged = (found: FoundTarget): TargetLabels => (Array.isArray(found) ? Obj
 
 /** For each found target, the result of `targetOf`. Null for a dropped one that is not shown. */
 export type Relabelled = WeakMap<FoundTarget, ReturnType<typeof targetOf> | null>;
+
+/** A source with too many targets must not push out those of the others, so the smallest come first. */
+export const smallestFirst = <Source extends { readonly targets: readonly unknown[] }>(
+  all: Iterable<Source>,
+): Source[] => [...all].sort((a, b) => a.targets.length - b.targets.length);
 
 /** @param relabelled the results of earlier calls for this job, so that one new pod costs no relabelling of the others. */
 export function* targetsOfJob(
@@ -34,18 +41,43 @@ export function* targetsOfJob(
   const droppedMax = Math.min(droppedShownMax, job.limits['keep_dropped_targets'] || Infinity);
   const resultOf = (labels: FoundTarget): ReturnType<typeof targetOf> =>
     relabelled.get(labels) ?? targetOf(job, merged(labels), dialect);
-  let surplus = 0;
-  for (const { targets: found, isLocal = false } of sources)
-    yield* each(found, TARGET_UNITS, (labels) => {
-      const hasRoom = dropped.length < droppedMax;
-      if (!hasRoom && relabelled.get(labels) === null) return;
-      const target = resultOf(labels);
-      relabelled.set(labels, target);
-      if (typeof target === 'string') return problems.length < PROBLEMS_MAX && problems.push(target);
-      if (!('key' in target)) return hasRoom ? dropped.push(target) : relabelled.set(labels, null);
-      if (targets.size === jobTargetsMax) return surplus++;
-      return targets.set(target.key, isLocal ? { ...target, isLoopback: true } : target);
-    });
-  if (surplus > 0) problems.push(`it has more than ${jobTargetsMax} targets; the others are left out`);
+  let size = 0;
+  let droppedSize = 0;
+
+  /** Returns the reason why the job has no room for this target, or ''. */
+  function add(found: FoundTarget, isLocal: boolean): string {
+    const showsDropped = dropped.length < droppedMax && droppedSize < jobSizeMax / 4;
+    if (!showsDropped && relabelled.get(found) === null) return '';
+    const target = resultOf(found);
+    relabelled.set(found, target);
+    if (typeof target === 'string') {
+      if (problems.length < PROBLEMS_MAX) problems.push(target);
+    } else if (!('key' in target)) {
+      if (!showsDropped) relabelled.set(found, null);
+      else dropped.push(target);
+      droppedSize += targetSize(found);
+    } else {
+      if (targets.size === jobTargetsMax && !targets.has(target.key))
+        return `it has more than ${jobTargetsMax} targets`;
+      size += targetSize(found) + labelsSize(target.labels) + target.url.length;
+      if (size > jobSizeMax) return `the labels of its targets take more than ${sizeText(jobSizeMax)}`;
+      targets.set(target.key, isLocal ? { ...target, isLoopback: true } : target);
+    }
+    return '';
+  }
+
+  function* addAll(): Work<string> {
+    for (const { targets: all, isLocal = false } of smallestFirst(sources))
+      for (const found of all) {
+        const units = relabelled.has(found) ? TARGET_UNITS : TARGET_UNITS + targetSize(found);
+        const excess = add(found, isLocal);
+        if (excess !== '') return excess;
+        yield units;
+      }
+    return '';
+  }
+
+  const excess = yield* addAll();
+  if (excess !== '') problems.push(`${excess}; the others are left out`);
   return { targets: [...targets.values()], dropped, problems: problems.map((text) => `job ${job.name}: ${text}`) };
 }

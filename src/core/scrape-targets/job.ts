@@ -14,17 +14,24 @@ const LIMITS = [
   ...['label_limit', 'label_name_length_limit', 'label_value_length_limit'],
 ] as const;
 
+const ESCAPINGS = ['allow-utf-8', 'underscores', 'dots', 'values'] as const;
+
 /** The settings that `global` has for all jobs, and that each job can change. */
 export interface Shared {
   readonly intervalMs: Millis;
   readonly timeoutMs: Millis;
   /** 0 is no limit. */
   readonly limits: Readonly<Record<string, number>>;
-  /** The header `Accept`. */
-  readonly accept: string;
+  /** The items of `scrape_protocols`, in lower case. */
+  readonly protocols: readonly string[];
+  readonly validation: 'utf8' | 'legacy';
+  /** How a target should write the names that Prometheus 2 does not allow. */
+  readonly escaping: (typeof ESCAPINGS)[number];
 }
 
 export interface Job extends Shared {
+  /** The header `Accept`. */
+  readonly accept: string;
   readonly name: string;
   readonly place: Place;
   /** Equal for two jobs with the same settings. It may hold secrets. */
@@ -47,10 +54,25 @@ const PROTOCOLS: Readonly<Record<string, string>> = {
 };
 
 /** Programs spell some series differently in each format, so the agent asks for the same ones as Prometheus. */
-function acceptOf(protocols: readonly string[], { version }: Dialect): string {
-  const names = (type: string) => (version === 3 && type.endsWith('1.0.0') ? ';escaping=allow-utf-8' : '');
+function acceptOf({ protocols, escaping }: Shared, { version }: Dialect): string {
+  const names = (type: string) => (version === 3 && type.endsWith('1.0.0') ? `;escaping=${escaping}` : '');
   const types = protocols.flatMap((name) => (Object.hasOwn(PROTOCOLS, name) ? (PROTOCOLS[name] ?? []) : []));
   return [...[...new Set(types)].map((type, at) => `${type}${names(type)};q=0.${6 - at}`), '*/*;q=0.1'].join();
+}
+
+/** A job that sets its validation does not inherit the escaping. */
+function readNameSchemes(fields: Fields, outer: Shared | null): Pick<Shared, 'validation' | 'escaping'> {
+  const validation = fields.choice('metric_name_validation_scheme', ['utf8', 'legacy'], outer?.validation ?? 'utf8');
+  const inherits = outer !== null && !fields.values['metric_name_validation_scheme'];
+  const usual = inherits ? outer.escaping : validation === 'legacy' ? 'underscores' : 'allow-utf-8';
+  const escaping = fields.choice('metric_name_escaping_scheme', ESCAPINGS, usual);
+  if (outer !== null && validation === 'legacy' && escaping === 'allow-utf-8')
+    fields.report(
+      'unsupported',
+      'metric_name_escaping_scheme',
+      'metric_name_escaping_scheme: allow-utf-8 needs metric_name_validation_scheme: utf8',
+    );
+  return { validation, escaping };
 }
 
 /** @param outer the settings of `global`; null to read these. */
@@ -76,7 +98,7 @@ export function readShared(fields: Fields, outer: Shared | null, dialect: Dialec
   fields.mention('unsupported', native, 'is not supported: only classic histograms are scraped');
   fields.mention('unsupported', ['extra_scrape_metrics'], 'is not supported');
   fields.mention('note', ['scrape_failure_log_file'], "is not written; failures are in the agent's log");
-  fields.accept('metric_name_validation_scheme', 'metric_name_escaping_scheme', 'always_scrape_classic_histograms');
+  fields.accept('always_scrape_classic_histograms');
   const protocols = fields.texts('scrape_protocols').map((name) => name.toLowerCase());
   if (protocols.includes('prometheusproto'))
     fields.report('note', 'scrape_protocols', 'PrometheusProto is not asked for: pages are scraped as text');
@@ -85,7 +107,8 @@ export function readShared(fields: Fields, outer: Shared | null, dialect: Dialec
   return {
     ...{ intervalMs, timeoutMs },
     limits: Object.fromEntries(LIMITS.map((name) => [name, limitOf(name) || (outer?.limits[name] ?? 0)])),
-    accept: protocols.length > 0 ? acceptOf(protocols, dialect) : (outer?.accept ?? acceptOf(usual, dialect)),
+    protocols: protocols.length > 0 ? protocols : (outer?.protocols ?? usual),
+    ...readNameSchemes(fields, outer),
   };
 }
 
@@ -104,6 +127,17 @@ function exceededLimit(labels: ReadonlyMap<string, string>, bounds: Shared['limi
   );
 }
 
+function illegalName(labels: ReadonlyMap<string, string>, { validation }: Shared): string {
+  if (validation === 'utf8') return '';
+  const metric = labels.get('__name__') ?? '';
+  const name = /^[A-Za-z_:][\w:]*$/.test(metric)
+    ? [...labels.keys()].find((one) => !/^[A-Za-z_]\w*$/.test(one))
+    : metric;
+  return name === undefined
+    ? ''
+    : `metric_name_validation_scheme: legacy does not allow the name ${JSON.stringify(name.slice(0, 100))}`;
+}
+
 function readPageRules(fields: Fields, shared: Shared, dialect: Dialect): PageRules {
   const relabel = readRelabelling(fields, 'metric_relabel_configs', dialect);
   return {
@@ -119,7 +153,8 @@ function readPageRules(fields: Fields, shared: Shared, dialect: Dialect): PageRu
       } catch (error) {
         return describeError(error);
       }
-      return labels.has('__name__') ? exceededLimit(labels, shared.limits) : 'relabelling has removed its name';
+      if (!labels.has('__name__')) return 'relabelling has removed its name';
+      return illegalName(labels, shared) || exceededLimit(labels, shared.limits);
     },
   };
 }
@@ -131,6 +166,7 @@ export function readJob(fields: Fields, global: Shared, context: SourceContext):
   const [http, sources] = [readHttpSettings(fields, context.locate), readSources(fields, context)];
   return {
     ...{ ...shared, http, sources },
+    accept: acceptOf(shared, context),
     name: fields.required('job_name'),
     place: fields.placeOf('job_name'),
     fingerprint: JSON.stringify([fields.values, shared, http, sources]),

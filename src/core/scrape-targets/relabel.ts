@@ -1,12 +1,27 @@
 // Relabelling, as Prometheus applies it to targets and to samples. A label with an empty value does not exist.
-import { describeError } from '../errors.ts';
+import { describeError, invalidArgument } from '../errors.ts';
 import { limits } from '../limits.ts';
 import { compileRegex, partsOfRegex, type Regex } from '../promql/regex.ts';
 import { copyOf } from '../protocols/scrape/known-series.ts';
+import { sizeText } from '../units.ts';
 import type { Fields } from './config-fields.ts';
+import { labelSize } from './target-size.ts';
 
-/** Changes the labels. Returns false to drop their target or sample. @throws VedetteError if a value is too long for a pattern. */
+/** Changes the labels. Returns false to drop their target or sample. @throws VedetteError if a value is too long for a pattern, or the rules write too much. */
 export type Relabel = (labels: Map<string, string>) => boolean;
+
+/** The labels of one target or sample, and the size that the rules may still write. Each rule can double the labels of the one before it. */
+interface Subject {
+  readonly labels: Map<string, string>;
+  room: number;
+}
+
+const { relabelSizeMax } = limits.scrape;
+
+function checkSize(size: number, room: number = relabelSizeMax): void {
+  if (size > room)
+    throw invalidArgument('relabel_configs', `relabelling writes more than ${sizeText(relabelSizeMax)} of labels`);
+}
 
 export interface Dialect {
   /** The major version of Prometheus to follow where they differ (docs/scraping.md). */
@@ -24,9 +39,12 @@ const isLabelName = (name: string, { version }: Dialect): boolean =>
 
 /** `$1x` is the group `1x`, and `$01` is no number. A `$` that begins no reference stands for itself. */
 function expand(template: string, group: (name: string) => string): string {
+  let size = 0;
   return template.replace(/\$(?:\$|([\p{L}\p{Nd}_]+)|\{([\p{L}\p{Nd}_]+)\})/gu, (_, bare?: string, braced?: string) => {
     const name = bare ?? braced;
-    return name === undefined ? '$' : /^0\d+$/.test(name) ? '' : group(name);
+    const text = name === undefined ? '$' : /^0\d+$/.test(name) ? '' : group(name);
+    checkSize((size += text.length));
+    return text;
   });
 }
 
@@ -39,7 +57,7 @@ function withCase(text: string, convert: (letter: string) => string): string {
 }
 
 /** Most series share their name and many values with others, and a match takes much longer than a look-up. */
-function remembering<T extends NonNullable<unknown>>(compute: (text: string) => T): (text: string) => T {
+function remembering<T extends boolean | readonly string[]>(compute: (text: string) => T): (text: string) => T {
   const results = new Map<string, T>();
   return (text) => {
     const known = results.get(text);
@@ -47,12 +65,16 @@ function remembering<T extends NonNullable<unknown>>(compute: (text: string) => 
     if (results.size >= limits.scrape.matchesKept) results.clear();
     const copy = copyOf(text);
     const result = compute(copy);
-    if (copy.length <= 200) results.set(copy, result);
+    if (copy.length <= 200 && String(result).length <= 1_000) results.set(copy, result);
     return result;
   };
 }
 
-function set(labels: Map<string, string>, name: string, value: string): true {
+function set(subject: Subject, name: string, value: string): true {
+  const { labels } = subject;
+  const size = name === '' ? 0 : labelSize(name, value);
+  checkSize(size, subject.room);
+  subject.room -= size;
   if (value === '') labels.delete(name);
   else if (name !== '') labels.set(name, value);
   return true;
@@ -71,7 +93,7 @@ function readRegex(fields: Fields, hasGroups: boolean): Regex['match'] {
   }
 }
 
-function readRule(fields: Fields, dialect: Dialect): Relabel {
+function readRule(fields: Fields, dialect: Dialect): (subject: Subject) => boolean {
   const action = fields.choice('action', ACTIONS, 'replace');
   const [sources, separator] = [
     fields.texts('source_labels'),
@@ -88,7 +110,11 @@ function readRule(fields: Fields, dialect: Dialect): Relabel {
   if ((action === 'labeldrop' || action === 'labelkeep') && (sources.length > 0 || target !== ''))
     fields.report('error', 'action', `${action} takes only regex, which it compares with the names of the labels`);
 
-  const valueOf = (labels: Map<string, string>) => sources.map((name) => labels.get(name) ?? '').join(separator);
+  function valueOf({ labels }: Subject): string {
+    const values = sources.map((name) => labels.get(name) ?? '');
+    if (values.length > 1) checkSize(values.reduce((sum, { length }) => sum + length + separator.length, 0));
+    return values.join(separator);
+  }
   const matches = remembering((text) => match(text) !== null);
   const expanded = remembering((text) => {
     const group = match(text);
@@ -96,40 +122,31 @@ function readRule(fields: Fields, dialect: Dialect): Relabel {
   });
   switch (action) {
     case 'replace':
-      return (labels) => {
-        const [name = '', value = ''] = expanded(valueOf(labels));
-        return !isLabelName(name, dialect) || set(labels, name, value);
+      return (subject) => {
+        const [name = '', value = ''] = expanded(valueOf(subject));
+        return !isLabelName(name, dialect) || set(subject, name, value);
       };
     case 'keep':
     case 'drop':
-      return (labels) => matches(valueOf(labels)) === (action === 'keep');
+      return (subject) => matches(valueOf(subject)) === (action === 'keep');
     case 'keepequal':
     case 'dropequal':
-      return (labels) => (valueOf(labels) === (labels.get(target) ?? '')) === (action === 'keepequal');
+      return (subject) => (valueOf(subject) === (subject.labels.get(target) ?? '')) === (action === 'keepequal');
     case 'hashmod':
-      return (labels) =>
-        set(labels, target, String(BigInt(`0x${dialect.md5(valueOf(labels)).slice(16)}`) % BigInt(modulus)));
+      return (subject) =>
+        set(subject, target, String(BigInt(`0x${dialect.md5(valueOf(subject)).slice(16)}`) % BigInt(modulus)));
     case 'lowercase':
-      return (labels) =>
-        set(
-          labels,
-          target,
-          withCase(valueOf(labels), (letter) => letter.toLowerCase()),
-        );
-    case 'uppercase':
-      return (labels) =>
-        set(
-          labels,
-          target,
-          withCase(valueOf(labels), (letter) => letter.toUpperCase()),
-        );
+    case 'uppercase': {
+      const convert = (letter: string) => (action === 'lowercase' ? letter.toLowerCase() : letter.toUpperCase());
+      return (subject) => set(subject, target, withCase(valueOf(subject), convert));
+    }
     case 'labelmap':
-      return (labels) =>
-        [...labels]
+      return (subject) =>
+        [...subject.labels]
           .sort(([a], [b]) => (a < b ? -1 : 1))
-          .every(([name, value]) => set(labels, expanded(name)[1] ?? '', value));
+          .every(([name, value]) => set(subject, expanded(name)[1] ?? '', value));
     default:
-      return (labels) => {
+      return ({ labels }) => {
         for (const name of labels.keys()) if (matches(name) === (action === 'labeldrop')) labels.delete(name);
         return true;
       };
@@ -139,5 +156,8 @@ function readRule(fields: Fields, dialect: Dialect): Relabel {
 /** @param name the field with the list of rules. */
 export function readRelabelling(fields: Fields, name: string, dialect: Dialect): Relabel {
   const rules = fields.list(name).map((rule) => readRule(rule, dialect));
-  return (labels) => rules.every((rule) => rule(labels));
+  return (labels) => {
+    const subject = { labels, room: relabelSizeMax };
+    return rules.every((rule) => rule(subject));
+  };
 }

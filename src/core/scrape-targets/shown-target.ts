@@ -1,11 +1,8 @@
 // Hides the secrets of a target before it leaves its agent. The labels of its series stay as they are, because every sample has them.
-import { hideSecrets } from '../secrets.ts';
+import { hideSecrets, SECRET_NAME } from '../secrets.ts';
 import type { TargetLabels } from './target-state.ts';
 
 const HIDDEN = '…';
-/** The names of parameters and labels that hold secrets. */
-const SECRET_NAME =
-  /token|secret|passw|passphrase|credential|signature|community|authorization|(?:auth|key|(?<![a-z])(?:pass|pwd|sig))(?![a-z])/i;
 /** `user:password@` or `token@`, at the start of an address or after a scheme. */
 const LOGIN = /(^(?=[^\s/@:]*:)|:\/\/)[^\s/"]*@(?!sha256:)/g;
 const PARAMETER = /([?&])([^\s"=&?]+)=([^\s"&]*)/g;

@@ -17,14 +17,22 @@ export interface DockerSettings {
   readonly port: number;
   readonly hostOfHostNetwork: string;
   readonly usesFirstNetwork: boolean;
+  /** Prometheus 2 has no labels for the image, and `labelmap` would turn them into other series. */
+  readonly namesImages: boolean;
   readonly filters: Readonly<Record<string, readonly string[]>>;
   readonly http: HttpSettings;
   readonly everyMs: Millis;
 }
 
+/** An item of `static_configs`, of a file or of an HTTP response. */
+export interface Group {
+  readonly addresses: readonly string[];
+  readonly labels: TargetLabels;
+}
+
 /** Plain data: two sources with the same JSON are one source. */
 export type SourceSettings =
-  | { readonly kind: 'static'; readonly targets: readonly TargetLabels[] }
+  | { readonly kind: 'static'; readonly group: Group }
   | { readonly kind: 'file'; readonly pattern: string }
   | { readonly kind: 'http'; readonly url: string; readonly http: HttpSettings; readonly everyMs: Millis }
   | {
@@ -42,11 +50,10 @@ export interface SourceContext extends Dialect {
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
-/** Reads an item of `static_configs`, of a file or of an HTTP response. */
-export function readGroup(group: Fields): TargetLabels[] {
-  const labels = group.labels('labels');
-  return group.texts('targets').map((address) => ({ ...labels, __address__: address }));
-}
+export const readGroup = (group: Fields): Group => ({
+  labels: group.labels('labels'),
+  addresses: group.texts('targets'),
+});
 
 const refreshOf = (fields: Fields, fallback: Millis): Millis =>
   Math.max(limits.scrape.intervalMinMs, fields.duration('refresh_interval', fallback));
@@ -70,8 +77,18 @@ function readDocker(fields: Fields, locate: Locate, { version }: Dialect): Sourc
     const name = filter.required('name');
     filters.set(name, [...(filters.get(name) ?? []), ...filter.texts('values')]);
   }
+  if (version === 2 && !fields.has('match_first_network'))
+    fields.report(
+      'note',
+      'host',
+      'a container has a target in each of its networks, as before Prometheus 2.54. If you come from 2.54 or 2.55, add "match_first_network: true"',
+    );
   return {
-    ...{ kind: 'docker', host, port: fields.count('port', 80), filters: Object.fromEntries(filters) },
+    kind: 'docker',
+    host,
+    port: fields.count('port', 80),
+    filters: Object.fromEntries(filters),
+    namesImages: version === 3,
     hostOfHostNetwork: fields.text('host_networking_host', 'localhost'),
     usesFirstNetwork: fields.flag('match_first_network', version === 3),
     http: readHttpSettings(fields, locate),
@@ -82,7 +99,7 @@ function readDocker(fields: Fields, locate: Locate, { version }: Dialect): Sourc
 export function readSources(job: Fields, context: SourceContext): SourceSettings[] {
   const { locate, environment } = context;
   const readers: Readonly<Record<string, (fields: Fields) => SourceSettings | SourceSettings[]>> = {
-    static_configs: (fields) => ({ kind: 'static', targets: readGroup(fields) }),
+    static_configs: (fields) => ({ kind: 'static', group: readGroup(fields) }),
     file_sd_configs(fields) {
       // All files are read every few seconds.
       fields.accept('refresh_interval');

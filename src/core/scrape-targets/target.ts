@@ -5,7 +5,7 @@ import { describeError } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { promqlDuration } from '../promql/literals.ts';
-import { hideSecrets, quotedAddress } from '../secrets.ts';
+import { hideSecrets, quotedAddress, SECRET_NAME } from '../secrets.ts';
 import { isLoopbackUrl } from './http-settings.ts';
 import type { Job } from './job.ts';
 import type { Dialect } from './relabel.ts';
@@ -55,8 +55,7 @@ function urlOf(job: Job, address: string, labels: ReadonlyMap<string, string>): 
 }
 
 function withoutSecrets(labels: ReadonlyMap<string, string>): TargetLabels {
-  const isSecret = (name: string) =>
-    name.startsWith(PARAM) && hideSecrets(`?${name.slice(PARAM.length)}=x`).endsWith('…');
+  const isSecret = (name: string) => name.startsWith(PARAM) && SECRET_NAME.test(name.slice(PARAM.length));
   return Object.fromEntries(
     [...labels].sort(byName).map(([name, value]) => [name, isSecret(name) ? '…' : hideSecrets(value)]),
   );

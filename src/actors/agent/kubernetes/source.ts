@@ -66,9 +66,11 @@ export async function watchKubernetes(
   async function tell(): Promise<void> {
     timer = null;
     const listed = new Map(watches.flatMap(([kind, { objects }]) => (objects === null ? [] : [[kind, objects]])));
-    const problem = watches.find(([, watched]) => watched.problem !== '')?.[1].problem ?? '';
-    if (listed.size < watches.length && problem === '') return;
-    const targets = listed.size < watches.length ? [] : await runWork(join(listed), clock, signal);
+    const failure = watches.find(([, watched]) => watched.problem !== '')?.[1].problem ?? '';
+    if (listed.size < watches.length && failure === '') return;
+    const joined = listed.size < watches.length ? null : await runWork(join(listed), clock, signal);
+    const targets = joined?.targets ?? [];
+    const problem = failure || (joined?.problem ?? '');
     const next = { targets, problem: problem && `kubernetes_sd: ${problem}` };
     const isSame = last?.targets.length === targets.length && last.targets.every((one, at) => one === targets[at]);
     if (!signal.aborted && (!isSame || last?.problem !== next.problem)) found((last = next));

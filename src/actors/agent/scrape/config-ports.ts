@@ -17,6 +17,7 @@ export interface PageOptions {
   readonly timeoutMs: Millis;
   readonly headers: Readonly<Record<string, string>>;
   readonly redirectsMax?: number | undefined;
+  readonly trustsHost?: boolean;
   readonly ca?: string | undefined;
   readonly cert?: string | undefined;
   readonly key?: string | undefined;

@@ -9,6 +9,7 @@ import {
   type Secret,
 } from '../../../core/scrape-targets/http-settings.ts';
 import { isObject } from '../../../core/is-object.ts';
+import { jsonCommentAt } from '../../../core/json-comments.ts';
 import { sizeText } from '../../../core/units.ts';
 import { describeError } from '../../../core/errors.ts';
 import type { Millis } from '../../../core/ids.ts';
@@ -31,7 +32,7 @@ export async function readJson(pieces: AsyncIterable<string>): Promise<unknown> 
     return JSON.parse(text);
   } catch {
     // The parser's message would quote the answer.
-    throw new Error('the answer is not JSON');
+    throw new Error(`the answer is not JSON${jsonCommentAt(text) < 0 ? '' : ': JSON has no comments'}`);
   }
 }
 
@@ -105,6 +106,7 @@ export function createHttpAccess(settings: HttpSettings, ports: HttpPorts): Http
     const own = await fromFiles(signal);
     yield* fetchPage(url, signal, {
       ...{ ...own, ...options, proxy: proxyFor(settings, url, environment) },
+      trustsHost: true,
       redirectsMax: settings.followsRedirects ? redirectsMax : undefined,
       headers: { ...options.headers, ...own.headers, ...(token && { authorization: await token(signal) }) },
     });

@@ -55,6 +55,8 @@ export class RunningTarget {
   #known: KnownSeries | null = null;
   #outcome = UNKNOWN;
   #refusal = '';
+  /** The reason why its last scrape could not be recorded, or ''. */
+  #failure = '';
   #isOwned: boolean;
   #scrapes = 0;
   /** Null during a scrape, and after the end. */
@@ -76,14 +78,19 @@ export class RunningTarget {
     return this.#target;
   }
 
-  /** What the brokers have refused of its last scrape, or ''. */
-  get refusal(): string {
-    return this.#refusal;
+  /** The samples of its last scrape that were left out or refused, or ''. A failed scrape has its own alert. */
+  get loss(): string {
+    const { health, lastError } = this.#outcome;
+    return (health === 'up' && lastError) || this.#refusalText || this.#failure;
+  }
+
+  get #refusalText(): string {
+    return this.#refusal && `its samples were sent, but ${this.#refusal}`;
   }
 
   get state(): TargetState {
     const { key, job, url, labels, discoveredLabels, isLoopback, intervalMs, timeoutMs } = this.#target;
-    const lastError = this.#outcome.lastError || (this.#refusal && `its samples were sent, but ${this.#refusal}`);
+    const lastError = this.#outcome.lastError || this.#refusalText;
     const target = { key, job, url, labels, discoveredLabels, isLoopback, intervalMs, timeoutMs };
     return { ...target, isOwned: this.#isOwned, ...this.#outcome, lastError };
   }
@@ -135,6 +142,7 @@ export class RunningTarget {
     // The process may have been paused, or its clock may have been set.
     const at = Math.abs(clock.now() - turn) <= slackMs ? turn : Math.floor(clock.now());
     this.#isOwned = owns?.(this.#target, at) ?? true;
+    if (!this.#isOwned) this.#failure = '';
     if (this.#isOwned) await this.#scrape(this.#target, at).catch((error: unknown) => this.#failed(error));
     else [this.#known, this.#outcome, this.#refusal] = [null, UNKNOWN, ''];
     const now = clock.now();
@@ -173,6 +181,7 @@ export class RunningTarget {
     const problems = scrape.problems.join('; ');
     const [health, lastError] = [scrape.isUp ? 'up' : 'down', scrape.hasLosses ? problems : ''] as const;
     this.#outcome = { health, lastError, lastScrapeMs: at, durationMs, samples: scrape.samples };
+    this.#failure = '';
     this.#report(problems);
   }
 
@@ -192,6 +201,7 @@ export class RunningTarget {
   }
 
   #failed(error: unknown): void {
-    if (!this.#ports.signal.aborted) this.#report(`its metrics cannot be recorded: ${describeError(error)}`);
+    this.#failure = `its metrics cannot be recorded: ${describeError(error)}`;
+    if (!this.#ports.signal.aborted) this.#report(this.#failure);
   }
 }

@@ -17,6 +17,7 @@ import type { ScrapeTargets } from '../../../core/scrape-targets/target-state.ts
 import { hideSecrets } from '../../../core/secrets.ts';
 import { toUrl } from '../../../core/url.ts';
 import type { AgentScraper } from '../agent.ts';
+import type { Loss } from '../losses.ts';
 import { createProblemLog } from '../problem-log.ts';
 import type { ConfigTargets } from './config-targets.ts';
 import { RunningTarget, type RunningTargetPorts, type ScrapedTarget } from './running-target.ts';
@@ -103,6 +104,16 @@ function follow(
   return next;
 }
 
+/** Keeps the first text of a problem while it lasts. Its figures change, and each text would be another alert that never gets to fire. */
+function steady(problems: () => readonly Loss[]): () => string {
+  let shown: Loss | undefined;
+  return () => {
+    const all = problems();
+    if (!all.some(({ key }) => key === shown?.key)) [shown] = all;
+    return shown?.reason ?? '';
+  };
+}
+
 export function startScraper(ports: ScraperPorts): Scraper {
   const { queue, hostId } = ports;
   const stopping = new AbortController();
@@ -147,11 +158,19 @@ export function startScraper(ports: ScraperPorts): Scraper {
       take(given);
   });
 
-  /** Refused samples count, too. With a token for too few hosts, not even `up` is stored, so no other alert would fire. */
-  function problem(): string {
-    const refused = [...running.values()].find(({ target, refusal }) => target.rules && refusal !== '');
-    return config?.problem() || (refused ? `${refused.target.url}: ${refused.state.lastError}` : '');
+  /** Those of the configuration count as its problems. With a token for too few hosts, not even `up` is stored, so no other alert would fire. */
+  function losses(isOfConfig: boolean): Loss[] {
+    const all = isOfConfig ? [...running.values()] : [...own, ...found].flatMap(({ key }) => running.get(key) ?? []);
+    return all
+      .filter(({ target, loss }) => loss !== '' && (target.rules !== undefined) === isOfConfig)
+      .map(({ target, loss }) => ({ key: target.key, reason: `${target.url}: ${loss}` }));
   }
+
+  const problem = (): string => config?.problem() || (losses(true)[0]?.reason ?? '');
+  const steadyProblem = steady(() => {
+    const reason = config?.problem() ?? '';
+    return reason === '' ? losses(true) : [{ key: reason.replace(/ \(and \d+ more problems?\)$|\d+/g, ''), reason }];
+  });
 
   const aboutConfig =
     config &&
@@ -161,7 +180,7 @@ export function startScraper(ports: ScraperPorts): Scraper {
         ...{ labels: { instance: instanceName(hostId) }, discoveredLabels: {} },
         ...{ intervalMs: CONFIG_SERIES_MS, timeoutMs: CONFIG_SERIES_MS },
         async *read() {
-          yield await Promise.resolve(configPage(secretsHider('')(problem()), config.externalLabels()));
+          yield await Promise.resolve(configPage(secretsHider('')(steadyProblem()), config.externalLabels()));
         },
       },
       { ...targetPorts, owns: undefined },
@@ -172,6 +191,8 @@ export function startScraper(ports: ScraperPorts): Scraper {
       const queuedRows = queue.nextSequence - queue.firstSequence;
       return { sampledRows, queuedRows, droppedRows: queue.droppedRows, ...sender.counts };
     },
+    queueLoss: () => queue.losses?.last,
+    losses: () => losses(false),
     targets: () => Array.from(running.values(), ({ state }) => state),
     dropped: () => config?.dropped() ?? [],
     configProblem: problem,

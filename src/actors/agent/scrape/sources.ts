@@ -1,18 +1,23 @@
 // The sources of targets. A new kind needs its settings (core/scrape-targets/source-settings.ts), and a case in `openSource`.
+import { isDeepStrictEqual } from 'node:util';
 import { describeError } from '../../../core/errors.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
-import { type Finding, findingText } from '../../../core/scrape-targets/config-fields.ts';
-import { targetOfRecord, targetsOfDocker, targetsOfGroups } from '../../../core/scrape-targets/found-targets.ts';
+import {
+  groupsIn,
+  targetOfRecord,
+  targetsOfDocker,
+  targetsOfGroups,
+} from '../../../core/scrape-targets/found-targets.ts';
 import { isLoopbackUrl } from '../../../core/scrape-targets/http-settings.ts';
-import type { DockerSettings, SourceSettings } from '../../../core/scrape-targets/source-settings.ts';
-import type { TargetLabels } from '../../../core/scrape-targets/target-state.ts';
-import { hideSecrets } from '../../../core/secrets.ts';
+import type { DockerSettings, Group, SourceSettings } from '../../../core/scrape-targets/source-settings.ts';
+import { withinSize } from '../../../core/scrape-targets/target-size.ts';
+import { hideSecrets, quotedAddress } from '../../../core/secrets.ts';
 import type { Clock, Timer } from '../../../streams/clock.ts';
-import { whenAborted } from '../../../streams/run-work.ts';
-import type { ConfigFiles, ConfigPorts, Found } from './config-ports.ts';
+import { runWork, whenAborted } from '../../../streams/run-work.ts';
+import type { ConfigPorts, Found } from './config-ports.ts';
 import { createHttpAccess, readJson } from './http-access.ts';
-import { parseText, readMatching, type Texts } from './load-config.ts';
+import { fileReader } from './target-files.ts';
 
 export interface TargetSource {
   /** True if only this host can reach its targets. */
@@ -40,7 +45,7 @@ function polling(
         if (signal.aborted) return;
         // After a failure, a source with a long interval must not leave its targets unscraped for that long.
         timer = clock.after(next.problem === '' ? everyMs : Math.min(everyMs, 30_000), () => void poll());
-        if (next !== last && JSON.stringify(next) !== JSON.stringify(last)) found(next);
+        if (!isDeepStrictEqual(next, last)) found(next);
         last = next;
       }
       whenAborted(signal, () => timer?.cancel());
@@ -49,51 +54,13 @@ function polling(
   };
 }
 
-/** @throws an error with the file and the line. */
-function targetsOfFile(text: Texts[number]): TargetLabels[] {
-  const [path, content] = text;
-  const findings: Finding[] = [];
-  // A program that writes a file begins by emptying it.
-  if (typeof content === 'string' && content.trim() === '' && /\.json$/i.test(path))
-    throw new Error(`${path} is empty; write [] for no targets`);
+export function foundInGroup(group: Group): Found {
   try {
-    return targetsOfGroups(path, { content: JSON.parse(content as string), lineOf: () => 1 });
-  } catch {
-    // The parser of YAML is much slower. It also reads JSON, and knows the line of a mistake.
-    const document = parseText(text, findings);
-    if (document === null) throw new Error(findings.map(findingText).join());
-    return targetsOfGroups(path, document);
+    return { targets: withinSize(targetsOfGroups([group])), problem: '' };
+  } catch (error) {
+    const first = quotedAddress(group.addresses[0] ?? '');
+    return { targets: [], problem: `the item of static_configs with ${first}: ${describeError(error)}` };
   }
-}
-
-/** Returns a function that reads the files. A broken file keeps its last targets, and costs no other file. */
-export function fileReader(pattern: string, files: ConfigFiles): () => Promise<Found> {
-  let known = new Map<string, Found & { readonly text: Texts[number][1] }>();
-  let last: Found | null = null;
-  return async () => {
-    const texts = await readMatching([pattern], files);
-    if (last !== null && texts.length === known.size && texts.every(([path, text]) => known.get(path)?.text === text))
-      return last;
-    const before = known;
-    known = new Map();
-    for (const [path, text] of texts) {
-      const earlier = before.get(path);
-      try {
-        const read = () => targetsOfFile([path, text]).map((labels) => ({ ...labels, __meta_filepath: path }));
-        known.set(path, earlier?.text === text ? earlier : { text, targets: read(), problem: '' });
-      } catch (error) {
-        // The directory itself cannot be read, so nobody knows which files are gone.
-        if (path === pattern) for (const [other, found] of before) known.set(other, found);
-        known.set(path, { text, targets: earlier?.targets ?? [], problem: describeError(error) });
-      }
-    }
-    const all = [...known.values()];
-    last = {
-      targets: all.flatMap(({ targets }) => targets),
-      problem: all.find(({ problem }) => problem)?.problem ?? '',
-    };
-    return last;
-  };
 }
 
 function dockerSource(settings: DockerSettings, ports: ConfigPorts): TargetSource {
@@ -106,7 +73,7 @@ function dockerSource(settings: DockerSettings, ports: ConfigPorts): TargetSourc
   const source = polling(ports.clock, `docker_sd ${host}`, everyMs, async (signal) => {
     const ask = (path: string) => readJson(access(base + path, signal, options));
     return {
-      targets: targetsOfDocker(settings, await ask(`/containers/json${query}`), await ask('/networks')),
+      targets: withinSize(targetsOfDocker(settings, await ask(`/containers/json${query}`), await ask('/networks'))),
       problem: '',
     };
   });
@@ -117,17 +84,19 @@ export function openSource(settings: SourceSettings, ports: ConfigPorts): Target
   const { clock } = ports;
   switch (settings.kind) {
     case 'static':
-      return { watch: (found) => found({ targets: settings.targets, problem: '' }) };
-    case 'file':
-      return polling(clock, settings.pattern, limits.scrape.filesEveryMs, fileReader(settings.pattern, ports.files));
+      return { watch: (found) => found(foundInGroup(settings.group)) };
+    case 'file': {
+      const read = fileReader(settings.pattern, ports.files, (work) => runWork(work, clock));
+      return polling(clock, settings.pattern, limits.scrape.filesEveryMs, read);
+    }
     case 'http': {
       const { url, everyMs } = settings;
       const access = createHttpAccess(settings.http, ports);
       const headers = { accept: 'application/json', 'x-prometheus-refresh-interval-seconds': String(everyMs / 1000) };
       return polling(clock, `http_sd ${url}`, everyMs, async (signal) => {
         const content = await readJson(access(url, signal, { timeoutMs: everyMs, headers }));
-        const targets = targetsOfGroups('the answer', { content, lineOf: () => 1 });
-        return { targets: targets.map((labels) => ({ ...labels, __meta_url: url })), problem: '' };
+        const groups = groupsIn('the answer', { content, lineOf: () => 1 }, true);
+        return { targets: withinSize(targetsOfGroups(groups, { __meta_url: url })), problem: '' };
       });
     }
     case 'dns': {

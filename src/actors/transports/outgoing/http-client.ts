@@ -1,7 +1,7 @@
 // The HTTP client for scrapes, remote write and notifications. `fetch` will not do: it refuses some ports, takes no proxy and no CA, and needs
 // 11 MB of memory. Checks share only the parts in this folder, because they time each phase.
 //
-// Invariant: after a redirect to another origin, no password, token, header or client certificate is sent.
+// Invariant: after a redirect to another origin, no password, token, header or client certificate is sent, unless `trustsHost` allows it.
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import { cached } from '../../../core/cached.ts';
@@ -23,6 +23,8 @@ export interface HttpOptions extends ConnectionOptions {
   readonly timeoutMs: Millis;
   /** Without it, a redirect is the response. Set it only for GET. */
   readonly redirectsMax?: number | undefined;
+  /** True if a redirect to another port or to HTTPS keeps the login, as in Prometheus. One from HTTPS to HTTP never does. */
+  readonly trustsHost?: boolean;
   /** Requests with this same object share connections. If the server has just closed one, the request is sent again. */
   readonly keepAlive?: boolean;
   /** Like `keepAlive`, for requests whose options are new each time. An unused connection stays for `idleMs`. */
@@ -40,6 +42,8 @@ export interface HttpRequest {
 export interface HttpResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
+  /** The origin that has answered, if a redirect has led there without the login; otherwise ''. */
+  readonly withoutLoginAt: string;
   /** Without its compression. Throws if it is incomplete. */
   readonly body: AsyncIterable<Buffer>;
   close(): void;
@@ -48,6 +52,7 @@ export interface HttpResponse {
 export class HttpTimeout extends Error {}
 
 interface Answered extends Pick<Exchange, 'response'> {
+  readonly withoutLoginAt?: string;
   close(): void;
 }
 
@@ -109,20 +114,28 @@ async function send(request: HttpRequest, options: HttpOptions, signal: AbortSig
   }
 }
 
+const isUsualHeader = ([name]: readonly [string, string]): boolean => /^accept(?:-encoding)?$/i.test(name);
+
+const hasLogin = ({ username, password }: URL, { bearerToken, basicAuth, cert, headers = {} }: HttpOptions): boolean =>
+  Boolean(username || password || bearerToken || basicAuth || cert) ||
+  Object.entries(headers).some((header) => !isUsualHeader(header) && !/^x-prometheus-/i.test(header[0]));
+
 async function follow(request: HttpRequest, options: HttpOptions, signal: AbortSignal): Promise<Answered> {
   const { ca, insecure, proxy, connectHeaders, tlsVersion, timeoutMs, redirectsMax } = options;
   const first = toUrl(request.url);
   let url = first;
   for (let redirects = 0; ; redirects++) {
-    const isHome = url.origin === first.origin;
+    const isSameHost = url.hostname === first.hostname && (url.protocol === 'https:' || first.protocol === 'http:');
+    const isHome = url.origin === first.origin || (options.trustsHost === true && isSameHost);
     if (isHome) [url.username, url.password] = [first.username, first.password];
-    const headers = Object.entries(options.headers ?? {}).filter(([name]) => /^accept(?:-encoding)?$/i.test(name));
+    const headers = Object.entries(options.headers ?? {}).filter(isUsualHeader);
     const allowed = isHome
       ? options
       : { ca, insecure, proxy, connectHeaders, tlsVersion, timeoutMs, headers: Object.fromEntries(headers) };
     const answered = await send({ ...request, url: url.href }, allowed, signal);
     const { statusCode = 0, headers: received } = answered.response;
-    if (redirectsMax === undefined || !REDIRECTS.has(statusCode) || received.location === undefined) return answered;
+    if (redirectsMax === undefined || !REDIRECTS.has(statusCode) || received.location === undefined)
+      return { ...answered, withoutLoginAt: !isHome && hasLogin(first, options) ? url.origin : '' };
     answered.close();
     const next = redirectOf(received.location, url);
     if (next === null) throw new Error('it redirects to something other than HTTP');
@@ -173,8 +186,8 @@ export async function httpRequest(request: HttpRequest, options: HttpOptions): P
   }
 
   answered = await follow(request, options, signal).catch(failed);
-  const { response } = answered;
-  return { status: response.statusCode ?? 0, headers: response.headers, body: body(), close };
+  const { response, withoutLoginAt = '' } = answered;
+  return { status: response.statusCode ?? 0, headers: response.headers, withoutLoginAt, body: body(), close };
 }
 
 /** Reads only the first bytes of a body. Never rejects, because the status decides even if the rest is cut off. */

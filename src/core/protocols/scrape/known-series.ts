@@ -2,6 +2,7 @@
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
 import type { PromqlType } from '../../prometheus/series.ts';
+import { sizeText } from '../../units.ts';
 import { readSeries } from './exposition.ts';
 
 /** A name or a value of a label. All series of a service share it. */
@@ -27,9 +28,10 @@ export interface Series {
   /** Its last spelling on the page. */
   text: string;
   type: PromqlType;
-  /** The number of the last scrape that had it, and the time of its last sample there. */
+  /** The number of the last scrape that had it, and the time and the value of its last sample there. */
   scrape: number;
   readAt: Millis;
+  value: number;
   /** The time of the last sample that was recorded. */
   recordedAt: Millis | null;
   /** True if it gets a stale marker when it disappears. */
@@ -49,7 +51,7 @@ export interface LabelRules {
   relabel(labels: Map<string, string>): string | null;
 }
 
-const { labelsMax, wordsMax } = limits.scrape;
+const { labelsMax, labelsSizeMax, wordsMax } = limits.scrape;
 
 const BOUNDS: Partial<Record<PromqlType, string>> = { histogram: 'le', summary: 'quantile' };
 
@@ -73,6 +75,7 @@ export class KnownSeries {
   #rules: LabelRules | undefined;
   #nextWord = 0;
   #labels = 0;
+  #size = 0;
 
   /** @param added labels that every series gets. */
   constructor(added: Readonly<Record<string, string>>) {
@@ -98,6 +101,7 @@ export class KnownSeries {
   /** The reason why a page may add no more series; null if it may. */
   get refusal(): string | null {
     if (this.#labels > labelsMax) return `the series before it have more than ${labelsMax} labels`;
+    if (this.#size > labelsSizeMax) return `the labels before it take more than ${sizeText(labelsSizeMax)}`;
     return this.#words.size > wordsMax
       ? `the labels before it have more than ${wordsMax} different names and values`
       : null;
@@ -180,6 +184,7 @@ export class KnownSeries {
   forget(series: Series): void {
     const { key, words } = series;
     this.#labels -= words.length / 2;
+    this.#size -= series.size;
     this.#byKey.delete(key);
     this.#forgetText(series);
     for (const word of words) if (--word.uses === 0) this.#words.delete(word.text);
@@ -192,6 +197,7 @@ export class KnownSeries {
       word.uses++;
       size += word.text.length;
     }
+    this.#size += size;
     const series: Series = {
       key,
       name,
@@ -202,6 +208,7 @@ export class KnownSeries {
       type: 'unknown',
       scrape: 0,
       readAt: 0,
+      value: Number.NaN,
       recordedAt: null,
       isMarked: false,
     };

@@ -18,6 +18,7 @@ import { readNumber, readSample, readTypes } from './exposition.ts';
 import type { KnownSeries, LabelRules, Series } from './known-series.ts';
 
 const { futureMaxMs, pastMaxMs } = limits.frames;
+const { linesMax } = limits.scrape;
 const SHOWN = 100;
 
 /** Units of work (core/work.ts) in an agent, which runs without optimized code. */
@@ -94,6 +95,7 @@ export class Scrape {
   /** The last series since the last comment with a type. The next one usually has its name, and so its type. */
   #previous: Series | null = null;
   #size = 0;
+  #lines = 0;
   #typesSize = 0;
   /** The beginning of a line that continues in the next piece. */
   #rest = '';
@@ -117,11 +119,12 @@ export class Scrape {
 
   /** True if samples of the page are missing. */
   get hasLosses(): boolean {
-    return !this.isUp || this.isCut || this.#wrong.count + this.#surplus > 0;
+    return !this.isUp || this.isCut || this.#wrong.count + this.#repeated.count + this.#surplus > 0;
   }
 
   /** True if the page is larger than the limit. Its remaining pieces are not needed. */
   get isCut(): boolean {
+    if (this.#lines > linesMax) return true;
     return this.#size > Math.min(this.#options.limits.pageSizeMax, this.#options.rules?.sizeLimit ?? Infinity);
   }
 
@@ -132,6 +135,9 @@ export class Scrape {
     // A line that is too long needs no more of its text to be refused.
     lines[0] = this.#rest.length > lineSizeMax ? this.#rest : this.#rest + lines[0];
     this.#rest = lines.pop() ?? '';
+    this.#lines += lines.length;
+    // The timeout does not count the time in which the agent reads, and empty lines reach the limit of the size only after minutes.
+    if (this.#lines > linesMax) return this.fail(`it has more than ${linesMax} lines`);
     yield* each(lines, LINE_UNITS, (line) => this.#readLine(line));
   }
 
@@ -273,7 +279,11 @@ export class Scrape {
   #add(series: Series, time: Millis | null, value: number, line: string): void {
     const { number, at } = this.#options;
     // OpenMetrics allows several samples of a series, if their timestamps ascend.
-    if (series.scrape === number && (time ?? at) <= series.readAt) return this.#repeated.add(line);
+    if (series.scrape === number && (time ?? at) <= series.readAt) {
+      const isSame = (time ?? at) === series.readAt && Object.is(value, series.value);
+      return isSame ? undefined : this.#repeated.add(line);
+    }
+    series.value = value;
     if (series.scrape === 0) this.#added++;
     series.scrape = number;
     series.readAt = time ?? at;

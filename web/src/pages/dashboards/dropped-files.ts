@@ -1,6 +1,7 @@
 // Reads the dashboards in a file that a user has dropped: ours in YAML or JSON, or Grafana's, which a broker translates.
 import { isOfGrafana } from '../../../../src/core/dashboards/grafana/json.ts';
 import { isObject } from '../../../../src/core/is-object.ts';
+import { jsonCommentAt } from '../../../../src/core/json-comments.ts';
 import { type Json, messageOf, request } from '../../parts/api.ts';
 
 /** Far above the largest public dashboards, and low enough that a wrong file does not stop the page. */
@@ -15,6 +16,7 @@ async function documentsIn(text: string): Promise<unknown[]> {
   try {
     return [JSON.parse(text)].flat();
   } catch {
+    if (jsonCommentAt(text) >= 0) throw new Error('JSON has no comments; remove those in this file');
     const { parseAllDocuments } = await import('yaml');
     // As in the command, our values stay texts as they were typed. Grafana's JSON with a comma too many needs its numbers.
     const schema = /schemaVersion|templating|gridPos/.test(text) ? 'core' : 'failsafe';
