@@ -29,6 +29,12 @@ test('the founders wait for each other before they found the cluster; after a ti
   await cluster.advance(9_000);
   assert.is(cluster.broker(one).view.status().clusterId, null);
   assert.ok(cluster.broker(one).health().reasons.includes('waiting for the other founders'));
+  const { brokers } = cluster.broker(one).view.status();
+  assert.equal(
+    brokers.flatMap(({ storageUncertain }) => storageUncertain),
+    [],
+    'no disk was lost',
+  );
   cluster.start(three);
   await cluster.until('all are ready', ready(cluster, cluster.ids), 2_000);
   assert.not(cluster.warnings.some((warning) => /founded a new cluster without/.test(warning)));

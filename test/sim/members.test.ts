@@ -143,4 +143,47 @@ test('the reason is clear when a broker cannot be added or removed', async () =>
   );
 });
 
+/** Runs until the condition holds. Returns all that any broker has said about lost disks meanwhile. */
+async function lossesUntil(cluster: World, isDone: () => boolean): Promise<string[]> {
+  const said = new Set<string>();
+  await cluster.until(
+    'the change is over',
+    () => {
+      for (const broker of [1, 2, 3, 4].map(id).filter((each) => cluster.isRunning(each))) {
+        const { view, health } = cluster.broker(broker);
+        for (const node of view.nodes())
+          if (node.storageUncertain.length > 0 || node.role === 'storageUncertain') said.add(`status: ${node.id}`);
+        if (/disk/.test(health().reasons.join())) said.add(`readyz: ${broker}`);
+      }
+      return isDone();
+    },
+    120_000,
+  );
+  return [...said, ...cluster.warnings.filter((text) => /disk/.test(text))].sort();
+}
+
+test('a new replica has not lost its disk, and a broker with an empty directory has', async () => {
+  const latency = { networkMs: 10, syncMs: 10 };
+  const cluster = createWorld({ brokers: 3, shards: 4, replicas: 3, seed: 5, joiners: 1, latency });
+  for (const broker of cluster.ids) cluster.start(broker);
+  await cluster.until('all are ready', () => cluster.ids.every((broker) => cluster.broker(broker).health().ready));
+  const isSettled = (brokers: number) => () => {
+    const status = cluster.broker(id(1)).view.status();
+    const holders = new Set(status.shards.flatMap(({ replicas }) => replicas));
+    return holders.size === brokers && status.shards.every(({ moving }) => moving === undefined);
+  };
+  await cluster.join(id(4), id(1));
+  assert.deepEqual(await lossesUntil(cluster, () => cluster.broker(id(4)).groups.length > 1), []);
+  cluster.crash(id(4));
+  cluster.start(id(4));
+  assert.deepEqual(await lossesUntil(cluster, isSettled(4)), []);
+  void cluster.broker(id(1)).admin.removeBroker(id(4));
+  assert.deepEqual(await lossesUntil(cluster, () => cluster.left.includes(id(4))), []);
+
+  cluster.crash(id(2));
+  cluster.start(id(2), { fresh: true });
+  const losses = await lossesUntil(cluster, () => cluster.broker(id(2)).health().ready);
+  assert.deepEqual(losses, ['readyz: broker-2', 'status: broker-2']);
+});
+
 test.run();

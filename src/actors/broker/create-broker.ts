@@ -40,7 +40,6 @@ import { createPeers } from '../peers/create-peers.ts';
 import type { Peers } from '../peers/peers.ts';
 import { splitPeerMessages } from '../peers/peer-messages.ts';
 import { createRaftGroups } from '../peers/raft-groups.ts';
-import { isVoterIn } from '../../machines/raft/membership.ts';
 import { isLinked } from '../peers/relay.ts';
 import { createRequestHandler } from './request-handler.ts';
 import { createRpc } from '../peers/rpc.ts';
@@ -301,11 +300,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
   const lostDisks = createLostDisks({
     self: id,
     groups: raft.groups,
-    isJoining(group) {
-      // A claim is what the shard's leader announces to the other brokers (shard/placement/shard-leaders.ts).
-      const claim = group === 'control' ? null : leads.claimOf(groupNumber(group) - 1);
-      return claim !== null && !isVoterIn(claim.configuration.configuration, id);
-    },
+    claimOf: (shard) => leads.claimOf(shard),
     changes: merge(control.raft.statusChanges, shardChanges),
     peers,
     isFounded,

@@ -65,8 +65,8 @@ export function createClusterView({
   /** The role of a broker in the control group, as far as this broker knows. */
   function roleOf(id: BrokerId): string {
     const { role, leader, configuration } = control.raft.status;
-    if (id === self) return role;
-    if (id === leader) return 'leader';
+    if (id === self && role !== 'storageUncertain') return role;
+    if (id === leader && id !== self) return 'leader';
     if (lostDisks.uncertainOf(id).includes('control')) return 'storageUncertain';
     if (isVoterIn(configuration.configuration, id)) return 'follower';
     return isMemberOf(configuration.configuration, id) ? 'learner' : 'none';

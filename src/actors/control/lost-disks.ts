@@ -1,14 +1,16 @@
 // Tracks which brokers lost their disks, or part of their logs, and in which groups (machines/raft/repair.ts). Each broker tells the
 // others about itself, so that any of them can explain why a group has stopped.
 import type { Observable } from 'rxjs';
-import type { BrokerId, GroupId } from '../../core/ids.ts';
+import { type BrokerId, type GroupId, groupNumber } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { shortList } from '../../core/units.ts';
+import { isVoterIn } from '../../machines/raft/membership.ts';
 import { consume } from '../../streams/channel.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { UncertainGroups } from '../../streams/envelope.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
 import type { Peers } from '../peers/peers.ts';
+import type { ShardLeaders } from '../shard/placement/shard-leaders.ts';
 import { oncePerTurn, repeat } from '../../streams/repeat.ts';
 
 export interface LostDisks {
@@ -26,8 +28,8 @@ export interface LostDisks {
 export interface LostDisksPorts {
   readonly self: BrokerId;
   readonly groups: ReadonlyMap<GroupId, RaftGroup>;
-  /** True if the shard's leader does not list this broker as a voter, as for a new replica. Then its uncertain storage is no loss. */
-  readonly isJoining: (group: GroupId) => boolean;
+  /** A claim is what the shard's leader announces to the other brokers. */
+  readonly claimOf: ShardLeaders['claimOf'];
   /** Emits when the role of a group may have changed. */
   readonly changes: Observable<unknown>;
   readonly peers: Pick<Peers, 'send' | 'views'>;
@@ -50,12 +52,20 @@ export function createLostDisks(ports: LostDisksPorts): LostDisks {
     [...groups.values()].filter(({ status }) => status.role === 'storageUncertain').map(({ id }) => id);
   const message = (): UncertainGroups => ({ kind: 'uncertainGroups', uncertain: ownUncertain() });
   const uncertainOf = (broker: BrokerId): readonly GroupId[] =>
-    broker === self ? ownUncertain() : (uncertainOfOthers.get(broker) ?? []);
+    (broker === self ? ownUncertain() : (uncertainOfOthers.get(broker) ?? [])).filter((id) => votesIn(id, broker));
+
+  /** A new replica is uncertain, too, but it gets its vote only after that has ended. So only a voter has lost anything. */
+  function votesIn(group: GroupId, broker: BrokerId): boolean {
+    // An empty replica does not know the real voters until the leader has reached it.
+    const claim = group === 'control' ? null : ports.claimOf(groupNumber(group) - 1);
+    const known = claim?.configuration ?? groups.get(group)?.status.configuration;
+    return known !== undefined && isVoterIn(known.configuration, broker);
+  }
 
   /** The voters of a group that lost their disks, if too few others are left to repair them. */
   function lostVotersOf({ id, status }: RaftGroup): readonly BrokerId[] {
     // A new replica does not know the real voters until the leader has reached it.
-    if (ports.isJoining(id)) return [];
+    if (status.role === 'storageUncertain' && !votesIn(id, self)) return [];
     // An uncertain member takes part in no election, so the leader that it names may be an old one.
     if (status.leader !== null && status.role !== 'storageUncertain') return [];
     const { voters, outgoing } = status.configuration.configuration;
@@ -100,12 +110,9 @@ export function createLostDisks(ports: LostDisksPorts): LostDisks {
   const checkTimer = repeat(clock, limits.peers.beatMs, check);
 
   return {
-    uncertainOf,
+    uncertainOf: (broker) => (isFounded() ? uncertainOf(broker) : []),
     reasons() {
-      // A replica that is not a member yet has lost nothing.
-      const lostGroups = ownUncertain().filter(
-        (id) => groups.get(id)?.members.includes(self) === true && !ports.isJoining(id),
-      );
+      const lostGroups = uncertainOf(self);
       if (lostGroups.length === 0 && groups.get('control')?.status.leader !== null) return [];
       if (!isFounded()) return lostGroups.length === 0 ? [] : ['waiting for the other founders'];
       const waiting = `the disk of ${self} was lost or damaged: the leaders of ${shortList(lostGroups, NAMED_MAX)} are repairing it`;
