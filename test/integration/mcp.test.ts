@@ -117,6 +117,26 @@ test('an answer about 1,000 hosts is cut, says how to narrow it, and can be cont
   assert.is(seen.size, 1_000);
 });
 
+test('an answer that is empty because of its time says so', async () => {
+  const metric = 'system.memory.utilization';
+  const query = 'system_memory_utilization_ratio';
+  const range = { start: '2023-10-01T00:00:00Z', end: '2023-10-01T00:10:00Z' };
+  const calls = {
+    promql: { query, time: range.start },
+    promql_range: { query, ...range },
+    metric_names: range,
+    top_hosts: { metric, ...range },
+    top_programs: range,
+    what_changed: { hosts: 'web-1', ...range },
+  };
+  for (const [name, given] of Object.entries(calls)) {
+    const { data } = await call(name, given);
+    assert.match(data.hint ?? '', 'before all data', `${name}: ${JSON.stringify(data)}`);
+  }
+  assert.match((await call('promql', { query, time: '2099-01-01T00:00:00Z' })).data.hint, 'in the future');
+  assert.match((await call('promql', { query: 'no_such_name' })).data.hint, 'No series matches');
+});
+
 test('a long series is thinned out, and keeps its peak', async () => {
   const range = { start: '2026-01-01T00:00:00Z', end: '2026-01-01T01:00:00Z', step: '1s' };
   const { data } = await call('promql_range', { query: 'time() % 3600 == bool 7', ...range });

@@ -11,7 +11,8 @@ import type { Parameter } from '../api/table/entry.ts';
 import { entryOf } from '../api/table/routes.ts';
 import type { McpPorts } from './mcp-route.ts';
 import { shortAnswer, shortError } from './short-answer.ts';
-import type { Tool } from './tools.ts';
+import { type SamplesTest, timeHint } from './time-hint.ts';
+import { METRIC_NAMES, type Tool } from './tools.ts';
 
 const { resultBytesMax, searchLengthMax } = limits.mcp;
 
@@ -113,11 +114,23 @@ async function askRoute(
   throw new VedetteError('FAILED_PRECONDITION', message ?? `a broker answered with the status ${status}`);
 }
 
+const samplesTest =
+  (ports: McpPorts, signal?: AbortSignal): SamplesTest =>
+  async (startMs, endMs) => {
+    const range = new URLSearchParams({ start: String(startMs / 1000), end: String(endMs / 1000), limit: '1' });
+    // If this fails, the answer is only without its hint.
+    const answer = await askRoute(ports, METRIC_NAMES, range, signal).catch(() => null);
+    return answer === null || METRIC_NAMES.view(answer as never).results.length > 0;
+  };
+
 /** A failure is a result, too, because clients do not show errors of the protocol to the model. */
 export async function callTool(ports: McpPorts, tool: Tool, given: unknown, signal?: AbortSignal): Promise<object> {
   try {
     const [values, now] = [readArguments(tool, given), ports.clock.now()];
-    const view = tool.view((await askRoute(ports, tool, queryOf(tool, values, now), signal)) as never);
+    const query = queryOf(tool, values, now);
+    const found = tool.view((await askRoute(ports, tool, query, signal)) as never);
+    const hint = found.results.length === 0 ? await timeHint(query, now, samplesTest(ports, signal)) : null;
+    const view = hint === null ? found : { ...found, hint };
     const page = { search: values.get('search') ?? '', offset: Number(values.get('offset')) };
     return { content: [{ type: 'text', text: shortAnswer(view, { ...page, narrow: tool.narrow, now }) }] };
   } catch (error) {

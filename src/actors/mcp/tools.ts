@@ -65,6 +65,14 @@ function seriesView({ data, warnings, infos }: Answer<'GET /prometheus/api/v1/qu
 const FEWER_SERIES = 'Select by labels, or aggregate with sum by (…) or topk(10, …).';
 const FEWER_RANKS = 'Use a smaller k, or name some hosts.';
 
+export const METRIC_NAMES = tool('metric_names', 'GET /prometheus/api/v1/label/{name}/values', {
+  hint: 'The label is `__name__`, so these are the names of the metrics for PromQL.',
+  params: { name: '__name__' },
+  takes: ['match[]', 'start', 'end'],
+  narrow: 'Use search, such as "disk", or match, such as {job="node"}.',
+  view: ({ data, warnings }) => ({ warnings, results: data }),
+});
+
 export const TOOLS: readonly Tool[] = [
   tool('hosts', 'GET /api/v1/hosts', {
     hint: 'Those in trouble come first.',
@@ -158,11 +166,5 @@ export const TOOLS: readonly Tool[] = [
     narrow: `${FEWER_SERIES} A longer step helps, too.`,
     view: seriesView,
   }),
-  tool('metric_names', 'GET /prometheus/api/v1/label/{name}/values', {
-    hint: 'The label is `__name__`, so these are the names of the metrics for PromQL.',
-    params: { name: '__name__' },
-    takes: ['match[]', 'start', 'end'],
-    narrow: 'Use search, such as "disk", or match, such as {job="node"}.',
-    view: ({ data, warnings }) => ({ warnings, results: data }),
-  }),
+  METRIC_NAMES,
 ];
