@@ -177,6 +177,16 @@ export const limits = {
     partValuesMin: 128 * KIB,
     /** An import pauses while the values of this many large files of a shard wait to be written. So it keeps at most 1 GB in the log. */
     importWaitingParts: 2,
+    /** An import or a backfill is refused once the files of a broker take this share of `--retention-bytes`. The rest is for live samples. */
+    oldSamplesShare: 0.8,
+    /** It pauses while the samples that are not in files yet could, without any compression, fill more than this share. */
+    unwrittenShare: 0.95,
+    /** Meanwhile, the brokers are asked for their sizes at this interval, and have this long to answer. */
+    roomMs: 1_000,
+    /** After this time, a broker that answers is taken to count the samples that a quorum has acknowledged. */
+    roomLagMs: 2_000,
+    /** `history-removed-early` fires for this long after a removal. A merged file has up to a day, so removals may be a day apart. */
+    removedEarlyMs: 25 * 60 * 60_000,
     /** The size of a message with rows for the history process. Encoding one holds the broker for a few milliseconds. */
     chunkBytes: 1 * MIB,
     /**

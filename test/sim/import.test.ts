@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { StartChange, World, WorldOptions } from '../../scenarios/engine/world/world.ts';
 import { FEATURES } from '../../src/core/control/features.ts';
-import { describeError, unavailable } from '../../src/core/errors.ts';
+import { describeError, unavailable, type VedetteError } from '../../src/core/errors.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { prometheus } from '../../src/core/proto.ts';
 import { DAY_MS, HOUR_MS } from '../../src/core/units.ts';
@@ -32,10 +32,14 @@ async function started(options: Partial<WorldOptions> = {}, change: StartChange 
   return world;
 }
 
-function importUp(world: World, instance: string, times: readonly number[], at = 0) {
+function bodyOf(instance: string, times: readonly number[]): Uint8Array {
   const labels = Object.entries({ __name__: 'up', instance, job: 'node' }).map(([name, value]) => ({ name, value }));
   const samples = times.map((timestamp) => ({ timestamp, value: 1 }));
-  const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries: [{ labels, samples }] }).finish());
+  return SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries: [{ labels, samples }] }).finish());
+}
+
+function importUp(world: World, instance: string, times: readonly number[], at = 0) {
+  const body = bodyOf(instance, times);
   return answerOf(world, 'the import', world.broker(door(world, at)).service.import({ body }, CALL));
 }
 
@@ -126,6 +130,102 @@ test('it waits while files cannot be written, and live samples do not', async ()
   isBroken = false;
   await world.until('the files are written', () => world.parts(world.ids[0] as BrokerId).length >= 2, 120_000);
   assert.is((await send(round)).stored, 50_000);
+});
+
+const MB = 1024 ** 2;
+
+/** Three brokers, of which only the last has a size limit. In a simulation, a sample takes 8 bytes. */
+function startedWithLimit(bytesMax: number): Promise<World> {
+  let opened = 0;
+  return started({
+    aroundHistory(store) {
+      const limit = ++opened >= 3 ? bytesMax : Number.POSITIVE_INFINITY;
+      return { ...store, retention: { rawMs: 30 * DAY_MS, minuteMs: 400 * DAY_MS, bytesMax: limit } };
+    },
+  });
+}
+
+const bytesAt = (world: World, id: BrokerId): number =>
+  8 * world.parts(id).reduce((sum, { samples }) => sum + samples.flatMap(({ values }) => [...values]).length, 0);
+
+const secondsFrom = (startMs: number, length: number): number[] =>
+  Array.from({ length }, (_, at) => startMs + 1_000 * at);
+
+/** Imports up to 2.4 MB, and waits when it is told to, as the command does. Returns the error that has ended it. */
+async function importUntilRefused(world: World, instance: string, at: number): Promise<string> {
+  const startMs = world.clock.now() - 9 * DAY_MS;
+  for (let sent = 0, attempts = 0; sent < 300_000 && attempts < 100; attempts++) {
+    const error = await importUp(world, instance, secondsFrom(startMs + 1_000 * sent, 5_000), at).then(
+      () => null,
+      (thrown: VedetteError) => thrown,
+    );
+    if (error === null) sent += 5_000;
+    else if (error.code === 'UNAVAILABLE') await world.advance(10_000);
+    else return error.message;
+  }
+  return 'it was not refused';
+}
+
+test('it stops before the size limit of any broker is reached, and so does a second one', async () => {
+  const world = await startedWithLimit(MB);
+  const limited = world.ids[2] as BrokerId;
+  for (const at of [0, 1]) {
+    assert.match(await importUntilRefused(world, `web-${at}`, at), new RegExp(`${limited} .* --retention-bytes`));
+    await world.advance(100_000);
+    assert.ok(bytesAt(world, limited) > 0.75 * MB && bytesAt(world, limited) < MB, `${bytesAt(world, limited)} bytes`);
+  }
+});
+
+test('it does not run ahead of a broker with a size limit that has gone down', async () => {
+  const world = await startedWithLimit(MB);
+  const limited = world.ids[2] as BrokerId;
+  await importUp(world, 'web-1', [world.clock.now() - 10 * DAY_MS]);
+  world.crash(limited);
+  await world.advance(5_000);
+  let refusal = '';
+  for (let round = 0; round < 30 && refusal === ''; round++) {
+    const times = secondsFrom(world.clock.now() - 9 * DAY_MS + round * 2 * HOUR_MS, 5_000);
+    refusal = await importUp(world, 'web-1', times).then(() => '', describeError);
+    await world.advance(3_000);
+  }
+  assert.match(refusal, `${limited} does not answer`);
+});
+
+test('a backfill by remote write is refused when the history is nearly full, and live samples are not', async () => {
+  const world = await startedWithLimit(MB);
+  const { admin, service } = world.broker(door(world, 0));
+  await answerOf(world, 'the setting', admin.setConfig(0, { 'frames.pastMaxMs': 7 * DAY_MS }));
+  const backfill = (instance: string) => {
+    const body = bodyOf(instance, [world.clock.now() - 3 * DAY_MS, world.clock.now()]);
+    return answerOf(world, 'the write', service.write({ body }, CALL));
+  };
+  assert.is((await backfill('early')).stored, 2);
+  await importUntilRefused(world, 'web-1', 0);
+  const { stored, rejected, reason } = await backfill('late');
+  assert.equal([stored, rejected], [1, 1]);
+  assert.match(reason ?? '', '--retention-bytes');
+});
+
+test('an alert says that the size limit removes samples early, and ordinary expiry is quiet', async () => {
+  let removedEarlyAtMs = 0;
+  const world = await started({
+    brokers: 1,
+    replicas: 1,
+    ownRows: true,
+    retentionMs: HOUR_MS,
+    aroundHistory: (store) => ({ ...store, usage: () => ({ ...store.usage(), removedEarlyAtMs }) }),
+  });
+  await write(world, 'web-1', world.clock.now() - 3 * HOUR_MS, [['up', 1]]);
+  await importUp(world, 'web-1', [world.clock.now() - 3 * DAY_MS]);
+  await world.advance(130_000);
+  const aboutHistory = () => firing(world).filter((alert) => alert.startsWith('history'));
+  assert.equal(aboutHistory(), []);
+  removedEarlyAtMs = world.clock.now();
+  await world.advance(60_000);
+  assert.equal(aboutHistory(), [`history-removed-early vedette/${world.ids[0]}`]);
+  removedEarlyAtMs -= 2 * DAY_MS;
+  await world.advance(130_000);
+  assert.equal(aboutHistory(), []);
 });
 
 test.run();

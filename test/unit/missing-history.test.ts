@@ -259,4 +259,25 @@ test('the disk counts as full when the log refuses writes', async () => {
   assert.is(Math.round(store.timeUntilFull(START + 3 * HOUR_MS) / DAY_MS), 2);
 });
 
+test('a broker remembers that the size limit has removed files early, until the limit is raised', async () => {
+  const retention = { ...FOREVER, rawMs: 2 * HOUR_MS, bytesMax: 6 * ROWS.length };
+  const broker = await createBroker(retention).write(1, 2, 3, 4);
+  await broker.store.tidy(START + 4 * HOUR_MS);
+  assert.is(broker.store.files(0, 'raw').length, 2);
+  assert.is(broker.store.usage().removedEarlyAtMs, 0, 'these files have expired');
+  await broker.write(5);
+  await broker.store.tidy(START + 5 * HOUR_MS - 60_000);
+  assert.is(broker.store.usage().removedEarlyAtMs, START + 5 * HOUR_MS - 60_000);
+  assert.is(broker.restart().usage().removedEarlyAtMs, START + 5 * HOUR_MS - 60_000);
+  retention.bytesMax *= 2;
+  assert.is(broker.restart().usage().removedEarlyAtMs, 0);
+});
+
+test('a shard that moves away takes no room from those that stay', async () => {
+  const { store } = await createBroker({ ...FOREVER, bytesMax: 4 * ROWS.length }).write(1, 2);
+  await store.store(1, { first: 1, last: 10 }, async () => null);
+  await store.tidy(START + 2 * HOUR_MS, START + 2 * HOUR_MS, (shard) => shard === 0);
+  assert.equal([store.files(0, 'raw').length, store.files(1, 'raw').length], [2, 1]);
+});
+
 test.run();

@@ -43,6 +43,7 @@ import { isMeasured, timeAt } from '../../../src/core/series/sample-record.ts';
 import { pack } from '../../../src/core/series-codec.ts';
 import { timeUntilFull } from '../../../src/core/history/growth.ts';
 import type { SizedFile } from '../../../src/core/history/merge-plan.ts';
+import type { Usage } from '../../../src/core/history/retention.ts';
 import type { HostId, LogIndex, Millis, ShardId } from '../../../src/core/ids.ts';
 import { limits } from '../../../src/core/limits.ts';
 import { matchSeries } from '../../../src/core/names.ts';
@@ -113,6 +114,12 @@ function sizedFileOf(part: StoredPart): SizedFile[] {
   const bytes = 8 * blocks.reduce((sum, block) => sum + valueCountOf(block), 0);
   return [{ name: '', first: part.first, last: part.last, checksum: 0, fromMs, toMs, bytes }];
 }
+
+const usageOf = (parts: readonly StoredPart[]): Usage => ({
+  bytes: parts.flatMap(sizedFileOf).reduce((sum, { bytes }) => sum + bytes, 0),
+  removedBeforeMs: Math.max(0, ...parts.flatMap(({ expiredMs }) => (expiredMs === undefined ? [] : expiredMs + 1))),
+  removedEarlyAtMs: 0,
+});
 
 const starts = new WeakMap<StoredPart, Millis>();
 const startOf = (part: StoredPart): Millis => sizedFileOf(part)[0]?.fromMs ?? 0;
@@ -245,10 +252,7 @@ export function createMemoryHistory(
     },
     missing: () => ({ damaged: [], accepted: [], expired: null }),
     acceptLoss: async () => 0,
-    usage: () => ({
-      bytes: parts.flatMap(sizedFileOf).reduce((sum, { bytes }) => sum + bytes, 0),
-      removedBeforeMs: Math.max(0, ...parts.flatMap(({ expiredMs }) => (expiredMs === undefined ? [] : expiredMs + 1))),
-    }),
+    usage: () => usageOf(parts),
     timeUntilFull(now) {
       const retention = { rawMs: retentionMs, minuteMs: retentionMs, bytesMax: Number.POSITIVE_INFINITY };
       const roomBytes = freeBytes() - limits.log.reserveBytes;

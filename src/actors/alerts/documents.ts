@@ -31,6 +31,7 @@ const FORMAT_OF_RULE: ReadonlyMap<string, Feature> = new Map<string, Feature>([
   ['disk-damaged', 'built-in-alerts'],
   ['history-fills-disk', 'built-in-alerts'],
   ['history-missing', 'built-in-alerts'],
+  ['history-removed-early', 'release-0.4'],
   ['oom-kill', 'built-in-alerts'],
   ['rule-failing', 'built-in-alerts'],
   ['samples-dropped', 'release-0.4'],

@@ -234,6 +234,12 @@ function historyMetrics(figures: HistoryFigures): readonly Metric[] {
       'Days until the history fills its disk, if it grows as in the last day. At most 30.',
       daysUntilFull,
     ],
+    [
+      'vedette_history_removed_early',
+      'gauge',
+      '1 if --retention-bytes has removed files before their time in the last 25 hours, and was not raised since.',
+      Number(figures.isRemovingEarly),
+    ],
   ];
 }
 

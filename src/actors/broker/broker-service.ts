@@ -64,10 +64,15 @@ export interface BrokerServicePorts {
 
 export type BrokerService = ReturnType<typeof createBrokerService>;
 
-function createIntakes(ports: Omit<BrokerServicePorts, 'clusterEvents'>, router: Gatherer) {
+function createIntakes(
+  ports: Omit<BrokerServicePorts, 'clusterEvents'>,
+  router: Gatherer,
+  room: BrokerIntakePorts['room'],
+) {
   const { broker, directory, stops, queue, config, takesImports } = ports;
   const common: BrokerIntakePorts = {
     ...{ router, queue, config, clock: broker.clock, heapBytes: broker.heapBytes },
+    room,
     address: broker.grpcAddress,
     shardOf: (host) => directory.shardOf(host),
     intern: ports.schemas.intern,
@@ -91,7 +96,6 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
   const ingest = stops.add(
     createIngest({ ...common, schemas, queue, pacing, random: random.fork('ingest'), config, recentWaitMs }),
   );
-  const { samples, imports } = createIntakes({ ...ports, broker, directory, config }, ingest);
   const history =
     broker.history === undefined
       ? null
@@ -103,6 +107,7 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
           random: random.fork('history'),
         });
   stops.add(history);
+  const { samples, imports } = createIntakes({ ...ports, broker, directory, config }, ingest, history);
   const storage = stops.add(createBrokerStorage({ ...broker, redis: broker.redis ?? null, directory, readers }));
   const reader = createReader({
     budget,

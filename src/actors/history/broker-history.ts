@@ -16,6 +16,7 @@ import type { ShardReaders } from '../shard/shard-readers.ts';
 import type { Shard } from '../shard/shard.ts';
 import { createFileExchange, type FileExchange } from './file-exchange.ts';
 import { createHistoryQueries, type HistoryQueries } from './history-queries.ts';
+import { createHistoryRoom, type HistoryRoom } from './history-room.ts';
 import { HISTORY_LEVELS, type HistoryStore } from './history-store.ts';
 import { copyPartOf } from './part-copy.ts';
 import { createReadyReplicas } from './ready-replicas.ts';
@@ -32,6 +33,8 @@ export interface HistoryFigures {
   readonly copyingShards: number;
   /** The time until the files will have filled their disk, as of the last tidying (core/history/growth.ts). */
   readonly daysUntilFull: number;
+  /** True if the size limit has removed files before their time within the last day. */
+  readonly isRemovingEarly: boolean;
 }
 
 export const NO_HISTORY: HistoryFigures = {
@@ -39,6 +42,7 @@ export const NO_HISTORY: HistoryFigures = {
   waitingParts: 0,
   ...gapFigures(NO_GAPS),
   daysUntilFull: HORIZON_MS / DAY_MS,
+  isRemovingEarly: false,
 };
 
 function gapFigures({ missingFiles, acceptedFiles, copyingShards }: HistoryGaps) {
@@ -58,7 +62,8 @@ export interface BrokerHistory extends HistoryQueries {
   allHosts(shard: ShardId): Promise<readonly HostId[] | null>;
   /** True if `broker` has recently confirmed that it has the files of the shard (see ready-replicas.ts). */
   hasHistory(shard: ShardId, broker: BrokerId): boolean;
-  /** Answers another broker that copies files. */
+  readonly admit: HistoryRoom['admit'];
+  /** Answers another broker that copies files, or asks for the room here. */
   readonly answer: FileExchange['answer'];
   stop(): void;
 }
@@ -66,7 +71,7 @@ export interface BrokerHistory extends HistoryQueries {
 export interface BrokerHistoryPorts {
   readonly directory: Pick<
     Directory,
-    'self' | 'shards' | 'shardCount' | 'changes' | 'brokers' | 'client' | 'replicasOf' | 'leaderOf'
+    'self' | 'shards' | 'shardCount' | 'changes' | 'brokers' | 'client' | 'replicasOf' | 'leaderOf' | 'slackMs'
   >;
   readonly readers: ShardReaders;
   readonly store: HistoryStore;
@@ -78,11 +83,12 @@ export interface BrokerHistoryPorts {
   readonly warn: (message: string) => void;
 }
 
-const { retryBaseMs: baseMs, retryMaxMs: maxMs } = limits.history;
+const { retryBaseMs: baseMs, retryMaxMs: maxMs, partValuesMax, partValuesMin, removedEarlyMs } = limits.history;
 
 export function createBrokerHistory({ directory, readers, store, ...ports }: BrokerHistoryPorts): BrokerHistory {
+  const { isPlanned } = ports;
   const histories = new Map<ShardId, ShardHistory>();
-  const { partValuesMax, partValuesMin } = limits.history;
+  const room = createHistoryRoom({ directory, store, clock: ports.clock }, histories);
   const valuesMax = Math.max(partValuesMin, Math.floor(partValuesMax / directory.shardCount));
   const exchange = createFileExchange(
     {
@@ -109,14 +115,7 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
   let fullInMs = HORIZON_MS;
   let isTidying = false;
   let stopped = false;
-  let lastWrite: Promise<unknown> = Promise.resolve();
-
-  /** One write at a time, so that the memory for it does not depend on the number of shards. */
-  function queueWrite<T>(write: () => Promise<T>): Promise<T> {
-    const turn = lastWrite.then(write, write);
-    lastWrite = turn.catch(() => {});
-    return turn;
-  }
+  const queueWrite = createWriteQueue();
 
   /** False if the shard has moved away, or if its log lacks entries that are not stored, because this broker has received a snapshot. */
   function isCurrent({ shard, next }: ShardHistory): boolean {
@@ -197,7 +196,7 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
     await repair();
     if (stopped) return;
     const { earliestMs, latestMs } = timeRange(ports.clock);
-    const problem = await queueWrite(() => store.tidy(earliestMs, latestMs)).then(() => '', describeError);
+    const problem = await queueWrite(() => store.tidy(earliestMs, latestMs, isPlanned)).then(() => '', describeError);
     if (problem !== '' && problem !== tidyProblem && !stopped)
       ports.warn(`could not merge or remove history files: ${problem}`);
     tidyProblem = problem;
@@ -237,12 +236,12 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
 
   return {
     figures: () => ({
-      isFailing: tidyProblem !== '' || [...histories.values()].some(({ problem }) => problem !== ''),
-      waitingParts: [...histories.values()].reduce((sum, { waitingParts }) => sum + waitingParts, 0),
-      ...gapFigures(gapsOf(store, directory, ports.isPlanned)),
+      ...writingFigures([...histories.values()], tidyProblem),
+      ...gapFigures(gapsOf(store, directory, isPlanned)),
+      isRemovingEarly: ports.clock.now() - store.usage().removedEarlyAtMs < removedEarlyMs,
       daysUntilFull: Math.round((10 * fullInMs) / DAY_MS) / 10,
     }),
-    gaps: () => gapsOf(store, directory, ports.isPlanned),
+    gaps: () => gapsOf(store, directory, isPlanned),
     acceptLoss: () => store.acceptLoss([...directory.shards.keys()]),
     ...createHistoryQueries({ store, histories, shards: () => directory.shards, clock: ports.clock }),
     storedThroughMs: (shard) => store.files(shard, 'raw').reduce((newest, { toMs }) => Math.max(newest, toMs), 0),
@@ -250,7 +249,8 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
     hosts: (...query) => store.hosts(...query),
     allHosts: (shard) => (histories.has(shard) ? allHostsIn(store, shard) : Promise.resolve(null)),
     hasHistory: createReadyReplicas(exchange.hasHistory, ports.clock),
-    answer: exchange.answer,
+    admit: room.admit,
+    answer: async (request) => room.answer(request) ?? exchange.answer(request),
     stop() {
       stopped = true;
       changes.unsubscribe();
@@ -262,6 +262,21 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
     },
   };
 }
+
+/** One write at a time, so that the memory for it does not depend on the number of shards. */
+function createWriteQueue(): <T>(write: () => Promise<T>) => Promise<T> {
+  let lastWrite: Promise<unknown> = Promise.resolve();
+  return (write) => {
+    const turn = lastWrite.then(write, write);
+    lastWrite = turn.catch(() => {});
+    return turn;
+  };
+}
+
+const writingFigures = (histories: readonly ShardHistory[], tidyProblem: string) => ({
+  isFailing: tidyProblem !== '' || histories.some(({ problem }) => problem !== ''),
+  waitingParts: histories.reduce((sum, { waitingParts }) => sum + waitingParts, 0),
+});
 
 async function allHostsIn(store: HistoryStore, shard: ShardId): Promise<readonly HostId[] | null> {
   const found = await store.hosts([shard], 0, Number.MAX_SAFE_INTEGER - 1).catch(() => null);

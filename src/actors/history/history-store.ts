@@ -173,7 +173,8 @@ export interface HistoryStore {
   /**
    * Merges small files, removes old ones, and looks for damage in some of the others.
    * @param now the earliest time that it can be, and `latestMs` the latest (core/trusted-time.ts).
+   * @param stays false for a shard that moves away. Such shards have a size limit of their own, because they need their room only briefly.
    */
-  tidy(now: Millis, latestMs?: Millis): Promise<void>;
+  tidy(now: Millis, latestMs?: Millis, stays?: (shard: ShardId) => boolean): Promise<void>;
   stop(): void;
 }

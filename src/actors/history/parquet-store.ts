@@ -21,10 +21,11 @@ import { VedetteError } from '../../core/errors.ts';
 import type { Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { Crc32c } from '../../core/log/log-format.ts';
-import { DAY_MS, MINUTE_MS, sizeText } from '../../core/units.ts';
+import { DAY_MS, MINUTE_MS } from '../../core/units.ts';
 import { isImpossible } from '../../core/trusted-time.ts';
 import { createActiveReads } from '../shard/active-reads.ts';
 import type { Disk } from '../stores/disk.ts';
+import { EarlyRemovals } from './early-removals.ts';
 import type { HistoryEngine, KeptFiles, WrittenFile } from './history-engine.ts';
 import type { HistoryFolder, StoredFile } from './history-folder.ts';
 import {
@@ -55,13 +56,13 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
   const shards = new Map<ShardId, ShardFiles>();
   const readers = createActiveReads();
   const scrub = createScrubber(disk, ports.crc32c);
-  let sizeWarnedAt = Number.NEGATIVE_INFINITY;
   const allFolders = () => [...shards.values()].flatMap(({ raw, minute }) => [raw, minute]);
   const opening = {
     ...{ disk, directory, lists: ports.lists ?? `${directory}/lists`, warn: ports.warn },
     hasSizeLimit: Number.isFinite(retention.bytesMax),
     afterReads: (act: () => void) => readers.afterCurrentReads(act),
   };
+  const earlyRemovals = new EarlyRemovals(disk, opening.lists, retention.bytesMax);
   const foldersOf = (shard: ShardId) => cached(shards, shard, () => new ShardFiles(shard, opening));
   const storedThrough = (shard: ShardId) => foldersOf(shard).storedThrough;
   const filesOf = (shard: ShardId, level: Level) => foldersOf(shard).filesOf(level);
@@ -152,8 +153,8 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
     });
   }
 
-  function expire(now: Millis, latestMs: Millis): void {
-    const all = [...shards.values()];
+  function expire(now: Millis, latestMs: Millis, isWanted: (shard: ShardId) => boolean): void {
+    const all = [...shards.keys()].filter(isWanted).map(foldersOf);
     const kept = {
       raw: all.flatMap(({ raw }) => withExpiryTimes(raw.files, latestMs)),
       minute: all.flatMap(({ minute }) => withExpiryTimes(minute.files, latestMs)),
@@ -181,17 +182,7 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
         for (const file of expiredLosses(folder, isOld).filter(mayRemove)) folder.missing.addExpired(file);
       }
     }
-    if (isEarly) warnOfSize(now);
-  }
-
-  /** At the limit, each new file displaces an old one. So this warns only once a day. */
-  function warnOfSize(now: Millis): void {
-    if (now - sizeWarnedAt < DAY_MS) return;
-    sizeWarnedAt = now;
-    const since = new Date(keptFrom('raw', [...shards.keys()])).toISOString();
-    ports.warn(
-      `the history exceeds ${sizeText(retention.bytesMax)} (--retention-bytes), so files are removed early: samples are complete only since ${since}`,
-    );
+    if (isEarly) earlyRemovals.note(now, keptFrom('raw', [...shards.keys()]), ports.warn);
   }
 
   async function mergeSmallFiles(shard: ShardId, level: Level): Promise<void> {
@@ -230,7 +221,7 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
 
   return {
     retention,
-    usage: () => usageOf([...shards.values()]),
+    usage: () => usageOf([...shards.values()], earlyRemovals.lastAtMs),
     storedThrough,
     progress: foldersOf,
     async store(shard, part, rows, copy) {
@@ -305,9 +296,10 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
       for (const { name } of damaged.filter((old) => covers(folder.files, old)))
         ports.warn(`the damaged or lost file ${folder.path}/${name} was replaced by another broker's copy`);
     },
-    async tidy(now, latestMs = now) {
+    async tidy(now, latestMs = now, stays = () => true) {
       const jobs = [
-        async () => expire(now, latestMs),
+        async () => expire(now, latestMs, stays),
+        async () => expire(now, latestMs, (shard) => !stays(shard)),
         ...[...shards.keys()].flatMap((shard) => LEVELS.map((level) => () => mergeSmallFiles(shard, level))),
         findDamage,
         ...[...shards.values()].map((files) => () => files.save()),
@@ -362,11 +354,12 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
   };
 }
 
-const usageOf = (shards: readonly ShardFiles[]): Usage => ({
+const usageOf = (shards: readonly ShardFiles[], removedEarlyAtMs: Millis): Usage => ({
   bytes: shards
     .flatMap(({ raw, minute }) => [...raw.files, ...minute.files])
     .reduce((sum, { bytes }) => sum + bytes, 0),
   removedBeforeMs: Math.max(0, ...shards.map((files) => files.keptFrom('raw'))),
+  removedEarlyAtMs,
 });
 
 /** The damaged files that retention would remove. Like the others, they go in the order of their entries. */

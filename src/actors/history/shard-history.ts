@@ -49,6 +49,8 @@ export interface ShardHistory {
   readonly problem: string;
   /** The number of parts that have ended, and are not stored yet. */
   readonly waitingParts: number;
+  /** The most that the old samples in the log will add to the files (core/history/old-samples.ts). */
+  waitingBytes(): number;
   /** The first entry with rows that are not stored yet; if there is none, the next entry to read. */
   readonly next: LogIndex;
   /** No sample that is older than this waits to be stored. */
@@ -121,13 +123,8 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
       const { index, stampMs, isMove = false, imported } = next.entry;
       const times = timesOfEntry(next.entry);
       const { values, oldestMs } = times;
-      const ended = cutter.take({
-        index,
-        stampMs,
-        values,
-        isMove,
-        importedMs: imported && values > 0 ? oldestMs : undefined,
-      });
+      const importedMs = imported && values > 0 ? oldestMs : undefined;
+      const ended = cutter.take({ index, stampMs, values, isMove, importedMs });
       if (ended !== null) {
         parts.push({ ...ended, ...open, rowsFrom });
         open = NO_TIMES;
@@ -187,6 +184,7 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
     get waitingParts() {
       return parts.length;
     },
+    waitingBytes: () => parts.reduce((sum, { oldBytes }) => sum + oldBytes, open.oldBytes),
     get next() {
       if (firstLost !== null) return firstLost;
       if (parts[0] !== undefined) return parts[0].rowsFrom;

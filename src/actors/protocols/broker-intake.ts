@@ -7,16 +7,15 @@ import type { HostId, Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { ReportingHosts } from '../../core/protocols/reporting-hosts.ts';
 import { each, type Work } from '../../core/work.ts';
-import type { Clock } from '../../streams/clock.ts';
 import type { HostHeartbeat } from '../../streams/envelope.ts';
 import type { Random } from '../../streams/random.ts';
 import { runWork, whenAborted } from '../../streams/run-work.ts';
-import type { ClusterConfig } from '../control/cluster-config.ts';
 import { acceptedTimes } from '../ingest/batch-check.ts';
 import { type BatchSplit, createBatchSplit } from '../ingest/batch-split.ts';
 import type { Gatherer } from '../ingest/gatherer.ts';
 import type { RowQueue } from '../ingest/row-queue.ts';
 import type { RefusedSamples } from '../shard/row-proposal.ts';
+import { type OldSamplePorts, refusingBackfill, withRoom } from './old-samples.ts';
 import { createSampleIntake, type Refusal, type SampleIntake } from './sample-intake.ts';
 
 export interface BrokerIntake extends SampleIntake {
@@ -24,14 +23,12 @@ export interface BrokerIntake extends SampleIntake {
   takeHeartbeats(): HostHeartbeat[];
 }
 
-export interface BrokerIntakePorts {
+export interface BrokerIntakePorts extends OldSamplePorts {
   readonly address: string;
   readonly router: Gatherer;
   readonly shardOf: (host: HostId) => ShardId;
   readonly queue: Pick<RowQueue, 'add'>;
   readonly intern: InternSchema;
-  readonly config: () => ClusterConfig;
-  readonly clock: Clock;
   readonly random: Random;
   readonly heapBytes?: number | undefined;
 }
@@ -40,16 +37,16 @@ type Parts = ReturnType<BatchSplit['finish']>;
 
 const { acknowledgeMs, blockIdleMs, proposalsAtOnce } = limits.protocols;
 
+function* partsOf(samples: readonly SampleRecord[], shardOf: BrokerIntakePorts['shardOf']): Work<Parts> {
+  const split = createBatchSplit(shardOf);
+  yield* each(samples, 100, (record) => split.addSamples(record));
+  return split.finish();
+}
+
 export function createBrokerIntake(ports: BrokerIntakePorts): BrokerIntake {
   const { router, queue, clock, config } = ports;
   const hosts = new ReportingHosts();
   let beatsDueAt: Millis = Number.NEGATIVE_INFINITY;
-
-  function* partsOf(samples: readonly SampleRecord[]): Work<Parts> {
-    const split = createBatchSplit(ports.shardOf);
-    yield* each(samples, 100, (record) => split.addSamples(record));
-    return split.finish();
-  }
 
   /** A large request has time as long as its parts are being acknowledged. Otherwise it could never succeed. */
   function submit(parts: Parts, signal: AbortSignal, sender?: string): Promise<Refusal> {
@@ -110,14 +107,16 @@ export function createBrokerIntake(ports: BrokerIntakePorts): BrokerIntake {
     sink: {
       acceptedTimes: () => acceptedTimes(clock, config()),
       async store(records, signal, sender) {
-        const parts = await runWork(partsOf(records), clock, signal);
-        return parts.length === 0 ? { samples: 0, reason: '' } : submit(parts, signal, sender);
+        const parts = await runWork(partsOf(records, ports.shardOf), clock, signal);
+        if (parts.length === 0) return { samples: 0, reason: '' };
+        return withRoom(ports, records, () => submit(parts, signal, sender));
       },
     },
   });
 
   return {
     ...intake,
+    write: ports.isImport === true ? intake.write : refusingBackfill(intake, ports),
     takeHeartbeats() {
       const now = clock.monotonic();
       if (now < beatsDueAt) return [];

@@ -38,6 +38,7 @@ export function createImportIntake({ history, ...ports }: ImportIntakePorts): Pi
       if (!ports.takesImports()) throw needsFormat('imports', 'body', 'an import');
       intake ??= createBrokerIntake({
         ...ports,
+        isImport: true,
         random: ports.random.fork('imports'),
         intern: (series) => ports.intern(series.map(asDerived)),
         config: () => ({ ...ports.config(), 'frames.pastMaxMs': Math.min(pastMaxMs, ports.clock.now()) }),

@@ -54,6 +54,8 @@ export interface SampleIntake {
   write(
     request: vedette.v1.IWriteRequest,
     caller: Pick<CallContext, 'hosts' | 'signal' | 'connection'>,
+    /** Replaces those of the sink. */
+    times?: AcceptedTimes,
   ): Promise<vedette.v1.IWriteResponse>;
   /** Stores the results of recording rules. They do not show that their hosts are alive. */
   storeComputed(series: readonly ReportedSeries[]): Promise<Refusal>;
@@ -89,6 +91,7 @@ interface Request {
   readonly showsLife: boolean;
   readonly signal?: AbortSignal | undefined;
   readonly sender?: string | undefined;
+  readonly times?: AcceptedTimes | undefined;
 }
 
 const { REMOTE_WRITE_1, REMOTE_WRITE_2, OTLP_PROTOBUF, OTLP_JSON } = vedette.v1.WriteFormat;
@@ -140,7 +143,8 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
     open.add(own);
     waiting.bytes += request.bytes;
     try {
-      const batch = new SampleBatch({ blocks, times: sink.acceptedTimes(), checkHost: request.checkHost, newBytesMax });
+      const times = request.times ?? sink.acceptedTimes();
+      const batch = new SampleBatch({ blocks, times, checkHost: request.checkHost, newBytesMax });
       const records = await readInTurn(request, batch, own.signal);
       counted = batch.accepted;
       waiting.samples += counted;
@@ -167,7 +171,7 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
 
   return {
     known: blocks,
-    async write({ format, body, hosts: allowed, noHeartbeats }, caller) {
+    async write({ format, body, hosts: allowed, noHeartbeats }, caller, times) {
       const checks = [hostCheck(caller.hosts ?? []), hostCheck(checkedPatterns(allowed ?? []))];
       const { stored, histograms, samples, reason, warning } = await take({
         ...readerOf(format ?? REMOTE_WRITE_1, body ?? new Uint8Array(0)),
@@ -175,6 +179,7 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
         showsLife: noHeartbeats !== true,
         signal: caller.signal,
         sender: caller.connection,
+        times,
       });
       return { stored, rejected: samples, reason, ...(histograms > 0 && { histograms }), ...(warning && { warning }) };
     },

@@ -74,6 +74,7 @@ const WORDS: Readonly<Record<string, string>> = {
   'redis-full': "The brokers' Redis uses more than {share} of its memory",
   'too-many-series': 'A broker refuses samples because of a limit on series',
   'history-fills-disk': 'The history of a broker will fill its disk within {n} days',
+  'history-removed-early': 'The size limit of a broker removes samples before their time',
   'history-missing': 'A broker lacks files of its history',
   'broker-disk-full': 'Less than {size} is left for the data of a broker',
 };

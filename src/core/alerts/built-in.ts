@@ -295,6 +295,14 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     message: 'The history of broker {host} will fill its disk in {value} days: set or lower --retention-bytes',
     why: 'A broker with a full disk refuses rows, and replicas grow alike. Limit the history with --retention-bytes, such as 50%, shorten --retention or --retention-rollups, or add space.',
   },
+  'history-removed-early': {
+    metric: 'vedette_history_removed_early',
+    hosts: OWN,
+    fn: 'max',
+    threshold: 0.5,
+    message: 'Broker {host} removes samples before their time, because its history has reached --retention-bytes',
+    why: 'The oldest samples are lost, and queries of their time give estimates or nothing. Raise --retention-bytes, or shorten --retention or --retention-rollups to what fits.',
+  },
   'history-missing': {
     metric: 'vedette_history_damaged_files',
     hosts: OWN,

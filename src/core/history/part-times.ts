@@ -3,21 +3,25 @@ import type { AppliedEntry } from '../frame.ts';
 import type { Millis } from '../ids.ts';
 import { timesOf, valueCountOf } from './blocks.ts';
 import type { TimeGap } from './files.ts';
+import { fileBytesAtMost, isBackfill } from './old-samples.ts';
 
 export interface PartTimes {
   readonly values: number;
   readonly oldestMs: Millis;
+  /** The most that the entries with old samples add to the files. */
+  readonly oldBytes: number;
   /** From the newest imported sample to the oldest live one. An end is infinite if there is no such sample. */
   readonly gap: TimeGap;
 }
 
 export const NO_TIMES: PartTimes = {
   values: 0,
+  oldBytes: 0,
   oldestMs: Number.POSITIVE_INFINITY,
   gap: { afterMs: Number.NEGATIVE_INFINITY, beforeMs: Number.POSITIVE_INFINITY },
 };
 
-export function timesOfEntry({ rows, samples, imported }: AppliedEntry): PartTimes {
+export function timesOfEntry({ rows, samples, imported, stampMs }: AppliedEntry): PartTimes {
   let [values, oldestMs, newestMs] = [0, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
   for (const blocks of [rows, imported ?? samples])
     for (const block of blocks) {
@@ -27,11 +31,13 @@ export function timesOfEntry({ rows, samples, imported }: AppliedEntry): PartTim
       newestMs = Math.max(newestMs, times[times.length - 1] ?? newestMs);
     }
   const gap = { ...NO_TIMES.gap, ...(imported === undefined ? { beforeMs: oldestMs } : { afterMs: newestMs }) };
-  return { values, oldestMs, gap };
+  const isOld = imported !== undefined || isBackfill(oldestMs, stampMs);
+  return { values, oldestMs, oldBytes: isOld ? fileBytesAtMost(imported ?? samples) : 0, gap };
 }
 
 export const joinTimes = (a: PartTimes, b: PartTimes): PartTimes => ({
   values: a.values + b.values,
+  oldBytes: a.oldBytes + b.oldBytes,
   oldestMs: Math.min(a.oldestMs, b.oldestMs),
   gap: { afterMs: Math.max(a.gap.afterMs, b.gap.afterMs), beforeMs: Math.min(a.gap.beforeMs, b.gap.beforeMs) },
 });

@@ -18,6 +18,8 @@ export interface Usage {
   readonly bytes: number;
   /** Samples before this time have been removed from some shard; 0 if none have. */
   readonly removedBeforeMs: Millis;
+  /** The last time at which the present size limit has removed files before their time; 0 if it has not. */
+  readonly removedEarlyAtMs: Millis;
 }
 
 export interface KeptFiles<File extends SizedFile = SizedFile> {

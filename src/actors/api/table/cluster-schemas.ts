@@ -157,6 +157,7 @@ const BrokerFigures = z.object({
     acceptedFiles: count,
     copyingShards: count,
     daysUntilFull: z.number(),
+    isRemovingEarly: z.boolean(),
   }),
   queriesFailed: count,
   raftDropped: count,

@@ -1,0 +1,52 @@
+// Remembers when the size limit has last removed files before their time, so that a restart does not end the alert.
+//
+// The note is the name of an empty file, `removed-early.TIME.LIMIT`, because renaming also works on a full disk.
+import type { Millis } from '../../core/ids.ts';
+import { DAY_MS, sizeText } from '../../core/units.ts';
+import type { Disk } from '../stores/disk.ts';
+
+const NAME = /^removed-early\.(\d+)\.(\d+)$/;
+
+export class EarlyRemovals {
+  /** 0 if nothing was removed early, or the limit was raised since. */
+  lastAtMs: Millis;
+  readonly #disk: Disk;
+  readonly #directory: string;
+  readonly #bytesMax: number;
+  #warnedAt = Number.NEGATIVE_INFINITY;
+
+  constructor(disk: Disk, directory: string, bytesMax: number) {
+    this.#disk = disk;
+    this.#directory = directory;
+    this.#bytesMax = bytesMax;
+    const [, atMs = 0, formerMax = 0] = NAME.exec(this.#find() ?? '') ?? [];
+    this.lastAtMs = bytesMax > Number(formerMax) ? 0 : Number(atMs);
+  }
+
+  /** At the limit, each new file displaces an old one. So this warns only once a day. */
+  note(now: Millis, completeFromMs: Millis, warn: (message: string) => void): void {
+    this.lastAtMs = now;
+    this.#save(`${this.#directory}/removed-early.${Math.round(now)}.${Math.ceil(this.#bytesMax)}`);
+    if (now - this.#warnedAt < DAY_MS) return;
+    this.#warnedAt = now;
+    const since = new Date(completeFromMs).toISOString();
+    warn(
+      `the history exceeds ${sizeText(this.#bytesMax)} (--retention-bytes), so files are removed early: samples are complete only since ${since}`,
+    );
+  }
+
+  #find(): string | undefined {
+    return this.#disk.list(this.#directory).find((name) => NAME.test(name));
+  }
+
+  #save(path: string): void {
+    try {
+      this.#disk.makeDirectory(this.#directory);
+      const before = this.#find();
+      if (before === undefined) this.#disk.open(path, 'create').close();
+      else this.#disk.rename(`${this.#directory}/${before}`, path);
+    } catch {
+      // This process still knows it.
+    }
+  }
+}

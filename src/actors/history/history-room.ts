@@ -1,0 +1,141 @@
+// Admits old samples (core/history/old-samples.ts) only while the size limit of no broker would remove files to make room for them.
+//
+//   the size of a broker's files  +  its old samples that wait in the log  +  those admitted here since it has answered   ≤  its limit
+//
+// Only the first is a real size. The others are upper bounds, so the sender may have to wait until they have become files.
+//
+// Invariant: a broker that stops answering keeps its last answer, and all that is admitted after it counts against it.
+import { unavailable, VedetteError } from '../../core/errors.ts';
+import type { BrokerId, Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { vedette } from '../../core/proto.ts';
+import { sizeText } from '../../core/units.ts';
+import type { Clock } from '../../streams/clock.ts';
+import type { Directory } from '../shard/directory.ts';
+import type { HistoryStore } from './history-store.ts';
+import type { ShardHistory } from './shard-history.ts';
+
+export interface HistoryRoom {
+  /**
+   * Calls `store` if all brokers have room for so many more bytes. It does not matter which of them have the shards.
+   * @throws HistoryFull, or VedetteError UNAVAILABLE if there may be room soon.
+   */
+  admit<T>(bytes: number, store: () => Promise<T>): Promise<T>;
+  /** Answers another broker. Null if it asks for something else. */
+  answer(request: Uint8Array): Uint8Array | null;
+}
+
+export interface HistoryRoomPorts {
+  readonly directory: Pick<Directory, 'self' | 'brokers' | 'client' | 'slackMs'>;
+  readonly store: Pick<HistoryStore, 'retention' | 'usage'>;
+  readonly clock: Clock;
+}
+
+export class HistoryFull extends VedetteError {
+  constructor(message: string) {
+    super('FAILED_PRECONDITION', message, { field: 'retention-bytes' });
+  }
+}
+
+/** See `HistoryRoom` in history.proto. */
+interface Room {
+  readonly bytesMax: number;
+  readonly bytesUsed: number;
+  readonly bytesWaiting: number;
+}
+
+interface Report extends Room {
+  /** The part of all admitted bytes that it includes. */
+  readonly countedBytes: number;
+  readonly askedAt: Millis;
+}
+
+const { HistoryRequest, HistoryResponse } = vedette.v1;
+const { oldSamplesShare, unwrittenShare, roomMs, roomLagMs } = limits.history;
+
+export function createHistoryRoom(
+  { directory, store, clock }: HistoryRoomPorts,
+  histories: ReadonlyMap<unknown, ShardHistory>,
+): HistoryRoom {
+  const reports = new Map<BrokerId, Report>();
+  /** Requests that have ended, and that a follower may not have applied yet. Oldest first. */
+  const ended: { readonly bytes: number; readonly at: Millis }[] = [];
+  let admittedBytes = 0;
+  let countedBytes = 0;
+  let askedAt = Number.NEGATIVE_INFINITY;
+  let answers: Promise<unknown> = Promise.resolve();
+
+  function ownRoom(): Room {
+    let bytesWaiting = 0;
+    for (const history of histories.values()) {
+      // The sender may be waiting for the end of a part.
+      history.endHour();
+      bytesWaiting += history.waitingBytes();
+    }
+    const bytesMax = store.retention?.bytesMax ?? 0;
+    return { bytesMax: Number.isFinite(bytesMax) ? bytesMax : 0, bytesUsed: store.usage().bytes, bytesWaiting };
+  }
+
+  async function roomOf(broker: BrokerId): Promise<Room | null> {
+    if (broker === directory.self) return ownRoom();
+    const options = { forwarded: true, deadlineMs: roomMs + directory.slackMs() };
+    const answer = await directory.client(broker)?.readHistory(HistoryRequest.encode({ room: true }).finish(), options);
+    if (answer === undefined) return null;
+    const { room } = HistoryResponse.decode(answer);
+    return { bytesMax: room?.bytesMax ?? 0, bytesUsed: room?.bytesUsed ?? 0, bytesWaiting: room?.bytesWaiting ?? 0 };
+  }
+
+  function askAll(): Promise<unknown> {
+    const at = clock.monotonic();
+    while (ended[0] !== undefined && ended[0].at <= at - roomLagMs) countedBytes += ended.shift()?.bytes ?? 0;
+    const asked = { countedBytes, askedAt: at };
+    const all = directory.brokers.map(async ({ id }) => {
+      const room = await roomOf(id).catch(() => null);
+      if (room !== null) reports.set(id, { ...room, ...asked });
+    });
+    askedAt = Number.POSITIVE_INFINITY;
+    return Promise.all(all).finally(() => {
+      askedAt = clock.monotonic();
+    });
+  }
+
+  function check(bytes: number): void {
+    const limited = directory.brokers.flatMap(({ id }) => {
+      const report = reports.get(id);
+      return report === undefined || report.bytesMax === 0 ? [] : [{ id, ...report }];
+    });
+    for (const { id, bytesMax, bytesUsed } of limited)
+      if (bytesUsed >= oldSamplesShare * bytesMax || bytesUsed + bytes > unwrittenShare * bytesMax)
+        throw new HistoryFull(fullText(id, bytesUsed, bytesMax));
+    for (const report of limited) {
+      const unwritten = report.bytesWaiting + admittedBytes - report.countedBytes;
+      if (report.bytesUsed + unwritten + bytes <= unwrittenShare * report.bytesMax) continue;
+      const isSilent = report.askedAt < askedAt - 5 * roomMs - directory.slackMs();
+      const cause = isSilent ? 'does not answer' : 'has not written the earlier ones to files yet';
+      throw unavailable(
+        `old samples have to wait: ${report.id} ${cause}, and may be near its --retention-bytes`,
+        roomMs,
+      );
+    }
+  }
+
+  return {
+    async admit(bytes, storeSamples) {
+      if (clock.monotonic() - askedAt >= roomMs) answers = askAll();
+      await answers;
+      check(bytes);
+      admittedBytes += bytes;
+      return storeSamples().finally(() => ended.push({ bytes, at: clock.monotonic() }));
+    },
+    answer: (request) =>
+      HistoryRequest.decode(request).room ? HistoryResponse.encode({ room: ownRoom() }).finish() : null,
+  };
+}
+
+function fullText(broker: BrokerId, bytesUsed: number, bytesMax: number): string {
+  const advice = bytesUsed < oldSamplesShare * bytesMax ? ', or send fewer in a request' : '';
+  return (
+    `more old samples could make retention delete others: the history of ${broker} has ${sizeText(bytesUsed)}, and may take only ${sizeText(bytesMax)}. ` +
+    `Start it with a larger --retention-bytes${advice}`
+  );
+}

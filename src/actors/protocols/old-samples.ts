@@ -1,0 +1,44 @@
+// Keeps an import or a backfill from pushing other samples out of the history (history/history-room.ts).
+import type { SampleRecord } from '../../core/frame.ts';
+import { fileBytesAtMost, isBackfill } from '../../core/history/old-samples.ts';
+import { limits } from '../../core/limits.ts';
+import { type Clock, timeRange } from '../../streams/clock.ts';
+import type { ClusterConfig } from '../control/cluster-config.ts';
+import { HistoryFull, type HistoryRoom } from '../history/history-room.ts';
+import { acceptedTimes } from '../ingest/batch-check.ts';
+import type { SampleIntake } from './sample-intake.ts';
+
+export interface OldSamplePorts {
+  readonly config: () => ClusterConfig;
+  readonly clock: Clock;
+  /** Null if the broker keeps no history. */
+  readonly room: Pick<HistoryRoom, 'admit'> | null;
+  /** True if all samples need room in the history, and not only those of a backfill. */
+  readonly isImport?: boolean;
+}
+
+const { pastMaxMs } = limits.frames;
+/** Samples that were not old when they were read do not become so while they wait. */
+const WAIT_MS = 10 * 60_000;
+
+/** Calls `store`. If some of the samples are old, it asks for room first. @throws like `HistoryRoom.admit`. */
+export function withRoom<T>(
+  { room, isImport, clock }: OldSamplePorts,
+  records: readonly SampleRecord[],
+  store: () => Promise<T>,
+): Promise<T> {
+  if (room === null) return store();
+  const readAtMs = timeRange(clock).earliestMs - WAIT_MS;
+  const isOld = isImport === true || records.some(({ times }) => isBackfill(times[0] ?? readAtMs, readAtMs));
+  return isOld ? room.admit(fileBytesAtMost(records), store) : store();
+}
+
+/** If the history is full, only the old samples of a request are rejected. */
+export const refusingBackfill =
+  (intake: SampleIntake, { config, clock }: OldSamplePorts): SampleIntake['write'] =>
+  (request, caller) =>
+    intake.write(request, caller).catch(async (error: unknown) => {
+      if (!(error instanceof HistoryFull)) throw error;
+      const times = acceptedTimes(clock, { ...config(), 'frames.pastMaxMs': pastMaxMs });
+      return { ...(await intake.write(request, caller, times)), reason: error.message };
+    });

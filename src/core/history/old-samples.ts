@@ -1,0 +1,27 @@
+// Old samples are those of an import or a backfill. They may come much faster than live ones, so they need room in the history first.
+import type { Millis } from '../ids.ts';
+import { limits } from '../limits.ts';
+import { seriesBytes } from '../series-codec.ts';
+import { MINUTE_MS } from '../units.ts';
+import { type Block, timesOf, valueCountOf } from './blocks.ts';
+
+/** The sizes without any compression: a time and a value, and the ten numbers of a rollup. */
+const SAMPLE_BYTES = 16;
+const ROLLUP_BYTES = 80;
+
+/** True if only a raised `frames.pastMaxMs` lets a sample of this time in. */
+export const isBackfill = (timeMs: Millis, now: Millis): boolean => timeMs < now - limits.frames.pastMaxMs;
+
+/** The most that these blocks add to the files. Samples and rollups each have the labels of their series. */
+export function fileBytesAtMost(blocks: readonly Block[]): number {
+  let bytes = 0;
+  for (const block of blocks) {
+    const { series } = block.schema;
+    const times = timesOf(block);
+    const values = valueCountOf(block);
+    const minutes = Math.ceil(((times[times.length - 1] ?? 0) - (times[0] ?? 0)) / MINUTE_MS) + 1;
+    bytes += SAMPLE_BYTES * values + ROLLUP_BYTES * Math.min(values, minutes * series.length);
+    bytes += Math.ceil(2 * seriesBytes(series) * Math.min(1, values / series.length));
+  }
+  return bytes;
+}
