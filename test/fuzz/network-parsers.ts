@@ -55,7 +55,8 @@ import { Scrape } from '../../src/core/protocols/scrape/scrape.ts';
 import { reportFromOtlp } from '../../src/core/protocols/otlp-metrics.ts';
 import { decodeOtlp, measureOtlp } from '../../src/core/protocols/otlp-request.ts';
 import { reportFromRemoteWrite } from '../support/remote-write.ts';
-import { readFrames, visitSamples } from '../../src/core/protocols/remote-read.ts';
+import { visitSamples } from '../../src/core/protocols/float-chunks.ts';
+import { readFrames } from '../../src/core/protocols/remote-read.ts';
 import { expandSnappy, uncompressSnappy } from '../../src/core/protocols/snappy.ts';
 import { describeError, invalidArgument } from '../../src/core/errors.ts';
 import { MalformedMessage } from '../../src/core/protocols/wire-reader.ts';
@@ -247,7 +248,8 @@ const readFrame = Buffer.from(
 function readRemoteRead(bytes: Uint8Array): void {
   try {
     for (const { chunks } of readFrames(bytes, () => 0).series)
-      for (const chunk of chunks) visitSamples(chunk, () => {});
+      for (const chunk of chunks)
+        for (const encoding of ['xor', 'xor2'] as const) visitSamples({ ...chunk, encoding }, () => {});
   } catch (error) {
     throw error instanceof MalformedMessage ? invalidArgument('body', error.message) : error;
   }

@@ -5,10 +5,12 @@ import { nodesFromProto } from '../../actors/transports/grpc/admin-codec.ts';
 import { adminDefinition } from '../../actors/transports/grpc/grpc-definitions.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
+import { sizeText } from '../../core/units.ts';
 import { createRealClock } from '../../streams/real-clock.ts';
 import { adminClientOf } from '../common/connect.ts';
 import type { Values } from '../common/flags.ts';
 import { sleep } from '../../streams/sleep.ts';
+import { type BrokerRetention, retentionsOf } from './retentions.ts';
 
 const { removalPollMs, removalTimeoutMs } = limits.control;
 
@@ -20,6 +22,11 @@ export async function remove(admin: AdminClient, [id, ...rest]: readonly string[
       `vedette cluster remove takes only one ID; unexpected argument ${JSON.stringify(rest[0])}`,
     );
   const nodes = nodesFromProto(await admin.ask(adminDefinition.ListNodes, {}));
+  if (!values.switch('accept-data-loss')) {
+    const status = await admin.ask(adminDefinition.GetStatus, {});
+    const others = status.brokers.filter((broker) => broker.id !== id && broker.state === 'up');
+    checkRoom(id, nodes, await retentionsOf(values, { brokers: others }));
+  }
   await admin.ask(adminDefinition.RemoveBroker, { id, call: await admin.call() });
   const data = await nodeOf(admin, id);
   if (values.switch('no-wait'))
@@ -29,6 +36,30 @@ export async function remove(admin: AdminClient, [id, ...rest]: readonly string[
     data,
     text: () => `${id} has left the cluster. You can delete its data directory\n${whatIsLeft(nodes.length - 1)}`,
   };
+}
+
+/** The others share the broker's replicas evenly, and their histories grow with them. @throws VedetteError FAILED_PRECONDITION */
+export function checkRoom(
+  id: string,
+  nodes: readonly Pick<NodeStatus, 'id' | 'replicas' | 'membership'>[],
+  retentions: readonly BrokerRetention[],
+): void {
+  const staying = nodes.filter((node) => node.id !== id && node.membership === 'member');
+  const replicas = nodes.flatMap((node) => node.replicas);
+  const share = Math.min(new Set(replicas).size, replicas.length / staying.length);
+  if (!nodes.some((node) => node.id === id && node.replicas.length > 0 && node.membership !== 'leaving')) return;
+  for (const { id: other, retention } of retentions) {
+    const held = staying.find((node) => node.id === other)?.replicas.length ?? 0;
+    if (held === 0 || share <= held || !retention.bytesMax) continue;
+    const bytes = Math.round(((retention.bytesUsed ?? 0) * share) / held);
+    if (bytes > retention.bytesMax)
+      throw new VedetteError(
+        'FAILED_PRECONDITION',
+        `retention would delete samples: with its share of the shards of ${id}, the history of ${other} takes about ${sizeText(bytes)}, and may take only ${sizeText(retention.bytesMax)}. ` +
+          'Start it with a larger --retention-bytes, add a broker first, or use --accept-data-loss',
+        { field: 'retention-bytes' },
+      );
+  }
 }
 
 /** A cluster of two stops if either broker fails. That is no better than one broker, and easily overlooked. */

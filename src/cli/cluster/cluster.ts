@@ -38,7 +38,7 @@ export const clusterCommand: Command = {
     data: { value: 'DIR', help: 'recover: data directory of a stopped broker (default: that of the installed one)' },
     id: { value: 'ID', help: 'recover: id of that broker' },
     yes: { help: 'recover: carry out the recovery; without this flag it only prints the plan' },
-    'accept-data-loss': { help: 'recover: continue even if acknowledged data may be lost' },
+    'accept-data-loss': { help: 'recover, remove: continue even if acknowledged data may be lost' },
     'no-wait': { help: 'remove: do not wait until the broker has left' },
     json: { help: 'print JSON, as the HTTP API does' },
   },

@@ -6,7 +6,8 @@ import SnappyJS from 'snappyjs';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { prometheus, type vedette } from '../../core/proto.ts';
-import { type Chunk, visitSamples } from '../../core/protocols/remote-read.ts';
+import { type Chunk, visitSamples } from '../../core/protocols/float-chunks.ts';
+import { MalformedMessage } from '../../core/protocols/wire-reader.ts';
 import { ImportFigures } from './import-figures.ts';
 import { isWithin, type OwnScrapes } from './own-scrapes.ts';
 import type { Labels, Prometheus } from './systems.ts';
@@ -32,9 +33,17 @@ export interface SliceCopy {
   readonly own: OwnScrapes;
   readonly store: (body: Uint8Array) => Promise<vedette.v1.WriteResponse>;
   readonly tally: Tally;
+  /** A request is sent when it has this size. */
+  readonly requestBytes: number;
 }
 
-const { requestBytes, requestsAtOnce } = limits.imports;
+const NATIVE_HISTOGRAMS = 'they are native histograms';
+
+/** An import never takes native histograms. Any other reason to leave samples out is a failure. */
+export const exitCodeOf = (reasons: readonly string[]): 0 | 1 =>
+  reasons.every((reason) => reason === NATIVE_HISTOGRAMS) ? 0 : 1;
+
+const { requestsAtOnce } = limits.imports;
 const EXAMPLES_MAX = 100;
 
 /** Where series have an external label themselves, with the same value, only a read of their own tells them from the others. */
@@ -61,7 +70,8 @@ function leaveOut({ leftOut }: Tally, reason: string, samples: number, example: 
 }
 
 /** Both ends are inclusive. When it resolves, a quorum has all samples on disk. */
-export async function copySlice({ from, passes, own, store, tally }: SliceCopy, startMs: Millis, endMs: Millis) {
+export async function copySlice(copy: SliceCopy, startMs: Millis, endMs: Millis) {
+  const { from, passes, own, store, tally, requestBytes } = copy;
   const sending: Promise<void>[] = [];
   const figures = new ImportFigures();
   let body = new Body();
@@ -97,9 +107,8 @@ export async function copySlice({ from, passes, own, store, tally }: SliceCopy, 
           return !isOwn;
         };
         for (const chunk of series.chunks) {
-          const reason = chunk.isHistogram ? 'they are native histograms' : 'their chunks have an unknown encoding';
-          if (chunk.isXor) body.add(encoded, chunk, take);
-          else leaveOut(tally, reason, chunk.samples, labels['__name__'] ?? '');
+          const reason = addChunk(body, encoded, chunk, take);
+          if (reason !== null) leaveOut(tally, reason, chunk.samples, labels['__name__'] ?? '');
           if (body.length >= requestBytes) await send(requestsAtOnce - 1);
         }
       }
@@ -107,6 +116,19 @@ export async function copySlice({ from, passes, own, store, tally }: SliceCopy, 
     for (const derived of figures.bodies()) await store(SnappyJS.compress(derived));
   } finally {
     await Promise.allSettled(sending);
+  }
+}
+
+/** Returns the reason why the chunk is left out; null if it is added. */
+function addChunk(body: Body, ...[labels, chunk, take]: Parameters<Body['add']>): string | null {
+  if (chunk.encoding === 'histogram') return NATIVE_HISTOGRAMS;
+  if (chunk.encoding === 'unknown') return 'their chunks have an encoding that is newer than this vedette';
+  try {
+    body.add(labels, chunk, take);
+    return null;
+  } catch (error) {
+    if (error instanceof MalformedMessage) return 'their chunks are damaged';
+    throw error;
   }
 }
 
@@ -118,7 +140,7 @@ const SNAPPY_BYTES = 9;
 
 /** A WriteRequest in Snappy's format, as one literal. Compressing it would take longer than sending it through a local network. */
 class Body {
-  #bytes = Buffer.allocUnsafe(requestBytes + 64 * 1024);
+  #bytes = Buffer.allocUnsafe(limits.imports.requestBytes + 64 * 1024);
   #at = SNAPPY_BYTES;
 
   get length(): number {

@@ -11,7 +11,7 @@ import { adminClientOf } from '../common/connect.ts';
 import type { Command, Values } from '../common/flags.ts';
 import { jsonLine } from '../common/printable.ts';
 import { hint } from '../common/process.ts';
-import { copySlice, passesWithout, type SliceCopy, type Tally } from './copy-slice.ts';
+import { copySlice, exitCodeOf, passesWithout, type SliceCopy, type Tally } from './copy-slice.ts';
 import { checkCluster, type Range } from './import-checks.ts';
 import { openStateFile, type StateFile } from './import-state.ts';
 import { LOOKBACK_MS, ownScrapes } from './own-scrapes.ts';
@@ -26,13 +26,16 @@ export const importCommand: Command = {
   flags: {
     ...systemFlags,
     'keep-external-labels': { help: "add Prometheus's external labels to each series, as its remote write does" },
+    'accept-estimates': {
+      help: 'also import into a time whose samples retention has removed; queries of it give estimates',
+    },
   },
   async run(values) {
     const client = adminClientOf(values);
     try {
       const result = await runImport(values, client);
       process.stdout.write(values.switch('json') ? jsonLine(result) : resultText(result));
-      return 0;
+      return exitCodeOf(result.leftOut.map(({ reason }) => reason));
     } finally {
       client.close();
     }
@@ -62,7 +65,9 @@ async function runImport(values: Values, client: AdminClient) {
   const saved = file.read();
   // The search for the oldest sample ends within a minute of it, but not always at the same time.
   const earlier = saved !== null && saved.fromMs <= fromMs + MINUTE_MS && saved.nextMs > fromMs ? saved : null;
-  await checkCluster(values, status, from, { fromMs: earlier?.nextMs ?? fromMs, toMs: now });
+  const bytesMax = await checkCluster(values, status, from, { fromMs: earlier?.nextMs ?? fromMs, toMs: now });
+  // A request may take six times its size in the files, and must fit into a small part of the limit.
+  const requestBytes = Math.min(limits.imports.requestBytes, bytesMax / 100);
   const store = (body: Uint8Array) =>
     client.ask(callDefinition.import, { body }, { attemptMs: MINUTE_MS, deadlineMs: storeMs });
   // An empty request shows at once whether the caller may import.
@@ -77,7 +82,7 @@ async function runImport(values: Values, client: AdminClient) {
   const tally: Tally = earlier?.tally ?? { samples: 0, scrapedByVedette: 0, leftOut: {} };
   const range = { fromMs: earlier?.fromMs ?? fromMs, toMs };
   const samplesBefore = tally.samples;
-  await copyAll({ from, passes, store, tally, client, file }, range, earlier?.nextMs ?? fromMs);
+  await copyAll({ from, passes, store, tally, client, file, requestBytes }, range, earlier?.nextMs ?? fromMs);
   file.remove();
   const seconds = (Date.now() - now) / 1000;
   return {
