@@ -10,7 +10,7 @@ import { timeOf } from '../api/query-parameters.ts';
 import type { Parameter } from '../api/table/entry.ts';
 import { entryOf } from '../api/table/routes.ts';
 import type { McpPorts } from './mcp-route.ts';
-import { shortAnswer, shortError } from './short-answer.ts';
+import { shortAnswer, shortError, type View } from './short-answer.ts';
 import { type SamplesTest, timeHint } from './time-hint.ts';
 import { METRIC_NAMES, type Tool } from './tools.ts';
 
@@ -114,13 +114,16 @@ async function askRoute(
   throw new VedetteError('FAILED_PRECONDITION', message ?? `a broker answered with the status ${status}`);
 }
 
+/** The list of names has these two for any time, because the brokers make them from the records of hosts. */
+const showsSamples = ({ results }: View): boolean => results.some((name) => name !== 'up' && name !== 'target_info');
+
 const samplesTest =
   (ports: McpPorts, signal?: AbortSignal): SamplesTest =>
   async (startMs, endMs) => {
-    const range = new URLSearchParams({ start: String(startMs / 1000), end: String(endMs / 1000), limit: '1' });
+    const range = new URLSearchParams({ start: String(startMs / 1000), end: String(endMs / 1000), limit: '3' });
     // If this fails, the answer is only without its hint.
     const answer = await askRoute(ports, METRIC_NAMES, range, signal).catch(() => null);
-    return answer === null || METRIC_NAMES.view(answer as never).results.length > 0;
+    return answer === null || showsSamples(METRIC_NAMES.view(answer as never));
   };
 
 /** A failure is a result, too, because clients do not show errors of the protocol to the model. */
@@ -129,7 +132,7 @@ export async function callTool(ports: McpPorts, tool: Tool, given: unknown, sign
     const [values, now] = [readArguments(tool, given), ports.clock.now()];
     const query = queryOf(tool, values, now);
     const found = tool.view((await askRoute(ports, tool, query, signal)) as never);
-    const hint = found.results.length === 0 ? await timeHint(query, now, samplesTest(ports, signal)) : null;
+    const hint = showsSamples(found) ? null : await timeHint(query, now, samplesTest(ports, signal));
     const view = hint === null ? found : { ...found, hint };
     const page = { search: values.get('search') ?? '', offset: Number(values.get('offset')) };
     return { content: [{ type: 'text', text: shortAnswer(view, { ...page, narrow: tool.narrow, now }) }] };
