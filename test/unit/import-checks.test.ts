@@ -5,7 +5,6 @@ import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { checkRoom } from '../../src/cli/cluster/cluster-remove.ts';
 import { checkCluster } from '../../src/cli/prometheus/import-checks.ts';
 import { describeError } from '../../src/core/errors.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
 import { DAY_MS, HOUR_MS } from '../../src/core/units.ts';
 
 const MB = 1024 ** 2;
@@ -59,18 +58,18 @@ test('it is refused while a broker with replicas is down', async () => {
   assert.match(await check({}, [], { brokers, shards: [{ replicas: ['b3'] }] }), /^refused: b3 does not answer/);
 });
 
-test('a broker is not removed if the others lack the room for its shards', () => {
-  const remove = (replicas: readonly (readonly number[])[], bytesUsed: number) => () =>
-    checkRoom(
-      'b0',
-      replicas.map((own, at) => ({ id: `b${at}` as BrokerId, replicas: [...own], membership: 'member' })),
-      [{ id: 'b1', retention: { bytesUsed, bytesMax: 100 * MB } }],
-    );
+test('a broker is not removed if the others lack the room for its shards', async () => {
+  function remove(shards: readonly (readonly number[])[], bytesUsed: number): Promise<string> {
+    const nodes = shards.map((replicas, at) => ({ id: `b${at}`, replicas, state: 'up', membership: 'member' }));
+    const retention = { bytesUsed, bytesMax: 100 * MB };
+    const checked = checkRoom('b0', nodes as never, async (brokers) => brokers.map(({ id }) => ({ id, retention })));
+    return checked.then(() => '', describeError);
+  }
   const four = [0, 1, 2, 3].map((broker) => [0, 1, 2, 3].filter((shard) => shard !== broker));
-  assert.throws(remove(four, 90 * MB), /b1 takes about 120 M.* --retention-bytes/);
-  assert.not.throws(remove(four, 70 * MB));
+  assert.match(await remove(four, 90 * MB), /b1 takes about 120 M.* --retention-bytes/);
+  assert.is(await remove(four, 70 * MB), '');
   const three = [0, 1, 2].map(() => [0, 1, 2, 3]);
-  assert.not.throws(remove(three, 101 * MB), 'each has all shards already');
+  assert.is(await remove(three, 101 * MB), '', 'each has all shards already');
 });
 
 test.run();

@@ -22,11 +22,7 @@ export async function remove(admin: AdminClient, [id, ...rest]: readonly string[
       `vedette cluster remove takes only one ID; unexpected argument ${JSON.stringify(rest[0])}`,
     );
   const nodes = nodesFromProto(await admin.ask(adminDefinition.ListNodes, {}));
-  if (!values.switch('accept-data-loss')) {
-    const status = await admin.ask(adminDefinition.GetStatus, {});
-    const others = status.brokers.filter((broker) => broker.id !== id && broker.state === 'up');
-    checkRoom(id, nodes, await retentionsOf(values, { brokers: others }));
-  }
+  if (!values.switch('accept-data-loss')) await checkRoom(id, nodes, (brokers) => retentionsOf(values, { brokers }));
   await admin.ask(adminDefinition.RemoveBroker, { id, call: await admin.call() });
   const data = await nodeOf(admin, id);
   if (values.switch('no-wait'))
@@ -39,18 +35,20 @@ export async function remove(admin: AdminClient, [id, ...rest]: readonly string[
 }
 
 /** The others share the broker's replicas evenly, and their histories grow with them. @throws VedetteError FAILED_PRECONDITION */
-export function checkRoom(
+export async function checkRoom(
   id: string,
-  nodes: readonly Pick<NodeStatus, 'id' | 'replicas' | 'membership'>[],
-  retentions: readonly BrokerRetention[],
-): void {
-  const staying = nodes.filter((node) => node.id !== id && node.membership === 'member');
+  nodes: readonly NodeStatus[],
+  ask: (brokers: { id: string; grpc: string }[]) => Promise<readonly BrokerRetention[]>,
+): Promise<void> {
+  const leaver = nodes.find((node) => node.id === id);
+  if (leaver === undefined || leaver.replicas.length === 0 || leaver.membership === 'leaving') return;
+  const staying = nodes.filter((node) => node !== leaver && node.membership === 'member');
   const replicas = nodes.flatMap((node) => node.replicas);
   const share = Math.min(new Set(replicas).size, replicas.length / staying.length);
-  if (!nodes.some((node) => node.id === id && node.replicas.length > 0 && node.membership !== 'leaving')) return;
-  for (const { id: other, retention } of retentions) {
-    const held = staying.find((node) => node.id === other)?.replicas.length ?? 0;
-    if (held === 0 || share <= held || !retention.bytesMax) continue;
+  const growing = staying.filter((node) => node.state === 'up' && node.replicas.length < share);
+  for (const { id: other, retention } of await ask(growing)) {
+    const held = growing.find((node) => node.id === other)?.replicas.length ?? 0;
+    if (held === 0 || !retention.bytesMax) continue;
     const bytes = Math.round(((retention.bytesUsed ?? 0) * share) / held);
     if (bytes > retention.bytesMax)
       throw new VedetteError(
