@@ -27,6 +27,11 @@ import { startVedette, type VedetteProcess } from '../support/vedette-process.ts
 
 const test = suite('one server');
 const WAIT_MS = 90_000;
+/**
+ * Nine processes share this machine. By default, a broker that gets no processor for half a second loses its shards by an election. That is
+ * right for users, but here leaders must move only when they are told to.
+ */
+const PATIENT = ['--election-min', '5s', '--election-max', '8s'];
 const base = await freePortBase(3);
 const commands = new Map<Role, Command>();
 for (const role of ROLES) commands.set(role, (await openService(role)).command);
@@ -59,7 +64,7 @@ function createServer(number: number) {
       JSON.stringify(Object.fromEntries(names.map((name) => [name, values.optional(name)]))),
     );
     await stop(role);
-    const started = startVedette(role, '--config', configOf(role));
+    const started = startVedette(role, '--config', configOf(role), ...(role === 'broker' ? PATIENT : []));
     running.set(role, started);
     await until(
       `the ${role} of ${hostname}`,
@@ -79,14 +84,24 @@ function createServer(number: number) {
     return setUpServer(plan, facts, { valuesOf, install, report() {} });
   }
 
-  return { hostname, address, grpc, listen, certs, valuesOf, installServer, stop: () => Promise.all(ROLES.map(stop)) };
+  return {
+    hostname,
+    address,
+    grpc,
+    http,
+    listen,
+    certs,
+    valuesOf,
+    installServer,
+    stop: () => Promise.all(ROLES.map(stop)),
+  };
 }
 
 const [one, two, three] = [createServer(1), createServer(2), createServer(3)];
 let token = '';
 let firstTimes: readonly number[] = [];
 
-async function get<T>({ listen }: typeof one, path: string): Promise<T | null> {
+async function get<T>({ listen }: Pick<typeof one, 'listen'>, path: string): Promise<T | null> {
   const options = { ca: readFileSync(join(one.certs, 'ca.crt')), headers: { Authorization: `Bearer ${token}` } };
   const sent = request(`https://${listen}${path}`, { ...options, agent: false }).end();
   const [response] = (await once(sent, 'response')) as [IncomingMessage];
@@ -109,14 +124,13 @@ const rowsOf = (server: typeof one, endMs: number) =>
   );
 const timesIn = (rows: Json<'HostMetrics'> | null) => rows?.timestamps ?? [];
 
-async function untilShards(
-  what: string,
-  isWanted: (shard: Json<'ShardStatus'>) => boolean,
-  waitMs = WAIT_MS,
-): Promise<void> {
-  const areWanted = async () =>
-    (await get<Json<'ClusterStatus'>>(two, '/api/v1/cluster/status'))?.shards.every(isWanted);
-  await until(what, async () => (await areWanted()) === true, waitMs);
+/** Asks the broker that the commands ask. Another one may learn of a change sooner. */
+async function untilStatus(what: string, isWanted: (status: Json<'ClusterStatus'>) => boolean): Promise<void> {
+  const isMet = async () => {
+    const status = await get<Json<'ClusterStatus'>>({ listen: two.http }, '/api/v1/cluster/status');
+    return status !== null && isWanted(status);
+  };
+  await until(what, isMet, WAIT_MS);
 }
 
 test('one command gives a dashboard, a token for it, and a host that reports', async () => {
@@ -144,27 +158,25 @@ test('two more servers join, and every shard gets three replicas', async () => {
     cpSync(one.certs, server.certs, { recursive: true, filter: (path) => !path.endsWith('ca.key') });
     assert.match(await server.installServer('--join', one.grpc, '--certs', server.certs), 'Log in with your token');
   }
-  await untilShards('three replicas', ({ replicas, moving }) => replicas.length === 3 && moving === undefined);
+  await untilStatus('three replicas', ({ shards }) =>
+    shards.every(({ replicas, moving }) => replicas.length === 3 && moving === undefined),
+  );
 });
 
-async function gatherAndRebalance(): Promise<void> {
-  const waitMs = 15_000;
-  for (const shard of [0, 1, 2, 3]) await cluster('transfer', `shard-${shard}`, one.hostname);
-  await untilShards('one server leads all shards', ({ leader }) => leader === one.hostname, waitMs);
+test('rebalance gives the new servers their share of the leaders', async () => {
+  // The first server leads all shards. But a minute after the others have joined, the cluster moves them by itself, to the same brokers. So
+  // this does not depend on who has moved a shard.
   const { moved, leads } = JSON.parse(await cluster('rebalance', '--json')) as {
     moved: { shard: number; to: string }[];
     leads: Record<string, number>;
   };
   assert.equal(Object.values(leads).sort(), [1, 1, 2]);
-  const leaderOf = (id: number) => moved.find(({ shard }) => shard === id)?.to ?? one.hostname;
-  await untilShards('the printed leaders lead', ({ id, leader }) => leader === leaderOf(id), waitMs);
+  await untilStatus('the printed leaders lead', ({ shards }) => {
+    const countOf = (broker: string) => shards.filter(({ leader }) => leader === broker).length;
+    const haveMoved = moved.every(({ shard, to }) => shards[shard]?.leader === to);
+    return haveMoved && Object.entries(leads).every(([broker, count]) => countOf(broker) === count);
+  });
   assert.match(await cluster('rebalance'), /^nothing to move/);
-}
-
-test('rebalance gives the new servers their share of the leaders', async () => {
-  // A broker that stalls on a busy machine loses its shards by an election, and rebalance rightly moves them back. So one round without a
-  // stall must pass. cluster-command.test.ts checks the same with leaders that stay.
-  await gatherAndRebalance().catch(gatherAndRebalance).catch(gatherAndRebalance);
 });
 
 test('the first server learns of the others, and no row is lost when it fails', async () => {
