@@ -105,7 +105,7 @@ export const limits = {
   },
   signOn,
   control: {
-    /** The number of documents (alert rules, silences, receivers, tokens and so on) in a cluster, and the size of each. */
+    /** The number of documents (alert rules, receivers, tokens and so on) in a cluster, and the size of each. */
     documents: { max: 20_000, lengthMax: 128 * KIB },
     /** The same for entries in the log before the one that turned on the feature `alerts`. A replay must refuse what was refused then. */
     formerDocuments: { max: 5_000, lengthMax: 16 * KIB },

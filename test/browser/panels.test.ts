@@ -48,6 +48,11 @@ const PANELS: Readonly<Record<string, Omit<Panel, 'title'>>> = {
   steps: { kind: 'chart', queries: [LOAD, { promql: 'max(increase(wait_bucket[$__interval]))', name: 'more' }] },
   mixed: { kind: 'chart', queries: [{ ...LOAD, format: 'table' }] },
   undrawn: { kind: 'chart', queries: [], undrawn: 'asks Loki' },
+  slow: {
+    kind: 'number',
+    queries: [{ promql: 'load', name: 'b'.repeat(50) }],
+    overrides: [{ regex: '(?!x)(b+)*!', min: 0 }],
+  },
 };
 
 let cluster: ClusterProcess;
@@ -222,6 +227,11 @@ test('texts are Markdown without HTML, and a panel that is not drawn says why', 
   await card('undrawn').getByText('it asks Loki').waitFor();
   await page.getByRole('button', { name: 'About chart' }).click();
   assert.equal(await texts('chart', ':popover-open strong'), ['load']);
+});
+
+test('a pattern that takes too long does not freeze the page, and its panel says so', async () => {
+  await card('slow').scrollIntoViewIfNeeded();
+  await card('slow').getByRole('alert').filter({ hasText: 'overrides[0].regex is ignored' }).waitFor();
 });
 
 test('Explore fills in the macros, shows a timestamp as a date, and does not round up to 100 %', async () => {

@@ -115,7 +115,7 @@ test('a regex chooses and shortens the options, and each order is that of Grafan
   assert.equal(named, [{ value: '3', text: 'uplink' }]);
   assert.equal(values('/^(?!web)(.)/'), ['D']);
   assert.equal(optionsOf(['a'.repeat(200)], '/^(\\w+_?)*!$/', undefined), []);
-  assert.throws(() => values('(?!a)(b+)*'), /repeats a group/);
+  assert.throws(() => optionsOf(['b'.repeat(50)], '(?!a)(b+)*!', undefined), /takes too long/);
   assert.throws(() => values('('), /regular expression/);
 });
 

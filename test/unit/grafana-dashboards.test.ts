@@ -138,7 +138,7 @@ test('a panel that would show something else says why, and costs only itself', (
     [{ targets: [{ expr: 'up', format: 'table' }], transformations: [{ id: 'organize' }] }, /a table as the data/],
     [{ type: 'heatmap', targets: [{ expr: 'up', format: 'table' }] }, /a table as the data/],
     [{ transformations: [{ id: 'labelsToFields' }, { id: 'merge' }] }, /a table as the data/],
-    [{ type: 'stat', options: { reduceOptions: { fields: '/^(?!a)(b+)*$/' } } }, /repeats a group/],
+    [{ type: 'stat', options: { reduceOptions: { fields: '/^(?!b)(a+)*$/' } } }, /takes too long/],
     [{ type: 'singlestat', valueName: 'avg', nullPointMode: 'null as zero' }, /missing values as zero/],
     [{ type: 'heatmap', options: { cellValues: { unit: 'reqps' } } }, /unit for the cells/],
     [{ type: 'heatmap', options: { rowsFrame: { layout: 'ge' } } }, /upper bound/],

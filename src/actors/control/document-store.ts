@@ -115,6 +115,7 @@ export function openDocuments<Value, Shown extends object>(
     const whole = secrets && isObject(written) ? secrets.restore(written, before, version !== undefined) : written;
     const context = { now: ports.clock.now(), ...(before !== undefined && { before }) };
     const value = await runWork(parseDocument(kind, name, whole, context), ports.clock, signal);
+    kind.checkAmong?.(value, () => entries().flatMap((other) => (other.name === name ? [] : [other.value])));
     const stored = ports.state.documents.get(kind.name, name);
     if (kind.keepsVersion && stored?.body === bodyOf(kind, value, ports) && stored.version === expected)
       return { name, value, version: stored.version };

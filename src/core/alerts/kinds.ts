@@ -1,5 +1,9 @@
 // Rules, silences and receivers as kinds of documents.
 import { documentKind, type Format } from '../control/document-kind.ts';
+import { silenceRoom } from '../control/documents.ts';
+import { invalidArgument } from '../errors.ts';
+import { limits } from '../limits.ts';
+import { tooLarge } from '../promql/regex.ts';
 import { checkLogin } from '../url-login.ts';
 import {
   JOB_SILENT_METRIC,
@@ -9,6 +13,7 @@ import {
   withFormerMetric,
 } from './built-in.ts';
 import { parseStoredReceiver, withFormerKeys } from './former-keys.ts';
+import { parseMatchers, regexSizeOf } from './matchers.ts';
 import { receiverSecrets, shownReceiver } from './receiver-secrets.ts';
 import { parseReceiver, type Receiver } from './receiver.ts';
 import { matchersFieldOf } from './routing.ts';
@@ -58,6 +63,14 @@ export const silenceKind = documentKind({
   },
   stored: ({ by, ...silence }: Silence, has) => ({ ...silence, ...(has('people') && { by }) }),
   formats: (silence) => needsMatchers(silence.matchers && 'matchers'),
+  quota: silenceRoom.quota,
+  checkAmong(silence, others) {
+    const sizeOf = ({ matchers }: Silence) => (matchers === undefined ? 0 : regexSizeOf(parseMatchers(matchers)));
+    const { regexSizesMax } = limits.alerts.silences;
+    const size = sizeOf(silence) && others().reduce((sum, other) => sum + sizeOf(other), sizeOf(silence));
+    if (size > regexSizesMax)
+      throw invalidArgument('matchers', tooLarge('the regular expressions of all silences need', size, regexSizesMax));
+  },
   shown: (silence) => silence,
 });
 

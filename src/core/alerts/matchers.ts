@@ -8,7 +8,7 @@ import { cached } from '../cached.ts';
 import { describeError, invalidArgument } from '../errors.ts';
 import { limits } from '../limits.ts';
 import { choicesOf } from '../promql/matchers.ts';
-import { regexSize } from '../promql/regex.ts';
+import { regexSize } from '../regex-size.ts';
 import type { Matcher } from '../promql/syntax.ts';
 import { cutText } from './text.ts';
 
@@ -76,6 +76,16 @@ function compile(matcher: Matcher): LabelMatcher {
   return { ...matcher, matches: (value) => test(value) === isWanted };
 }
 
+const sizes = new WeakMap<readonly Matcher[], number>();
+
+/** The instructions in the regular expressions. A plain list needs none. */
+export const regexSizeOf = (matchers: readonly Matcher[]): number =>
+  cached(sizes, matchers, () =>
+    matchers
+      .filter((matcher) => isRegex(matcher) && choicesOf(matcher.value) === null)
+      .reduce((sum, { value }) => sum + regexSize(value), 0),
+  );
+
 const compiled = new WeakMap<readonly string[], readonly LabelMatcher[]>();
 
 /** An alert must fit them all. @throws VedetteError INVALID_ARGUMENT naming `matchers`. */
@@ -88,9 +98,7 @@ export const parseMatchers = (texts: readonly string[]): readonly LabelMatcher[]
     check('characters', texts.join('').length, lengthMax);
     const matchers = texts.flatMap(matchersIn);
     check('items', matchers.length, max);
-    const patterns = matchers.filter((matcher) => isRegex(matcher) && choicesOf(matcher.value) === null);
-    const size = patterns.reduce((sum, { value }) => sum + regexSize(value), 0);
-    check('instructions in its regular expressions', size, regexSizeMax);
+    check('instructions in its regular expressions', regexSizeOf(matchers), regexSizeMax);
     return matchers.map(compile);
   });
 

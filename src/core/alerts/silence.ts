@@ -85,6 +85,9 @@ export function parseSilence(written: unknown, now: Millis | null): Silence {
 function checkNew(silence: Silence, now: Millis, endField: string): void {
   const { hosts, rules, labels, matchers, from = now, until, weekly } = silence;
   const { silenceMaxMs } = limits.alerts;
+  const { whyLengthMax } = limits.alerts.silences;
+  if (silence.why.length > whyLengthMax)
+    throw invalidArgument('why', `why has ${silence.why.length} characters; the limit is ${whyLengthMax}`);
   if (until <= now)
     throw invalidArgument(
       endField,

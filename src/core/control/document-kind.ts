@@ -28,6 +28,8 @@ export interface Room {
   readonly size: { readonly max: number; readonly lengthMax: number };
   /** If true, the documents with the lowest names are deleted to make room. Otherwise a change is refused. */
   readonly evicts: boolean;
+  /** Until the cluster has this feature, the kind is in the shared room. */
+  readonly since?: Feature;
 }
 
 /** A document cannot be stored before the cluster has this feature. The error names `field`, and calls it `what`. */
@@ -86,6 +88,8 @@ export interface DocumentKind<Value, Shown extends object = object, Path extends
     written: unknown,
     context: { readonly now: Millis; readonly before?: Value },
   ): Value | Work<Value>;
+  /** Refuses a new or changed document that is too much beside the stored `others`. */
+  checkAmong?(value: Value, others: () => readonly Value[]): void;
   /** The document in answers, without its secrets. `parse` reads this form. */
   shown(value: Value): Shown;
   /** True if a document that is saved without a change keeps its version. */

@@ -30,13 +30,23 @@ export interface Documents {
 
 /** The rest of this kind is in actors/access/logins.ts. */
 export const loginRoom = { name: 'login', quota: { size: limits.access.logins, evicts: false } };
+/** The rest of this kind is in alerts/kinds.ts. */
+export const silenceRoom = {
+  name: 'silence',
+  quota: { size: limits.alerts.silences.stored, evicts: false, since: 'release-0.4' },
+} as const;
 
 /** Every replica applies these quotas. A broker does not start if a kind declares a room, and is missing here. */
-const WITH_OWN_ROOM = [dashboardKind, annotationKind, loginRoom];
+const WITH_OWN_ROOM = [dashboardKind, annotationKind, loginRoom, silenceRoom];
 
 export function roomOf(kind: string): Room | null {
   const quota = WITH_OWN_ROOM.find(({ name }) => name === kind)?.quota;
   return quota !== undefined && 'size' in quota ? quota : null;
+}
+
+function roomIn(kind: string, features: ReadonlySet<string>): Room | null {
+  const room = roomOf(kind);
+  return room?.since === undefined || features.has(room.since) ? room : null;
 }
 
 /**
@@ -65,8 +75,10 @@ export function createDocuments(saved: readonly vedette.v1.IDocument[] = []): Do
   const lists = new Map<string, readonly Document[]>();
   const usages = new Map<string, { count: number; length: number }>();
   const keyOf = (kind: string, name: string): string => `${kind}/${name}`;
+  const usageOf = (kind: string) => cached(usages, kind, () => ({ count: 0, length: 0 }));
   /** The kinds without a room of their own are counted together. */
-  const usageOf = (kind: string) => cached(usages, roomOf(kind) === null ? '' : kind, () => ({ count: 0, length: 0 }));
+  const sharedCount = (features: ReadonlySet<string>): number =>
+    [...usages].reduce((sum, [kind, { count }]) => sum + (roomIn(kind, features) === null ? count : 0), 0);
   const all = (ofKind: string): readonly Document[] =>
     cached(lists, ofKind, () =>
       [...documents.values()].filter(({ kind }) => kind === ofKind).sort((a, b) => (a.name < b.name ? -1 : 1)),
@@ -87,6 +99,8 @@ export function createDocuments(saved: readonly vedette.v1.IDocument[] = []): Do
   /** Returns false, and deletes nothing, if the document cannot be stored within its quota. */
   function makeRoom({ kind, name, body }: Document, room: Room): boolean {
     const before = documents.get(keyOf(kind, name));
+    // A kind may have had more before it got its room.
+    if (room.since !== undefined && body.length <= (before?.body.length ?? 0)) return true;
     const count = usageOf(kind).count + Number(before === undefined);
     const length = usageOf(kind).length + body.length - (before?.body.length ?? 0);
     const evicted = evictedFor(name, room, { count, length }, () => all(kind));
@@ -117,11 +131,11 @@ export function createDocuments(saved: readonly vedette.v1.IDocument[] = []): Do
       }
       if (body.length > lengthMax)
         return refusedResult('INVALID_ARGUMENT', `${subject} is too long: at most ${lengthMax} characters`);
-      const room = roomOf(kind);
-      if (room === null && currentVersion === 0 && usageOf(kind).count >= max)
+      const room = roomIn(kind, features);
+      if (room === null && currentVersion === 0 && sharedCount(features) >= max)
         return refusedResult(
           'RESOURCE_EXHAUSTED',
-          `there are ${max} rules, silences, receivers and tokens: delete some`,
+          `there are ${max} rules, ${roomIn(silenceRoom.name, features) === null ? 'silences, ' : ''}receivers and tokens: delete some`,
         );
       if (room !== null && !makeRoom(document, room))
         return refusedResult(

@@ -1,11 +1,14 @@
-// Checks the queries and regular expressions of a dashboard before it is stored. Only browsers run the regular expressions.
+// Checks the queries and regular expressions of a dashboard before it is stored.
 import { describeError, invalidArgument, VedetteError } from '../errors.ts';
 import { limits } from '../limits.ts';
 import { parseQuery } from '../promql/parse.ts';
+import { COMPILE_UNITS, tooLarge } from '../promql/regex.ts';
+import { regexSize } from '../regex-size.ts';
 import { HOUR_MS, MINUTE_MS } from '../units.ts';
 import type { Work } from '../work.ts';
+import { needsBacktracking } from './backtracking.ts';
 import type { Panel, Variable } from './model.ts';
-import { compilePattern, nestsRepetitions } from './patterns.ts';
+import { limitedPattern, patternsIn, readPattern } from './patterns.ts';
 import { mistakeAt, wrong } from './readers.ts';
 import { ALL, fillMacros, fillVariables, type Values } from './variables.ts';
 
@@ -80,25 +83,54 @@ function checkUnfilled(query: string, advice: string): void {
   );
 }
 
-/** Checks the syntax, and that a page would run it. */
-export function checkRegex(regex: string | undefined, path: string): void {
-  if (regex === undefined) return;
-  if (regex.length > lengthMax) wrong(path, regex, `at most ${lengthMax} characters long`);
-  try {
-    RegExp(regex);
-    if (nestsRepetitions(regex)) compilePattern(regex);
-  } catch (error) {
-    wrong(path, regex, `a regular expression of JavaScript (${describeError(error).split(': ').at(-1)})`);
-  }
+export type RegexCheck = (regex: string | undefined, path: string) => Work<void>;
+
+/** A pattern that RE2 cannot run is tried on this text. The trial counts as instructions. */
+const TRIAL = { text: `${'a'.repeat(30)}-`, size: 500 };
+
+/** Returns a function that checks the syntax of the regular expressions of one dashboard, and that a page would run them all. */
+export function regexCheck(): RegexCheck {
+  const { regexSizesMax } = limits.dashboards;
+  const accepted = new Set<string>();
+  let sizes = 0;
+  return function* (regex, path) {
+    if (regex === undefined || accepted.has(regex)) return;
+    if (regex.length > lengthMax) wrong(path, regex, `at most ${lengthMax} characters long`);
+    yield 100 * regex.length;
+    try {
+      RegExp(regex);
+    } catch (error) {
+      wrong(path, regex, `a regular expression of JavaScript (${describeError(error).split(': ').at(-1)})`);
+    }
+    const isTried = needsBacktracking(regex);
+    const size = sizes + regexSize(regex) + (isTried ? TRIAL.size : 0);
+    if (size > regexSizesMax)
+      throw mistakeAt(path, tooLarge("the dashboard's regular expressions need", size, regexSizesMax));
+    sizes = size;
+    if (isTried) {
+      yield TRIAL.size * COMPILE_UNITS;
+      try {
+        // The pattern of a variable may be in slashes.
+        limitedPattern(/^\/.*\/[gimsy]*$/s.test(regex) ? readPattern(regex).source : regex).test(TRIAL.text);
+      } catch (error) {
+        throw mistakeAt(
+          path,
+          `${describeError(error)}: use fewer repetitions such as .* beside a lookaround or a backreference`,
+        );
+      }
+    }
+    accepted.add(regex);
+  };
+}
+
+export interface Checks {
+  readonly checkQuery: QueryCheck;
+  readonly checkRegex: RegexCheck;
 }
 
 /** @param path such as `panels[2]`. @throws VedetteError INVALID_ARGUMENT */
-export function* checkPanel(panel: Panel, path: string, checkQuery: QueryCheck): Work<void> {
-  const checkAll = (items: readonly object[] | undefined, at: string) =>
-    items?.forEach((item, n) => checkRegex((item as { regex?: string }).regex, `${path}.${at}[${n}].regex`));
-  checkRegex(panel.columns, `${path}.columns`);
-  for (const field of ['mappings', 'overrides', 'transformations'] as const) checkAll(panel[field], field);
-  panel.overrides?.forEach(({ mappings }, at) => checkAll(mappings, `overrides[${at}].mappings`));
+export function* checkPanel(panel: Panel, path: string, { checkQuery, checkRegex }: Checks): Work<void> {
+  for (const [place, regex] of patternsIn(panel)) yield* checkRegex(regex, `${path}.${place}`);
   if (panel.undrawn !== undefined) return;
   for (const [at, { promql }] of panel.queries.entries())
     try {

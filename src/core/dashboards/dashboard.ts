@@ -8,7 +8,7 @@ import { limits } from '../limits.ts';
 import { isLongerThan, isUnicode } from '../names.ts';
 import { countText, sizeText } from '../units.ts';
 import type { Work } from '../work.ts';
-import { checkPanel, checkRegex, queryCheck } from './check-panel.ts';
+import { checkPanel, queryCheck, regexCheck } from './check-panel.ts';
 import type { Dashboard, Panel } from './model.ts';
 import { parseDashboard } from './parse.ts';
 import { mistakeAt, wrong } from './readers.ts';
@@ -94,9 +94,10 @@ export function* checkDashboard(name: string, written: unknown): Work<Dashboard>
   checkSize(dashboard);
   const names = dashboard.variables?.map((variable) => variable.name) ?? [];
   const checkQuery = queryCheck(dashboard.variables);
+  const checkRegex = regexCheck();
   for (const [at, variable] of dashboard.variables?.entries() ?? []) {
     if (names.indexOf(variable.name) < at) wrong(`variables[${at}].name`, variable.name, 'unlike those before it');
-    checkRegex(variable.regex, `variables[${at}].regex`);
+    yield* checkRegex(variable.regex, `variables[${at}].regex`);
     try {
       if (promqlIn(variable.query).trim() !== '') yield* checkQuery(promqlIn(variable.query));
     } catch (error) {
@@ -106,7 +107,7 @@ export function* checkDashboard(name: string, written: unknown): Work<Dashboard>
   for (const [at, panel] of dashboard.panels.entries()) {
     if (panel.repeat !== undefined && !names.includes(panel.repeat))
       wrong(`panels[${at}].repeat`, panel.repeat, `the name of a variable: ${names.join(', ') || 'there is none'}`);
-    yield* checkPanel(panel, `panels[${at}]`, checkQuery);
+    yield* checkPanel(panel, `panels[${at}]`, { checkQuery, checkRegex });
   }
   return dashboard;
 }

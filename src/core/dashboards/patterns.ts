@@ -1,6 +1,9 @@
 // Runs the regular expressions of dashboards. JavaScript's own engine can need minutes for a short name, and would freeze a viewer's tab.
-// So RE2 runs them, in linear time. It has no lookarounds or backreferences: those go to JavaScript, unless they nest repetitions.
+// So RE2 runs them, in linear time. Those that it lacks, or would take long to compile, run with a limit on their steps (backtracking.ts).
 import { RE2JS } from 're2js';
+import { regexSize } from '../regex-size.ts';
+import { compileBacktracking } from './backtracking.ts';
+import type { Panel } from './model.ts';
 
 /** Grafana searches for `/…/flags`, and compares any other pattern with the whole text. */
 export function readPattern(written: string): { source: string; flags: string; hasSlashes: boolean } {
@@ -8,6 +11,7 @@ export function readPattern(written: string): { source: string; flags: string; h
   return { source: source ?? `^${written}$`, flags, hasSlashes: source !== undefined };
 }
 
+/** Its functions throw a RangeError if a text takes too many steps. */
 export interface Pattern {
   readonly test: (text: string) => boolean;
   /** Without the flag g, only the first match. */
@@ -16,59 +20,75 @@ export interface Pattern {
   readonly replace: (text: string, to: string) => string;
 }
 
-/** An escape, a class, the start of a group, its end with a repetition, or a sign that gives the engine a choice. */
-const TOKEN = /\\.|\[(?:\\.|[^\]\\])*\]?|\((?:\?<?[=!]|\?)?|\)[*+{]?|[*+?{|]/gs;
-
-/** True if a repeated group has a repetition or alternatives in it. The time to backtrack then doubles with each character. */
-export function nestsRepetitions(source: string): boolean {
-  const open: { isLookaround: boolean; hasChoice: boolean }[] = [];
-  for (const [token] of source.matchAll(TOKEN)) {
-    let isChoice = /^(?:[*+?{|]|\).)$/.test(token);
-    if (token.startsWith('(')) open.push({ isLookaround: token.length > 2, hasChoice: false });
-    else if (token.startsWith(')')) {
-      const closed = open.pop();
-      // The engine never goes back into a lookaround.
-      const hadChoice = closed?.hasChoice === true && !closed.isLookaround;
-      if (hadChoice && isChoice) return true;
-      isChoice ||= hadChoice;
-    }
-    const group = open.at(-1);
-    if (group !== undefined && isChoice) group.hasChoice = true;
-  }
-  return false;
+/** The regular expressions of a panel, each after its place in the panel. */
+export function patternsIn(
+  panel: Pick<Panel, 'columns' | 'mappings' | 'overrides' | 'transformations'>,
+): [string, string][] {
+  const of = (items: readonly object[] = [], path: string) =>
+    items.map((item, at) => [`${path}[${at}].regex`, (item as { regex?: string }).regex]);
+  return [
+    ['columns', panel.columns],
+    ...(['mappings', 'overrides', 'transformations'] as const).flatMap((field) => of(panel[field], field)),
+    ...(panel.overrides ?? []).flatMap(({ mappings }, at) => of(mappings, `overrides[${at}].mappings`)),
+  ].filter((pair): pair is [string, string] => pair[1] !== undefined);
 }
 
 const FLAGS = { i: RE2JS.CASE_INSENSITIVE, m: RE2JS.MULTILINE, s: RE2JS.DOTALL };
+/** RE2 gets at most this many instructions, and this many for each character of the pattern. */
+const SIZE_MAX = 8_000;
+const SIZE_PER_CHARACTER = 50;
 
-/** Undefined if the pattern uses something that RE2 lacks. */
+/** Undefined if the pattern is too large for RE2, or uses something that it lacks. */
 function linear(source: string, flags: string): RE2JS | undefined {
   const bits = Object.entries(FLAGS).reduce((all, [flag, bit]) => all | (flags.includes(flag) ? bit : 0), 0);
   try {
-    return RE2JS.compile(RE2JS.translateRegExp(flags.includes('y') ? `^(?:${source})` : source), bits);
+    const translated = RE2JS.translateRegExp(flags.includes('y') ? `^(?:${source})` : source);
+    const size = regexSize(flags.includes('i') ? `(?i)${translated}` : translated);
+    return size > Math.min(SIZE_MAX, SIZE_PER_CHARACTER * (source.length + 1))
+      ? undefined
+      : RE2JS.compile(translated, bits);
   } catch {
     return undefined;
   }
 }
 
-/** @throws SyntaxError if it is invalid, or if neither engine can run it safely. */
-export function compilePattern(source: string, flags = ''): Pattern {
-  const native = new RegExp(source, flags.replace('g', ''));
-  const safe = linear(source, flags);
-  if (safe === undefined && nestsRepetitions(source))
-    throw new SyntaxError(
-      'it repeats a group that has a repetition or alternatives, which can take too long beside a lookaround or a backreference',
-    );
-  const every = new RegExp(native, `${native.flags}g`);
+/** Enough for a pattern that reads the rest of a text from each of its places, up to a thousand characters or so. */
+const stepsFor = (source: string, text: string): number => 2_000 * (text.length + 50) + 10 * source.length;
+
+/** @param source must be valid. */
+export function limitedPattern(source: string, flags = ''): Pattern {
+  const find = compileBacktracking(source, flags);
+  function matches(text: string, countMax = flags.includes('g') ? Infinity : 1): RegExpMatchArray[] {
+    try {
+      return find(text, stepsFor(source, text), countMax);
+    } catch {
+      // The stack may have run out, too.
+      throw new RangeError(`the regular expression takes too long for a text of ${text.length} characters`);
+    }
+  }
   return {
-    test: (text) => (safe === undefined ? text.search(native) >= 0 : safe.test(text)),
+    test: (text) => matches(text, 1).length > 0,
+    matches: (text) => matches(text),
+    // JavaScript fills in `$1` and its like for any object that has `exec`.
+    replace: (text, to) => text.replace(Object.assign(/(?:)/, { exec: () => matches(text, 1)[0] ?? null }), to),
+  };
+}
+
+/** @throws SyntaxError if it is invalid. */
+export function compilePattern(source: string, flags = ''): Pattern {
+  RegExp(source, flags);
+  const safe = linear(source, flags);
+  if (safe === undefined) return limitedPattern(source, flags);
+  return {
+    test: (text) => safe.test(text),
     matches(text) {
       const found: RegExpMatchArray[] = [];
-      for (const match of safe?.matchAll(text) ?? text.matchAll(every)) {
+      for (const match of safe.matchAll(text)) {
         found.push(match);
         if (!flags.includes('g')) break;
       }
       return found;
     },
-    replace: (text, to) => safe?.matcher(text).replaceFirst(to) ?? text.replace(native, to),
+    replace: (text, to) => safe.matcher(text).replaceFirst(to),
   };
 }

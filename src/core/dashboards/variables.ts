@@ -76,15 +76,24 @@ function inQuery({ values, isPattern }: Chosen): string {
   return /^\w+(?:=|!=|=~|!~)".*"$/.test(value) ? value : inString(value);
 }
 
+/** A text may repeat a variable whose value repeats another. Beyond this, the rest stays unfilled; brokers refuse such a query anyway. */
+const FILLED_LENGTH_MAX = 4_000_000;
+
 /** @param as `text` is for titles, names and Markdown. */
 export function fillVariables(text: string, values: Values, as: 'query' | 'text'): string {
+  let length = 0;
+  function valueOf(chosen: Chosen, format: string | undefined, isNested: boolean): string {
+    if (format === 'text' || (format === undefined && as === 'text')) return chosen.text;
+    if (chosen.allValue !== undefined) return isNested ? chosen.allValue : fill(chosen.allValue, true);
+    return format === undefined ? inQuery(chosen) : (FORMATS.get(format) ?? glob)(chosen.values);
+  }
   const fill = (written: string, isNested: boolean): string =>
     replaceReferences(written, (name, format) => {
       const chosen = values.get(name);
-      if (chosen === undefined) return undefined;
-      if (format === 'text' || (format === undefined && as === 'text')) return chosen.text;
-      if (chosen.allValue !== undefined) return isNested ? chosen.allValue : fill(chosen.allValue, true);
-      return format === undefined ? inQuery(chosen) : (FORMATS.get(format) ?? glob)(chosen.values);
+      if (chosen === undefined || length > FILLED_LENGTH_MAX) return undefined;
+      const value = valueOf(chosen, format, isNested);
+      length += value.length + 1;
+      return value;
     });
   return fill(text, false);
 }

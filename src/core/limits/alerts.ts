@@ -1,9 +1,18 @@
 // Limits of alerts. See limits.ts.
+import { MIB } from './units.ts';
 
 export const alerts = {
   /** The longest window of a rule, and the longest duration of a silence. */
   windowMaxMs: 24 * 60 * 60 * 1000,
   silenceMaxMs: 30 * 24 * 60 * 60 * 1000,
+  silences: {
+    /** Silences in a cluster, and the characters of all together. More are refused. With the format `release-0.4`, they do not count as `control.documents`. */
+    stored: { max: 20_000, lengthMax: 16 * MIB },
+    /** The characters of `why`. More are refused. */
+    whyLengthMax: 4_000,
+    /** The instructions in the regular expressions of all silences, which every broker keeps compiled. More are refused. */
+    regexSizesMax: 500_000,
+  },
   /** The `matchers` of one silence or receiver. A plain list such as `a|b|c` needs no instructions. */
   matchers: {
     max: 100,

@@ -12,6 +12,10 @@ export const dashboards = {
   queriesPerPanelMax: 100,
   /** The items of other lists, such as the choices of a variable or the overrides of a panel. More are refused. */
   itemsMax: 2_000,
+  /** The instructions of all different regular expressions in a dashboard. More are refused; a panel of Grafana is then not drawn. */
+  regexSizesMax: 200_000,
+  /** The characters that the translation of a dashboard of Grafana copies, as for a panel that takes the queries of another. More are refused. */
+  copiesLengthMax: 8 * MIB,
   /** Characters in the name of a dashboard, in the title of a panel, and in a description. */
   nameLengthMax: 100,
   titleLengthMax: 200,

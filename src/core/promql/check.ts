@@ -4,7 +4,8 @@ import { limits } from '../limits.ts';
 import type { Work } from '../work.ts';
 import { signatureOf, UNSUPPORTED_FUNCTIONS, type ValueType } from './functions.ts';
 import { compileMatchers, resolved } from './matchers.ts';
-import { partsOfRegex, regexSize, tooLarge } from './regex.ts';
+import { regexSize } from '../regex-size.ts';
+import { partsOfRegex, tooLarge } from './regex.ts';
 import { type Aggregation, type Binary, type Call, COMPARISONS, type Expr, SET_OPERATORS } from './syntax.ts';
 import { promqlError, unsupported } from './syntax-errors.ts';
 

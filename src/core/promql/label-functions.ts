@@ -2,7 +2,8 @@
 import { invalidArgument, type VedetteError } from '../errors.ts';
 import { labelOf } from '../names.ts';
 import { each, mapped, sorted, type Work } from '../work.ts';
-import { COMPILE_UNITS, compileRegex, regexSize } from './regex.ts';
+import { regexSize } from '../regex-size.ts';
+import { COMPILE_UNITS, compileRegex } from './regex.ts';
 import {
   checkHeld,
   checkLabelsLength,

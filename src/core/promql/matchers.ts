@@ -2,7 +2,8 @@
 import { labelOf } from '../names.ts';
 import type { Work } from '../work.ts';
 import { boundIn, isBoundLabel, spellingsOf } from './bound-labels.ts';
-import { COMPILE_UNITS, compileRegex, partsOfRegex, type Regex, regexSize } from './regex.ts';
+import { regexSize } from '../regex-size.ts';
+import { COMPILE_UNITS, compileRegex, partsOfRegex, type Regex } from './regex.ts';
 import type { Labels } from './samples.ts';
 import type { Matcher } from './syntax.ts';
 

@@ -2,48 +2,12 @@
 import { RE2JS } from 're2js';
 import { describeError, invalidArgument } from '../errors.ts';
 import { limits } from '../limits.ts';
+import { regexSize } from '../regex-size.ts';
 
 const { regexSizeMax, regexStepsMax } = limits.promql;
 
 /** The units of work (core/work.ts) for compiling one instruction: 5 µs. */
 export const COMPILE_UNITS = 500;
-/** The cost of compiling, in instructions: a class such as `\pL` takes up to 0.3 ms, and a wide range without regard to case 8 ms. */
-const UNICODE_CLASS = 60;
-const FOLDED_RANGE = 1_600;
-
-/** Quoted text, an escape, the start of a named class, a count such as `{2,5}`, or one character. */
-const TOKEN = /\\Q[^]*?(?:\\E|$)|\\[pPx]\{[^{}]*\}|\\[^]|\[:\^?[a-z]+:\]|\[\^?\]?|\{(\d+)(?:,(\d*))?\}|[^]/g;
-
-/** Estimates the number of instructions without compiling: `(ab){100}` has a hundred times as many as `(ab)`. */
-export function regexSize(pattern: string): number {
-  const ignoresCase = /\(\?[a-zA-Z]*i/.test(pattern);
-  const outer: number[] = [];
-  let [size, last] = [0, 0];
-  let isInClass = false;
-  let before = '';
-  for (const [token, least, most] of pattern.matchAll(TOKEN)) {
-    const isWide = token.startsWith('\\x{') || token > '\xff';
-    const own = /^\\[pP]/.test(token) ? UNICODE_CLASS : token.startsWith('\\Q') ? token.length : 1;
-    if (isInClass) {
-      isInClass = !token.endsWith(']') || token.startsWith('\\') || token.startsWith('[:');
-      size += ignoresCase && before === '-' && isWide ? FOLDED_RANGE : own;
-    } else if (token === '(') {
-      outer.push(size);
-      size = 0;
-    } else if (token === ')') {
-      last = size + 1;
-      size = last + (outer.pop() ?? 0);
-    } else if (least !== undefined) size += (last + 1) * Math.min(1_000, Number(most || least));
-    else {
-      isInClass = token.startsWith('[');
-      // The copies of a Unicode class share its table.
-      last = own === UNICODE_CLASS && !token.startsWith('\\Q') ? 1 : own;
-      size += own;
-    }
-    before = token;
-  }
-  return outer.reduce((sum, part) => sum + part, size);
-}
 
 const shown = (pattern: string): string => JSON.stringify(pattern.length > 100 ? `${pattern.slice(0, 100)}…` : pattern);
 

@@ -1,7 +1,8 @@
 // How the values of a column are shown: the settings of its panel and of the overrides that choose it.
+import { createSignal } from 'solid-js';
 import { cached } from '../../../src/core/cached.ts';
 import type { Look, Mapping, Override } from '../../../src/core/dashboards/model.ts';
-import { compilePattern, type Pattern } from '../../../src/core/dashboards/patterns.ts';
+import { compilePattern, type Pattern, patternsIn } from '../../../src/core/dashboards/patterns.ts';
 import type { ValueScale } from '../charts/value-scale.ts';
 import { dayAndSecond } from '../parts/format.ts';
 import type { Cell, Column, Frame } from './frames.ts';
@@ -10,22 +11,41 @@ import { labelOf } from './results.ts';
 import { scaleOf } from './units.ts';
 
 const NOTHING: Pattern = { test: () => false, matches: () => [], replace: (text) => text };
-const PATTERNS_MAX = 1_000;
+const PATTERNS_MAX = 20_000;
 /** Each cell of a table asks for the same few patterns. */
 const patterns = new Map<string, Pattern>();
+/** The patterns that have failed, with the reasons. They are not run again. */
+const [failures, setFailures] = createSignal(new Map<string, string>(), { equals: false });
 
-/** A missing one matches nothing, and so does one that the brokers would have refused. */
+/** A missing one matches nothing, and so does one that has failed. `patternProblems` then says so. */
 export function patternOf(source: string | undefined): Pattern {
   if (source === undefined) return NOTHING;
   if (patterns.size > PATTERNS_MAX) patterns.clear();
   return cached(patterns, source, () => {
-    try {
-      return compilePattern(source);
-    } catch {
-      return NOTHING;
-    }
+    let pattern: Pattern | undefined;
+    const attempt = <Result>(use: (pattern: Pattern) => Result): Result => {
+      try {
+        return use((pattern ??= compilePattern(source)));
+      } catch (error) {
+        pattern = NOTHING;
+        setFailures((all) => all.set(source, (error as Error).message));
+        return use(NOTHING);
+      }
+    };
+    return {
+      test: (text) => attempt(({ test }) => test(text)),
+      matches: (text) => attempt(({ matches }) => matches(text)),
+      replace: (text, to) => attempt(({ replace }) => replace(text, to)),
+    };
   });
 }
+
+export const patternProblems = (panel: PanelSettings): string[] =>
+  failures().size === 0
+    ? []
+    : patternsIn(panel).flatMap(([place, regex]) =>
+        failures().has(regex) ? `${place} is ignored: ${failures().get(regex)}.` : [],
+      );
 
 /** Each has colours in both themes (panel.css). A colour of a dashboard only chooses among them. */
 export type Tone = 'ok' | 'warn' | 'bad' | 'blue' | 'purple';

@@ -7,7 +7,7 @@ import { dayAndSecond } from '../parts/format.ts';
 import { ExploreLink, whenOf } from './explore-link.tsx';
 import { figuresOf } from './figures.ts';
 import { framesOf, joinedFrame, lengthOf } from './frames.ts';
-import { show } from './look.ts';
+import { patternProblems, show } from './look.ts';
 import { type Note, notesOf } from './notes.ts';
 import { PanelChart, type Threshold } from './panel-chart.tsx';
 import type { PanelAnswer } from './panel-data.ts';
@@ -117,7 +117,10 @@ export function Card(props: { panel: PanelProps; results: readonly Result[]; ans
           .join(', '),
   );
   const explore = () => (panel.isInExplore || panel.queries.length === 0 ? undefined : exploreOf(panel));
-  const notes = () => content()?.notes.filter(({ kind }) => kind !== 'problem' || !panel.hidesProblems) ?? [];
+  const notes = (): Note[] => [
+    ...(content()?.notes.filter(({ kind }) => kind !== 'problem' || !panel.hidesProblems) ?? []),
+    ...patternProblems(panel).map((text) => ({ text, kind: 'problem' }) as const),
+  ];
   const about = (): JSX.Element => (
     <Show when={panel.description}>{(text) => <Description title={title()} text={text()} />}</Show>
   );

@@ -1,6 +1,7 @@
 // Translates a panel's `fieldConfig`: units, thresholds, mappings and overrides.
 import { limits } from '../../limits.ts';
 import { unitFromGrafana } from '../units.ts';
+import type { CountCopies } from './copies.ts';
 import {
   checkKnown,
   clamp,
@@ -37,6 +38,7 @@ export interface Drawing {
   readonly type: string;
   readonly options: Json;
   readonly note: Note;
+  readonly countCopies: CountCopies;
 }
 
 const resultOf = (result: unknown) => {
@@ -161,6 +163,7 @@ export function translateFields(config: Json, drawing: Drawing): Record<string, 
   const { length } = objectsIn(config['overrides']);
   if (length * JSON.stringify(defaults).length > 4 * limits.dashboards.bytesMax)
     refuse(`has too many overrides: ${length}`);
+  drawing.countCopies(defaults, length);
   const look = lookOf(defaults, defaults, drawing);
   const stackOf = (settings: Json) => {
     const { mode, group = 'A' } = objectAt(settings, 'custom.stacking');

@@ -3,11 +3,12 @@ import { VedetteError } from '../../errors.ts';
 import { limits } from '../../limits.ts';
 import { countText, durationOf, durationText } from '../../units.ts';
 import { SLICE, type Work } from '../../work.ts';
-import { checkPanel, type QueryCheck } from '../check-panel.ts';
+import { checkPanel, type Checks } from '../check-panel.ts';
 import { type Panel, type Query, queryIdAt } from '../model.ts';
 import { parsePanel } from '../parse.ts';
 import { unitFromGrafana } from '../units.ts';
 import { fillMacros, variablesIn } from '../variables.ts';
+import type { CountCopies } from './copies.ts';
 import { translateFields } from './fields.ts';
 import {
   checkKnown,
@@ -31,10 +32,10 @@ import { modernPanel } from './old-panels.ts';
 import { checkSource, type SourceOf } from './sources.ts';
 import { reducerOf, translateTransformations } from './transformations.ts';
 
-export interface Surroundings {
+export interface Surroundings extends Checks {
   readonly schemaVersion: number;
   readonly sourceOf: SourceOf;
-  readonly checkQuery: QueryCheck;
+  readonly countCopies: CountCopies;
   /** The names of the variables that can be filled. */
   readonly usable: ReadonlySet<string>;
   readonly unusable: ReadonlyMap<string, string>;
@@ -82,7 +83,9 @@ function targetsOf(panel: Json, around: Surroundings, isShared = false): Json[] 
   if (source.type === 'dashboard' && !isShared) {
     const { panelId, withTransforms } = all[0] ?? {};
     if (withTransforms) lacks('the transformed data of another panel');
-    return targetsOf(around.panels.get(panelId) ?? refuse('takes the data of a panel that is missing'), around, true);
+    const other = around.panels.get(panelId) ?? refuse('takes the data of a panel that is missing');
+    around.countCopies(other['targets']);
+    return targetsOf(other, around, true);
   }
   if (all.length > 10 * limits.dashboards.queriesPerPanelMax) refuse(`has ${all.length} queries`);
   const taken = new Set(all.map(({ refId }) => refId));
@@ -254,7 +257,7 @@ function translated(written: Json, placed: object, around: Surroundings, note: N
     lacks('a query that is both instant and for the range');
   const content = {
     ...{ kind, likeGrafana: true, queries: queriesOf(panel, targets, around) },
-    ...translateFields(objectAt(panel, 'fieldConfig'), { type, options, note }),
+    ...translateFields(objectAt(panel, 'fieldConfig'), { type, options, note, countCopies: around.countCopies }),
     ...optionsOf(type, options, targets, note),
     transformations: translateTransformations(panel['transformations']),
   };
@@ -296,7 +299,7 @@ function* remainsOf(written: Json, around: Surroundings): Work<object> {
       const kept = kind !== 'table' && target['format'] === 'table' ? { ...target, format: '' } : target;
       const one = parsePanel({ queries: queriesOf(written, [kept], around) }, 'panel');
       checkVariables(one, '', around);
-      yield* checkPanel(one, 'panel', around.checkQuery);
+      yield* checkPanel(one, 'panel', around);
       for (const { id = queryIdAt(0), ...query } of one.queries)
         queries.push(id === queryIdAt(queries.length) ? query : { ...query, id });
     });
@@ -306,13 +309,34 @@ function* remainsOf(written: Json, around: Surroundings): Work<object> {
   return parsePanel({ kind, queries, likeGrafana: true, unit: unitFromGrafana(unit) }, 'panel');
 }
 
-export function* translatePanel(saved: Json, around: Surroundings): Work<{ panel: Panel; notes: string[] }> {
-  const model = around.library.get(objectAt(saved, 'libraryPanel')['uid']);
-  const written: Json = model === undefined ? saved : { ...model, gridPos: saved['gridPos'] };
+interface Translated {
+  readonly panel: Panel;
+  readonly notes: readonly string[];
+}
+
+/** Returns a function that translates the panels of one dashboard. It translates a library panel once, and gives each use its own place. */
+export function panelTranslator(around: Surroundings): (saved: Json) => Work<Translated> {
+  const known = new Map<string, Translated>();
+  return function* (saved) {
+    const { uid, name } = objectAt(saved, 'libraryPanel');
+    const model = around.library.get(uid);
+    if (model === undefined) return yield* translatePanel(saved, around);
+    const key = JSON.stringify([uid, name]);
+    if (!known.has(key)) around.countCopies(model);
+    const { panel, notes } =
+      known.get(key) ??
+      (yield* translatePanel({ ...model, title: model['title'] ?? name, gridPos: undefined }, around));
+    known.set(key, { panel, notes });
+    const place = panel.kind === 'row' ? undefined : placeOf(saved);
+    return { panel: { ...panel, ...(place && { place }) }, notes };
+  };
+}
+
+function* translatePanel(written: Json, around: Surroundings): Work<Translated> {
   const { title, type, description, collapsed, repeatDirection, maxPerRow } = written;
   const repeat = textIn(written['repeat']);
   const frame = {
-    title: shortened(textIn(title ?? objectAt(saved, 'libraryPanel')['name']), limits.dashboards.titleLengthMax),
+    title: shortened(textIn(title ?? objectAt(written, 'libraryPanel')['name']), limits.dashboards.titleLengthMax),
     repeat: around.usable.has(repeat) ? repeat : '',
   };
   if (type === 'row')
@@ -329,7 +353,7 @@ export function* translatePanel(saved: Json, around: Surroundings): Work<{ panel
   try {
     const panel = translated(written, placed, around, (text) => void notes.add(text));
     checkVariables(panel, repeat, around);
-    yield* checkPanel(panel, 'panel', around.checkQuery);
+    yield* checkPanel(panel, 'panel', around);
     return { panel, notes: [...notes] };
   } catch (error) {
     if (!(error instanceof VedetteError)) throw error;

@@ -22,17 +22,20 @@ const BUILT_IN = new Map([
   ['-100', 'expression'],
 ]);
 
+/** Each query reads the name and the type of its source again, so they must be short. */
+const shortName = (value: unknown): string => textIn(value).slice(0, 200);
+
 export function sourcesOf(dashboard: Json): SourceOf {
   const variables = objectsIn(objectAt(dashboard, 'templating')['list']).filter(({ type }) => type === 'datasource');
   const types = new Map([
-    ...objectsIn(dashboard['__inputs']).map(({ name, pluginId }) => [textIn(name), textIn(pluginId)] as const),
-    ...variables.map(({ name, query }) => [textIn(name), textIn(query)] as const),
+    ...objectsIn(dashboard['__inputs']).map(({ name, pluginId }) => [textIn(name), shortName(pluginId)] as const),
+    ...variables.map(({ name, query }) => [textIn(name), shortName(query)] as const),
   ]);
   return (reference) => {
     const { uid, type } = objectAt(reference);
-    const written = textIn(uid ?? reference);
+    const written = shortName(uid ?? reference);
     const [id = written] = variablesIn(written);
-    const stated = /^(?:datasource$|\$)/.test(textIn(type)) ? '' : textIn(type);
+    const stated = /^(?:datasource$|\$)/.test(textIn(type)) ? '' : shortName(type);
     return { id, type: BUILT_IN.get(id) ?? BUILT_IN.get(stated) ?? (types.get(id) || stated) };
   };
 }

@@ -9,11 +9,12 @@ import { invalidArgument } from '../../errors.ts';
 import { limits } from '../../limits.ts';
 import { DAY_MS, durationOf, durationText, HOUR_MS } from '../../units.ts';
 import type { Work } from '../../work.ts';
-import { queryCheck } from '../check-panel.ts';
+import { queryCheck, regexCheck } from '../check-panel.ts';
 import { checkSize, panelCount } from '../dashboard.ts';
 import type { Dashboard, Panel } from '../model.ts';
 import { parseDashboard } from '../parse.ts';
 import { variablesIn } from '../variables.ts';
+import { copyCounter, TooManyCopies } from './copies.ts';
 import {
   clamp,
   isSet,
@@ -27,7 +28,7 @@ import {
   unwrapped,
 } from './json.ts';
 import { panelsOf } from './layout.ts';
-import { translatePanel } from './panel.ts';
+import { panelTranslator } from './panel.ts';
 import { sourcesOf } from './sources.ts';
 import { translateVariables } from './variables.ts';
 
@@ -80,6 +81,14 @@ function checkCount(items: readonly unknown[], what: string, max: number): void 
 
 /** @param fileName without its folder and its ending. @throws VedetteError INVALID_ARGUMENT if nothing of it can be shown. */
 export function* translateDashboard(content: unknown, fileName = ''): Work<Translation> {
+  try {
+    return yield* translate(content, fileName);
+  } catch (error) {
+    throw error instanceof TooManyCopies ? invalidArgument('panels', error.message) : error;
+  }
+}
+
+function* translate(content: unknown, fileName: string): Work<Translation> {
   const json = unwrapped(content);
   if ('elements' in json || /grafana\.app\/v2/.test(textIn(objectAt(content)['apiVersion'])))
     throw invalidArgument('', 'this dashboard has the schema V2 of Grafana; export it again, with the model "Classic"');
@@ -90,25 +99,27 @@ export function* translateDashboard(content: unknown, fileName = ''): Work<Trans
   const [written, templates] = [panelsOf(json), objectsIn(objectAt(json, 'templating')['list'])];
   checkCount(written, 'panels', panelsMax);
   checkCount([...templates, ...objectsIn(json['__inputs'])], 'variables', variablesMax);
-  const sourceOf = sourcesOf(json);
-  const { variables, unusable, constants } = yield* translateVariables(json, templates, sourceOf, note);
+  const shared = { sourceOf: sourcesOf(json), checkRegex: regexCheck(), countCopies: copyCounter() };
+  const { variables, unusable, constants } = yield* translateVariables(json, templates, shared, note);
   const elements = Object.values(json['__elements'] ?? {});
   const filter = templates.find(
     ({ type, filters, current }) =>
       (type === 'adhoc' && isSet(filters)) || (type === 'groupby' && isSet(objectAt(current)['value'])),
   );
-  const around = {
-    ...{ schemaVersion: numberIn(json['schemaVersion']) ?? 0, sourceOf, unusable },
+  const translatePanel = panelTranslator({
+    ...shared,
+    schemaVersion: numberIn(json['schemaVersion']) ?? 0,
+    unusable,
     ...{ checkQuery: queryCheck([...constants, ...variables]), usable: new Set(variables.map(({ name }) => name)) },
     panels: new Map(written.map((panel) => [panel['id'], panel])),
     library: new Map(objectsIn(elements).map(({ uid, model }) => [textIn(uid), objectAt(model)])),
     obstacle: filter && `depends on the filter $${shortened(textIn(filter['name']), 50)}, which vedette does not have`,
-  };
+  });
   const panels: Panel[] = [];
   const used = new Set(variablesIn(JSON.stringify(variables)));
   let length = 0;
   for (const one of written) {
-    const { panel, notes: own } = yield* translatePanel(one, around);
+    const { panel, notes: own } = yield* translatePanel(one);
     const text = JSON.stringify(panel);
     yield 100 * text.length;
     panels.push(panel);

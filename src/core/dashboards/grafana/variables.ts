@@ -2,11 +2,12 @@
 import { VedetteError } from '../../errors.ts';
 import { durationOf } from '../../units.ts';
 import type { Work } from '../../work.ts';
-import { checkRegex, queryCheck } from '../check-panel.ts';
+import { queryCheck, type RegexCheck } from '../check-panel.ts';
 import type { Variable } from '../model.ts';
 import { parseVariable } from '../parse.ts';
 import { promqlIn, readList } from '../variable-syntax.ts';
 import { ALL, variablesIn } from '../variables.ts';
+import type { CountCopies } from './copies.ts';
 import {
   isSet,
   type Json,
@@ -79,7 +80,7 @@ function fieldsOf(json: Json, sourceOf: SourceOf, filled: (text: string) => stri
 export function* translateVariables(
   dashboard: Json,
   list: readonly Json[],
-  sourceOf: SourceOf,
+  { sourceOf, checkRegex, countCopies }: { sourceOf: SourceOf; checkRegex: RegexCheck; countCopies: CountCopies },
   note: Note,
 ): Work<Variables> {
   const constant = (name: unknown, value: unknown): Variable => ({
@@ -87,7 +88,10 @@ export function* translateVariables(
   });
   const inputs = objectsIn(dashboard['__inputs']).map(({ name, value }) => constant(name, value));
   const values = new Map(inputs.map(({ name, selected }) => [`\${${name}}`, selected?.[0]]));
-  const filled = (text: string) => values.get(text) ?? text;
+  function filled(text: string): string {
+    countCopies(values.get(text));
+    return values.get(text) ?? text;
+  }
   const [found, unusable, constants] = [new Map<string, Variable>(), new Map<string, string>(), [...inputs]];
 
   function giveUp(name: string, error: unknown, prefix = ''): void {
@@ -104,7 +108,7 @@ export function* translateVariables(
       try {
         const shown = { name, label: shortened(textIn(label), 100), hidden: numberIn(hide) === 2 };
         const variable = parseVariable({ ...shown, ...fieldsOf(json, sourceOf, filled) }, 'variable');
-        checkRegex(variable.regex, 'variable.regex');
+        yield* checkRegex(variable.regex, 'variable.regex');
         found.set(name, variable);
       } catch (error) {
         giveUp(name, error);
