@@ -64,6 +64,19 @@ test('a request line may name thousands of hosts, and the answer to a longer one
   await stop(server);
 });
 
+test('a query may have a few wrong escapes, but not thousands, because Node.js throws an exception for each', async () => {
+  const server = await start();
+  try {
+    assert.deepEqual(await ask(server, '/length?q=caf%e9&a=100%'), [200, { length: 4 }]);
+    assert.deepEqual(await ask(server, `/length?q=ab${'&a=%C3%A9'.repeat(5_000)}`), [200, { length: 2 }]);
+    const [status, body] = await ask(server, `/length?q=ab${'&%e0=%e0'.repeat(5_000)}`);
+    assert.equal(status, 400);
+    assert.match(JSON.stringify(body), /not percent-encoded UTF-8/);
+  } finally {
+    await stop(server);
+  }
+});
+
 test('over HTTPS, a request that arrives before the last answer has drained is answered, too', async () => {
   const { cert, key } = await issue('server', { days: 1, hosts: ['127.0.0.1'] });
   const loaded = { ca: Buffer.from(cert), own: { cert, key } };

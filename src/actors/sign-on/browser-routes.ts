@@ -23,6 +23,7 @@ export interface BrowserPorts {
 
 /** Each attempt has a cookie of its own, so that two tabs do not disturb each other. Its name ends with the state. */
 const PREFIX = 'vedette-attempt-';
+const COOKIE_LENGTH_MAX = 4_096;
 const ATTEMPT = new RegExp(`(?:^|; *)${PREFIX}([\\w-]+)=([^;]*)`, 'g');
 
 /** Browsers send the oldest cookie first. */
@@ -54,7 +55,8 @@ export function browserRoutes({ brokers, isEncrypted, basePath, clock, warn }: B
 
   function pageOf(asked: string | null): string {
     const page = ownPath(asked, basePath);
-    const fits = (next: string) => new URLSearchParams({ next }).toString().length <= nextLengthMax;
+    const fits = (next: string) =>
+      next.length <= nextLengthMax && new URLSearchParams({ next }).toString().length <= nextLengthMax;
     return [page, page.replace(/\?.*/, '')].find(fits) ?? `${basePath}/`;
   }
 
@@ -88,7 +90,8 @@ export function browserRoutes({ brokers, isEncrypted, basePath, clock, warn }: B
     }),
     route('GET /login/done', async ({ query, headers }) => {
       const attempt = attemptsIn(headers).find(({ state }) => state === query.get('state'));
-      const kept = Object.fromEntries(new URLSearchParams(attempt?.value));
+      // A stranger can send any cookie. Browsers keep none that is longer.
+      const kept = Object.fromEntries(new URLSearchParams(attempt?.value.slice(0, COOKIE_LENGTH_MAX)));
       const { verifier, redirectUri } = kept;
       const next = pageOf(kept['next'] ?? null);
       if (attempt === undefined || verifier === undefined || redirectUri === undefined)

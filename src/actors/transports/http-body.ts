@@ -3,6 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { gunzip } from 'node:zlib';
 import { checkCount, tooLargeBody } from '../../core/decoded-size.ts';
 import { invalidArgument, type VedetteError } from '../../core/errors.ts';
+import { decoded } from '../../core/http-url.ts';
 import { checkJsonSize } from '../../core/json-size.ts';
 import { limits } from '../../core/limits.ts';
 import { sizeText } from '../../core/units.ts';
@@ -12,7 +13,16 @@ import { unzipInTurn } from './unzip-turns.ts';
 const BODY_BYTES_MAX = 1024 * 1024;
 /** A body is read up to this many times its limit. A sender that is cut off sees a broken connection instead of the status, and tries again. */
 const DISCARD_FACTOR = 16;
-const { formFieldsMax } = limits.requests;
+const { formFieldsMax, sloppyFieldsMax } = limits.requests;
+
+/** `URLSearchParams` throws and catches an exception for each field that is not UTF-8. A megabyte of those takes seconds. */
+export function checkEscapes(fields: string, what: 'query' | 'body'): void {
+  if (fields.split('&', sloppyFieldsMax + 1).length > sloppyFieldsMax && decoded(fields) === null)
+    throw invalidArgument(
+      what,
+      `the ${what} has more than ${sloppyFieldsMax} fields, and is not percent-encoded UTF-8`,
+    );
+}
 
 export async function readBody(request: IncomingMessage, kind: BodyKind): Promise<unknown> {
   if (kind === 'text') return readText(request);
@@ -35,6 +45,7 @@ export async function readBody(request: IncomingMessage, kind: BodyKind): Promis
   const text = content.toString('utf8');
   if (kind === 'form') {
     checkCount(text.split('&', formFieldsMax + 1).length, formFieldsMax, 'fields');
+    checkEscapes(text, 'body');
     return new URLSearchParams(text);
   }
   checkJsonSize(text, 'body');

@@ -20,7 +20,7 @@ import { type Audit, callOf, checkContentType, createOriginCheck, type Gate, ope
 import { withoutBasePath } from './base-path.ts';
 import type { Certificates } from './certificates.ts';
 import { cannotListen } from './connection-problem.ts';
-import { readBody } from './http-body.ts';
+import { checkEscapes, readBody } from './http-body.ts';
 import { refuseSocket, send, sendError, toVedetteError } from './http-response.ts';
 import { createNodeServer } from './node-server.ts';
 import type { StaticFiles } from './static-files.ts';
@@ -241,10 +241,11 @@ function loginProblem({ headers }: IncomingMessage, error: unknown): string {
  */
 const AMBIGUOUS_PATH = /^\/\/|^[^?]*(?:\\|\/(?:\.|%2e){2}(?:[/?#]|$))/i;
 
-/** The URL of a request, without the base path. Null if the request has no valid path. */
+/** The URL of a request, without the base path. Null if the request has no valid path. @throws VedetteError INVALID_ARGUMENT */
 function requestUrl(request: IncomingMessage, basePath: string): URL | null {
   const target = request.url ?? '/';
   const url = AMBIGUOUS_PATH.test(target) ? null : parseUrl(target, 'http://host');
+  checkEscapes(url?.search ?? '', 'query');
   if (url !== null && basePath !== '') url.pathname = withoutBasePath(url.pathname, basePath);
   return url;
 }

@@ -15,6 +15,8 @@ export const requests = {
   fileBytesMax: 1024 * MIB,
   /** The fields of a form. */
   formFieldsMax: 20_000,
+  /** The fields of a form or a query that is not percent-encoded UTF-8. With more, the request gets the status 400. */
+  sloppyFieldsMax: 1_000,
   /** Levels of lists and objects, in JSON and YAML. A request with more gets the status 400, and a file is refused. */
   depthMax: 200,
   /** The text that the aliases of a YAML file stand for. Each value counts 32 bytes more. A file with more is refused. */
