@@ -77,12 +77,58 @@ env:
   {{- end }}
 {{- end }}
 
+{{/*
+Helm reads each number of a values file as a float, and prints 1000000 as 1e+06. This turns the numbers of `value` into texts where they are
+meant as texts, in place, and prints a warning for each that may have been written otherwise. Takes a dict of `path`, `value` and `isText`.
+*/}}
+{{- define "vedette.keepTexts" -}}
+{{- $isMap := kindIs "map" .value }}
+{{- range $key, $item := .value }}
+{{- $path := ternary (printf "%s.%v" $.path $key) (printf "%s[%v]" $.path $key) $isMap }}
+{{- $isText := or $.isText (has $key (list "labels" "annotations" "params" "job_name" "regex" "replacement" "username" "password" "credentials")) }}
+{{- if or (kindIs "map" $item) (kindIs "slice" $item) }}
+{{- include "vedette.keepTexts" (dict "path" $path "value" $item "isText" $isText) }}
+{{- else if and $isText (kindIs "float64" $item) }}
+{{- /* From 2^53 on, a float lacks digits. */}}
+{{- if or (ge $item 9007199254740992.0) (le $item -9007199254740992.0) }}
+{{- fail (printf "%s has too many digits for a number, and Helm has rounded it: put it in quotes" $path) }}
+{{- end }}
+{{- if $isMap }}{{ $_ := set $.value $key (toJson $item) }}{{ end }}
+{{- if ne $item (floor $item) }}
+Helm reads {{ $path }} as {{ toJson $item }}. If you have written it otherwise, put it in quotes.
+{{- end }}
+{{- else if and (kindIs "bool" $item) (regexMatch "[.]labels?$" $.path) }}
+Helm reads {{ $path }} as {{ $item }}. If you have written it otherwise, put it in quotes.
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The warnings about all values that the chart passes on as text. It fails for one that Helm has changed. */}}
+{{- define "vedette.textWarnings" -}}
+{{- range $part := list "agent" "broker" "dashboard" }}
+{{- include "vedette.keepTexts" (dict "path" (printf "%s.flags" $part) "value" (deepCopy (get $.Values $part)).flags "isText" true) }}
+{{- end }}
+{{- include "vedette.keepTexts" (dict "path" "scrape.configs" "value" (deepCopy .Values.scrape).configs "isText" false) }}
+{{- include "vedette.keepTexts" (dict "path" "rules" "value" (deepCopy .Values).rules "isText" false) }}
+{{- end }}
+
+{{/* Like toYaml, for a map. */}}
+{{- define "vedette.yaml" -}}
+{{- $copy := deepCopy . }}{{ $_ := include "vedette.keepTexts" (dict "path" "" "value" $copy "isText" false) }}
+{{- toYaml $copy }}
+{{- end }}
+
 {{- define "vedette.flags" -}}
 {{- range $name, $given := . }}
 {{- $list := list $given }}
 {{- if kindIs "slice" $given }}{{ $list = $given }}{{ end }}
 {{- if kindIs "map" $given }}
-{{- $list = list }}{{ range $key, $value := $given }}{{ $list = append $list (printf "%s=%v" $key $value) }}{{ end }}
+{{- $list = list }}
+{{- range $key, $value := $given }}
+{{- if kindIs "string" $value }}{{ $list = append $list (printf "%s=%s" $key $value) }}
+{{- else if not (kindIs "invalid" $value) }}{{ $list = append $list (printf "%s=%s" $key (toJson $value)) }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- range $list }}
 {{- if kindIs "string" . }}

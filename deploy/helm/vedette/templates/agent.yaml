@@ -57,7 +57,7 @@ kind: ConfigMap
 metadata: {{- include "vedette.metadata" $agent | nindent 2 }}
 data:
   prometheus.yml: | {{- include "vedette.scrapeConfig" .Values.scrape | nindent 4 }}
-  values.yml: | {{- toYaml (dict "scrape_configs" .Values.scrape.configs) | nindent 4 }}
+  values.yml: | {{- include "vedette.yaml" (dict "scrape_configs" .Values.scrape.configs) | nindent 4 }}
 ---
 apiVersion: apps/v1
 kind: DaemonSet

@@ -38,7 +38,7 @@ kind: StatefulSet
 metadata: {{- include "vedette.metadata" $broker | nindent 2 }}
 spec:
   serviceName: {{ $name }}-broker
-  replicas: {{ .Values.broker.replicas }}
+  replicas: {{ toJson .Values.broker.replicas }}
   # No broker is ready without a majority, so they must start together. An update still replaces one at a time.
   podManagementPolicy: Parallel
   # Gives agents and dashboards time to find the new address.

@@ -14,7 +14,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: {{- include "vedette.metadata" $dashboard | nindent 2 }}
 spec:
-  replicas: {{ .Values.dashboard.replicas }}
+  replicas: {{ toJson .Values.dashboard.replicas }}
   selector: { matchLabels: {{ include "vedette.labels" $dashboard }} }
   template:
     metadata: { labels: {{ include "vedette.labels" $dashboard }} }

@@ -10,8 +10,8 @@ data:
   {{- /* All are documents of one file, because --prune deletes only the rules that a given file has lost. */}}
   {{- $documents := list "groups: []" }}
   {{- range $file, $content := .Values.rules }}
-  {{- $text := ternary $content (toYaml $content) (kindIs "string" $content) | trimPrefix "\ufeff" }}
-  {{- $documents = append $documents (printf "# rules.%s\n%s" $file $text) }}
+  {{- $text := $content }}{{ if kindIs "map" $content }}{{ $text = include "vedette.yaml" $content }}{{ end }}
+  {{- $documents = append $documents (printf "# rules.%s\n%s" $file (trimPrefix "\ufeff" $text)) }}
   {{- end }}
   values.yml: {{ join "\n---\n" $documents | toJson }}
 ---
