@@ -134,7 +134,41 @@ test('a page that hangs after its headers or breaks off late is down, but a stre
     serving('text/html', '0\r\n\r\n'),
     serving('text/event-stream', ''),
   ]);
-  assert.deepEqual(reasons, [hung, hung, 'connection closed by the server', 'up', 'up', 'up']);
+  assert.deepEqual(reasons, [hung, hung, 'connection closed by the server', hung, 'up', 'up']);
+});
+
+test('HTML, JSON and XML that hang halfway are down, while streams of these types stay up', async () => {
+  async function serving(type: string, start: string, { expect = {}, again = '' } = {}) {
+    const at = await startTalking((socket) =>
+      socket.once('data', () => {
+        socket.write(`HTTP/1.1 200 OK\r\nContent-Type: ${type}\r\n\r\n${start}`);
+        const timer = setInterval(() => again !== '' && socket.write(again), 100);
+        socket.once('close', () => clearInterval(timer));
+      }),
+    );
+    return verdict(`http://127.0.0.1:${at}`, { expect, timeout: '3s' });
+  }
+  const hanging = [
+    serving('text/html', '<!doctype html><title>Shop</title><p>Your'),
+    serving('text/html', '<!doctype html><title>Shop</title><p>Your', { expect: { text: 'Shop' } }),
+    serving('text/html', '<h1>Shop</h1>', { expect: { absent: 'error' } }),
+    serving('application/json', '{"a": "\\"}", "b": [1,'),
+    serving('application/json', '{"status": "ok", ', { expect: { text: 'ok' } }),
+    serving('application/rss+xml', '<?xml version="1.0"?><!-- <a/> --><rss><item></item>'),
+  ];
+  const streams = [
+    serving('text/html', '<HTML><p>All of it</p></HTML>'),
+    serving('text/html', '<html><pre>', { again: 'a line\n' }),
+    serving('application/json', '{"type": "ADDED"}\n{"type": '),
+    serving('application/json', '[', { again: '{"type": "ADDED"},' }),
+    serving('text/xml', '<?xml version="1.0"?><event><a/></event>'),
+    serving('text/xml', '<event at="1"/>'),
+    serving('application/x-ndjson', '{"type": '),
+  ];
+  assert.deepEqual(await Promise.all([...hanging, ...streams]), [
+    ...hanging.map(() => 'no complete answer within 3s'),
+    ...streams.map(() => 'up'),
+  ]);
 });
 
 test('a forbidden text is found after the expected one, and in DNS', async () => {
@@ -306,6 +340,16 @@ test('only the certificates on the verified path count', async () => {
     const { reason, certificateEndMs, renewalEndMs } = await run(url, trust);
     assert.deepEqual([reason, certificateEndMs, renewalEndMs], ['', inDays(days), inDays(days)]);
   }
+});
+
+test('a check of SMTP greets with a full name, which its URL can choose', async () => {
+  const own = await issue('mail', { days: 70, hosts, by: root });
+  const heard: string[] = [];
+  const url = `smtp://shop.test:${await startMail(own, ['220 mail', '421 no', ''], heard)}`;
+  await verdict(url);
+  assert.match(heard[0] ?? '', /^EHLO (?!localhost)[\w-]+(?:\.[\w-]+)+$/);
+  await verdict(`${url}?hello=mon.example.com`);
+  assert.equal(heard.at(-1), 'EHLO mon.example.com');
 });
 
 test('a mail server is up if STARTTLS leads to a valid certificate', async () => {

@@ -15,6 +15,7 @@ import type { BrokerPool } from '../../src/actors/dashboard/broker-pool.ts';
 import { clusterRoutes } from '../../src/actors/dashboard/cluster-routes.ts';
 import { openQueue } from '../../src/actors/stores/queue.ts';
 import type { ProbeInput } from '../../src/core/checks/probe.ts';
+import { FEATURES } from '../../src/core/control/features.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
 import type { AgentId, BrokerId, HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
@@ -552,6 +553,12 @@ test('fields that an older broker cannot read wait for their format, and their d
   assert.deepEqual([method, body, expect], [undefined, undefined, {}]);
 });
 
+test('the name for the greeting of SMTP waits for its format', async () => {
+  const { put } = await started(1, { readsFormats: FEATURES.filter((name) => name !== 'release-0.4') });
+  await put('mail', { url: 'smtp://mail.test' });
+  await assert.rejects(put('mail', { url: 'smtp://mail.test?hello=mon.example.com' }), /"release-0.4" is off/);
+});
+
 test('a token is not bound to labels while older brokers could ignore them', async () => {
   const create = (world: Awaited<ReturnType<typeof started>>, labels: object) =>
     world.call('/api/v1/tokens', 'POST', { role: 'agent', labels });
@@ -579,6 +586,7 @@ test('a wrong check is refused with its field', async () => {
     [{ ...SHOP, method: 'POTS' }, /method is "POTS"; it must be one of GET/],
     [{ ...SHOP, method: 'HEAD', expect: { absent: 'error' } }, /gets no body/],
     [{ ...SHOP, body: { key: 'SECRET' } }, /^Error: body must be a string: put JSON in quotes$/],
+    [{ url: 'smtp://mail.test?hello=a%0D%0AQUIT' }, /takes only \?hello=/],
     [{ url: 'ping://db.test:22' }, /takes no port/],
     [{ url: 'smtp://mail.test:465' }, /write tls:\/\/HOST:465/],
     [{ ...SHOP, heartbeat: '1h' }, /leave out url/],

@@ -43,6 +43,11 @@ function sinceOf(check: Check, before: StoredCheck | undefined, now: Millis): Mi
   return isResumed || isMoved ? Math.floor(now) : before.sinceMs;
 }
 
+const greetingFormats = (check: Check): Format[] =>
+  check.kind === 'service' && /^smtp:[^#]*\?[^#]/i.test(check.url)
+    ? [{ feature: 'release-0.4', field: 'url', what: '?hello=' }]
+    : [];
+
 function jobFormats(check: Check): Format[] {
   if (check.paused) return [{ feature: 'cron', field: 'paused' }];
   return check.kind === 'job' && check.schedule !== null ? [{ feature: 'cron', field: 'cron' }] : [];
@@ -100,7 +105,7 @@ export const checkKind = documentKind({
     return parseStoredCheck(storedJson({ check, createdMs, sinceMs: sinceOf(check, before, now) }), 0);
   },
   stored: (stored: StoredCheck) => storedJson(stored),
-  formats: ({ check }) => [...probeFormats(check), ...jobFormats(check)],
+  formats: ({ check }) => [...probeFormats(check), ...greetingFormats(check), ...jobFormats(check)],
   quota: limits.checks,
   // A new version would void the votes, and files are applied again and again.
   keepsVersion: true,

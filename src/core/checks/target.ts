@@ -3,9 +3,11 @@
 //   http://host/path   https://user:password@host:8443/path?query
 //   tcp://host:5432    tls://host   tls://host:993
 //   smtp://host:587    imap://host  both with STARTTLS
+//   smtp://host?hello=mon.example.com   greets with this name
 //   ping://host
 //   dns://example.com?type=MX        asks the resolver of the agent's host
 //   dns://10.0.0.53/example.com      asks this server, as in RFC 4501
+import { helloOf } from '../alerts/receiver-fields.ts';
 import { invalidArgument } from '../errors.ts';
 import { checkLogin } from '../url-login.ts';
 import { isUrl, toUrl } from '../url.ts';
@@ -19,7 +21,7 @@ export interface Endpoint {
 }
 
 export type Target =
-  | ({ readonly protocol: 'http' | 'https' | 'tcp' | 'tls' | 'smtp' | 'imap' } & Endpoint)
+  | ({ readonly protocol: 'http' | 'https' | 'tcp' | 'tls' | 'smtp' | 'imap'; readonly hello?: string } & Endpoint)
   | { readonly protocol: 'ping'; readonly host: string }
   | {
       readonly protocol: 'dns';
@@ -57,10 +59,18 @@ export function parseTarget(text: string): Target {
   }
   if (url.username !== '' || url.password !== '') throw wrong(`${protocol}:// takes no user or password`);
   if (protocol === 'dns') return dnsTarget(url, endpoint);
-  if (url.pathname.length > 1 || url.search !== '') throw wrong(`${protocol}:// takes no path: write ${form}`);
+  const hello = protocol === 'smtp' && url.search !== '' ? helloIn(url) : undefined;
+  if (url.pathname.length > 1 || (url.search !== '' && hello === undefined))
+    throw wrong(`${protocol}:// takes no path: write ${form}`);
   if (['smtp:465', 'imap:993'].includes(`${protocol}:${url.port}`))
     throw wrong(`${protocol}:// uses STARTTLS, but port ${url.port} begins with TLS: write tls://HOST:${url.port}`);
-  return { protocol, ...endpoint };
+  return { protocol, ...endpoint, ...(hello !== undefined && { hello }) };
+}
+
+function helloIn(url: URL): string {
+  const hello = helloOf(url);
+  if (hello !== '' && url.searchParams.size === 1) return hello;
+  throw wrong('smtp:// takes only ?hello=, with a name such as mon.example.com');
 }
 
 /** A URL reads `010` as an octal number, and fills a short address with zeros. @param url one that `parseTarget` accepts. */

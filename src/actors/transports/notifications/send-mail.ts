@@ -1,5 +1,4 @@
 // Sends a message by e-mail. The URL has the sender and the recipients: smtp://user:password@host/?from=…&to=…
-import { hostname } from 'node:os';
 import { TLSSocket } from 'node:tls';
 import type SMTPConnection from 'nodemailer/lib/smtp-connection';
 import type { Fault } from '../../../core/alerts/messages/answers.ts';
@@ -9,8 +8,9 @@ import { helloOf } from '../../../core/alerts/receiver-fields.ts';
 import { describeError } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
 import { durationText } from '../../../core/units.ts';
-import { parseUrl, toUrl } from '../../../core/url.ts';
+import { toUrl } from '../../../core/url.ts';
 import { NotSent } from '../../alerts/send-message.ts';
+import { mailName } from '../outgoing/mail-name.ts';
 import { openTcp } from '../outgoing/open-socket.ts';
 import { acceptsAnyCertificate, trustOf } from '../outgoing/trust.ts';
 import { hostOf } from '../outgoing/url-parts.ts';
@@ -51,13 +51,7 @@ function notSent(error: MailError): NotSent {
   return new NotSent({ fault, reason, afterMs: null });
 }
 
-/** Some relays refuse a client that calls itself `localhost` or `[127.0.0.1]`, as nodemailer does on a host whose name has no dot. */
-function greetingOf(url: URL, from: string): string {
-  const names = [hostname(), from.slice(from.lastIndexOf('@') + 1)]
-    .map((name) => parseUrl(`http://${name}`)?.hostname ?? '')
-    .filter((name) => /^(?!localhost\b)[\w.-]*[a-z][\w.-]*$/.test(name));
-  return helloOf(url) || (names.find((name) => name.includes('.')) ?? names[0] ?? 'vedette');
-}
+const greetingOf = (url: URL, from: string): string => helloOf(url) || mailName(from.slice(from.lastIndexOf('@') + 1));
 
 /** nodemailer reports some errors to the callback of a step, and others as an event. */
 const step = <T>(smtp: SMTPConnection, begin: (done: (error?: Error | null, result?: T) => void) => void) =>

@@ -4,13 +4,22 @@ import { type Expect, textProblem } from '../../../core/checks/expect.ts';
 import { limits } from '../../../core/limits.ts';
 import { sizeText } from '../../../core/units.ts';
 import { decompress } from '../outgoing/decompress.ts';
+import { pageEndOf, type PageState } from './page-end.ts';
 import { Down } from './reasons.ts';
 import type { Run } from './run.ts';
 import { createSearch } from './text-search.ts';
 
 const { bodyBytesMax, streamMs } = limits.checks;
-/** HTML, JSON and XML. They often come without a length, but are seldom streams. */
-const PAGE_TYPE = /^[^;]*[/+](?:html|json|xml)\s*(?:[;,]|$)/i;
+
+/** The times of pieces are kept in steps of this length. */
+const STEP_MS = 20;
+
+/** A stream sends something in each third of its time. A page that hangs does not, even if it came in several parts. */
+function isFlowing(steps: ReadonlySet<number>): boolean {
+  const [first = 0] = steps;
+  const length = performance.now() / STEP_MS - first;
+  return new Set([...steps].map((step) => Math.min(2, Math.floor((3 * (step - first)) / length)))).size === 3;
+}
 
 export async function judgeBody(run: Run, response: IncomingMessage, expect: Expect): Promise<void> {
   const { 'content-length': length, 'content-encoding': encoding = '' } = response.headers;
@@ -20,7 +29,8 @@ export async function judgeBody(run: Run, response: IncomingMessage, expect: Exp
   const type = response.headersDistinct['content-type']?.join() ?? '';
   const search = createSearch(texts, type);
   // Servers send the head of a page before they build it, so the status alone says little.
-  const awaitsEnd = expect.text === '' && PAGE_TYPE.test(type);
+  const pageEnd = pageEndOf(type);
+  const steps = new Set<number>();
   // Some radios and cameras state a huge length.
   const mayBeEndless = length === undefined || Number(length) > bodyBytesMax;
   let [bytes, problem] = [0, ''];
@@ -39,8 +49,11 @@ export async function judgeBody(run: Run, response: IncomingMessage, expect: Exp
     bytes += piece.length;
     problem = textProblem(expect, (text) => found.has(text));
     if (found.has(expect.absent)) throw new Down(problem);
-    if (!mayBeEndless || (awaitsEnd && bytes === 0)) return;
-    run.missing = problem;
+    if (!mayBeEndless) return;
+    if (piece.length > 0) steps.add(Math.floor(performance.now() / STEP_MS));
+    const page: PageState = pageEnd?.(piece) ?? 'whole';
+    const awaitsEnd = page === 'open' || (page === 'unknown' && expect.text === '');
+    run.missing = () => (problem === '' && awaitsEnd && !isFlowing(steps) ? null : problem);
     // A forbidden text may come late, so its search takes all the time that there is.
     if (problem === '' && expect.absent === '' && !awaitsEnd) run.endWithin(streamMs);
   }

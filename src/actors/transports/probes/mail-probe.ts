@@ -1,7 +1,7 @@
 // One run of a check of SMTP (RFC 3207) or IMAP (RFC 9051). It is up if the server greets, and STARTTLS leads to a valid certificate.
 import type { Socket } from 'node:net';
-import { hostname } from 'node:os';
 import { limits } from '../../../core/limits.ts';
+import { mailName } from '../outgoing/mail-name.ts';
 import { openTls, type TlsSettings } from './connect.ts';
 import { Down } from './reasons.ts';
 import type { Run } from './run.ts';
@@ -20,12 +20,10 @@ async function* linesOf(socket: Socket): AsyncGenerator<string, void> {
   }
 }
 
-async function smtp(ask: Ask): Promise<void> {
-  // Some relays refuse a client that calls itself localhost.
-  const name = /^(?!localhost\b)[a-z\d.-]+$/i.test(hostname()) ? hostname() : 'vedette';
+async function smtp(ask: Ask, hello: string = mailName()): Promise<void> {
   for (const [command, what] of [
     ['', 'the connection'],
-    [`EHLO ${name}`, 'EHLO'],
+    [`EHLO ${hello}`, 'EHLO'],
     ['STARTTLS', 'STARTTLS'],
   ] as const) {
     const [status] = /^\d{3}\b/.exec(await ask(command, /^\d{3}-/)) ?? [];
@@ -45,7 +43,7 @@ export async function probeMail(
   run: Run,
   socket: Socket,
   protocol: 'smtp' | 'imap',
-  host: string,
+  { host, hello }: { readonly host: string; readonly hello?: string },
   tls: TlsSettings,
 ): Promise<void> {
   run.enter('wait');
@@ -57,11 +55,11 @@ export async function probeMail(
       if (line.done === true) throw new Down('connection closed by the server');
       if (skipped?.test(line.value) !== true) return line.value;
     }
-  });
+  }, hello);
   await lines.return();
   const secure = await openTls(run, socket, host, tls);
   // Servers log a client that just hangs up, and some ban it.
-  run.missing = '';
+  run.missing = () => '';
   run.endWithin(limits.checks.streamMs);
   await new Promise((done) =>
     secure

@@ -36,7 +36,7 @@ async function perform(run: Run, network: Network, tls: TlsSettings, input: Prob
   if (target.protocol === 'ping') return probePing(run, network, target.host, input.timeoutMs);
   const socket = await openTcp(run, network, target);
   if (target.protocol === 'tls') await openTls(run, socket, target.host, tls);
-  else if (target.protocol !== 'tcp') await probeMail(run, socket, target.protocol, target.host, tls);
+  else if (target.protocol !== 'tcp') await probeMail(run, socket, target.protocol, target, tls);
 }
 
 export function createNodeProbe(
@@ -60,7 +60,7 @@ export function createNodeProbe(
       endAt = performance.now() + ms;
       clearTimeout(timer);
       timer = setTimeout(() => {
-        const missing = run.missing ?? MISSING[run.phase];
+        const missing = run.missing() ?? MISSING[run.phase];
         ending.abort(missing === '' ? null : new Down(`${missing} within ${durationText(input.timeoutMs)}`));
       }, ms);
     }

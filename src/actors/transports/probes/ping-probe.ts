@@ -38,7 +38,7 @@ export async function probePing(run: Run, network: Network, host: string, timeou
   const { signal } = run;
   const apartMs = Math.min(packetsApartMs, timeoutMs / (packets + 1));
   run.enter('wait');
-  run.missing = NO_REPLY;
+  run.missing = () => NO_REPLY;
   const stdout = await new Promise<string>((resolve, reject) => {
     const failures: Error[] = [];
     for (let at = 0; at < packets; at++)

@@ -11,8 +11,8 @@ export class Run {
   phase: Phase = 'dns';
   certificateEndMs: Millis | null = null;
   renewalEndMs: Millis | null = null;
-  /** The reason if the time ends now; '' if the service is up then. With null, the phase gives the reason. */
-  missing: string | null = null;
+  /** Gives the reason if the time ends now; '' if the service is up then. With null, the phase gives the reason. */
+  missing: () => string | null = () => null;
   /** Ends the time of the run within so many milliseconds, unless it ends sooner anyway. */
   readonly endWithin: (ms: Millis) => void;
   /** The origin of the current request, if a redirect has led away from that of the check. */
