@@ -227,7 +227,10 @@ export const diskParsers: readonly Parser[] = [
   ),
   ofText(
     'services: nginx',
-    ['http { include a/*; # }\n server { listen 80; server_name "a\\"" ${b}; location = /s { stub_status; } } }'],
+    [
+      'http { server { location ~* "^/(a|b)[_-]c{2}/?$" { stub_status; } a_by_lua_block { [=[}]=] -- }\n} } }',
+      'http { include a/*; # }\n server { listen 80; server_name "a\\"" ${b}; location = /s { stub_status; } } }',
+    ],
     (text) => parseNginxConfig(text, () => ['listen 81; }']),
   ),
   ofText(

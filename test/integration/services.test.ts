@@ -118,6 +118,32 @@ test('a second cluster and a second Redis stay apart, and their replication is m
   await valuesBecome('pg_stat_replication_pg_wal_lsn_diff > bool 0', 1);
 });
 
+test('a standby that only restores archives is late while it cannot replay, and not while its primary is idle', async () => {
+  await host.run(`v=$(ls /etc/postgresql); pg_createcluster $v warm -p 5434 -- --no-sync; d=/var/lib/postgresql/$v/warm; rm -r $d
+    sudo -u postgres pg_basebackup -D $d -c fast -N; sudo -u postgres touch $d/standby.signal
+    install -d -o postgres /run/archive; echo "restore_command = 'cp /run/archive/%f %p'" >>$d/postgresql.auto.conf
+    pg_ctlcluster $v warm start`);
+  async function archive(table: string): Promise<void> {
+    const file = await host.run(`${PSQL} -c 'CREATE TABLE ${table} ()' -c 'SELECT pg_walfile_name(pg_switch_wal())'`);
+    await host.run(
+      `cp -p /var/lib/postgresql/*/main/pg_wal/${file.trim()} /run/archive/new; mv /run/archive/{new,${file.trim()}}`,
+    );
+  }
+  await archive('c');
+  await valuesBecome('pg_replication_last_replay_seconds{port="5434"} > bool 3', 1);
+  await valuesBecome('pg_replication_lag_seconds{port="5434"}', 0);
+  await host.run(`${PSQL} -p 5434 -c 'SELECT pg_wal_replay_pause()'`);
+  await archive('d');
+  await valuesBecome('pg_replication_lag_seconds{port="5434"} > bool 0', 1);
+  await host.run('pg_dropcluster --stop $(ls /etc/postgresql) warm; rm /run/agent/services/postgresql-5434');
+  await valuesBecome('pg_up{port="5434"}');
+});
+
+test("an idle server shows neither the agent's own query nor its locks", async () => {
+  await valuesBecome('sum(pg_stat_activity_count{port="5432",state="active"})', 0);
+  await valuesBecome('sum(pg_locks_count{port="5432"})', 0);
+});
+
 /** Debian's exporters are older than these names. */
 const NEWER =
   /^(?:pg_(?:wal|postmaster|database_wraparound|stat_checkpointer)_|pg_replication_(?:is|la)|redis_(?:max_clients|total_system))/;
@@ -208,6 +234,19 @@ test('a server that stops is down, also after a restart of the agent, until it r
   await valuesBecome(`timestamp(pg_up{port="5432"}) > bool ${stoppedAt}`, 1);
   await valuesBecome('max_over_time(pg_up{port="5432"}[2s])', 0);
   await valuesBecome('min(min_over_time(up{job=~"postgresql|redis|nginx"}[1h]))', 1);
+  const down = async () => {
+    const { data } = JSON.parse(
+      await host.run('curl -s 127.0.0.1:7511/prometheus/api/v1/targets'),
+    ) as Json<'PrometheusTargets'>;
+    const failing = data.activeTargets.filter(
+      ({ health, lastError }) => health === 'down' && /stopped/.test(lastError),
+    );
+    return failing
+      .map(({ scrapePool }) => scrapePool)
+      .filter((job) => !job.endsWith('_exporter'))
+      .sort();
+  };
+  await becomes('the targets', down, ['nginx', 'postgresql']);
   await host.run(`pg_ctlcluster ${MAIN} start`);
   await valuesBecome('pg_up{port="5432"}', 1);
   const { reason = '' } = (await listed()).services.find(({ name }) => name === 'nginx') ?? {};

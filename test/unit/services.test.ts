@@ -20,7 +20,8 @@ import { until } from '../support/until.ts';
 await Promise.all(KNOWN_SERVICES.map(readerOf));
 const settingsOf = (text: string) => parseServiceSettings(text, KNOWN_SERVICES, isLoopbackHost);
 const ME = process.getuid?.() ?? 0;
-const INFO = '$21\r\nconnected_clients:7\r\n\r\n';
+const bulk = (text: string) => `$${text.length}\r\n${text}\r\n`;
+const INFO = bulk('connected_clients:7\r\nmaxclients:9\r\n');
 const STATUS = 'Active connections: 2 \nserver accepts handled requests\n 5 4 9 \nReading: 0 Writing: 1 Waiting: 1 \n';
 
 function makeHost({ reads = true, settings = '' } = {}) {
@@ -131,6 +132,41 @@ test('program and port must both fit, and without consent the agent connects to 
   host.services.leaveOut(['http://localhost:9555/metrics', 'http://other:9187/metrics']);
   await host.pass(10);
   assert.equal(host.states(), ['postgresql 5433 found', 'mysqld_exporter 9555 read']);
+});
+
+test('PgBouncer on the usual port is not taken for a PostgreSQL that was found by its socket', async () => {
+  const host = makeHost({ reads: false });
+  host.run(5, ME, 'postgres', '/usr/lib/postgresql/15/bin/postgres -D /data');
+  host.write('/proc/net/unix', '0: 2 0 00010000 0001 01 7 /run/.s.PGSQL.5433\n');
+  host.write('/run/.s.PGSQL.5433.lock', '');
+  for (const port of [5432, 5433]) host.listen(port, ME);
+  await host.pass(10);
+  assert.equal(host.states(), ['postgresql 5433 found']);
+  // This one has no socket.
+  host.run(6, ME, 'postgres', '/usr/lib/postgresql/15/bin/postgres -D /other');
+  await host.pass(310);
+  assert.equal(host.states(), ['postgresql 5432 found', 'postgresql 5433 found']);
+});
+
+test('a Redis before 6.2 is asked for its limit of clients, unless it refuses that', async () => {
+  const host = makeHost();
+  const old = bulk('redis_version:6.0.16\r\nconnected_clients:7\r\n');
+  host.redis(7001, (request) => (request.includes('CONFIG') ? `*2\r\n${bulk('maxclients')}${bulk('50')}` : old));
+  host.redis(7002, (request) => (request.includes('CONFIG') ? '-ERR unknown command\r\n' : old));
+  await host.pass(10);
+  assert.match(await host.scrape(7001), 'redis_config_maxclients 50\n');
+  const before = host.sent.length;
+  assert.match(await host.scrape(7002), 'redis_up 1');
+  assert.is(host.sent.length, before + 1);
+});
+
+test('Valkey has its own version', async () => {
+  const host = makeHost();
+  host.redis(6379, () =>
+    bulk('redis_version:7.2.4\r\nvalkey_version:9.1.0\r\nserver_mode:standalone\r\nmaxclients:9\r\n'),
+  );
+  await host.pass(10);
+  assert.match(await host.scrape(6379), /redis_mode="standalone",redis_version="7.2.4".*valkey_version="9.1.0"/);
 });
 
 test('a listener is reached on loopback if it can be, and else at its own address', () => {
@@ -259,6 +295,20 @@ for (const [name, port, title, page] of [
     assert.match(await host.scrape(port), '_up 1');
   });
 
+for (const settings of ['', 'nginx.address=http://localhost:8080/metrics'])
+  test(`a program that takes the port between two rounds gets no password ${settings}`, async () => {
+    const host = makeHost({ settings });
+    host.write('/etc/nginx/nginx.conf', 'http { server { listen 8080; location /metrics { stub_status; } } }');
+    host.write('/data/nginx-8080.password', 'hush\n');
+    for (const name of ['127.0.0.1', 'localhost']) host.servers.set(`http://${name}:8080/metrics`, () => STATUS);
+    if (settings === '') host.run(1, 0, 'nginx', 'nginx: master process nginx');
+    host.listen(8080, 0);
+    await host.pass(10);
+    host.listen(8080, 1000);
+    assert.match(await host.scrape(8080), 'nginx_up 0');
+    assert.equal([host.sent, host.list()[0]?.remedy], [['hush'], `sudo rm ${host.directory}/nginx-8080`]);
+  });
+
 test("another user's server on the second usual port gets no password", async () => {
   const file = `${tempDirectory('password')}/secret`;
   writeFileSync(file, 'hush\n');
@@ -324,6 +374,43 @@ test('the list says when a service is down', async () => {
   assert.is(host.list()[0]?.down, true);
 });
 
+test('the target of an exporter tells when its server is down', async () => {
+  const host = makeHost();
+  let page = 'redis_up 1\n';
+  host.run(1, 9, 'redis_exporter', 'redis_exporter');
+  host.listen(9121, 9);
+  host.servers.set('http://127.0.0.1:9121/metrics', () => page);
+  await host.pass(10);
+  const outage = () => host.scrape(9121).then(() => host.services.targets()[0]?.outage?.());
+  assert.is(await outage(), '');
+  page = 'redis_up 0\n';
+  assert.is(await outage(), 'The exporter answers, but cannot read its server: redis_up is 0.');
+});
+
+test('a pattern that would be endless, or has half a character, costs only its own page', async () => {
+  const host = makeHost();
+  const pages = [`"/a${'{9}'.repeat(99)}"`, '/😀?', '/s'].map((path) => `location ~ ${path} { stub_status; }`);
+  host.write('/etc/nginx/nginx.conf', `http { server { ${pages.join(' ')} } }`);
+  host.run(1, 0, 'nginx', 'nginx: master process nginx');
+  host.listen(80, 0);
+  host.servers.set('http://127.0.0.1:80/s', () => STATUS);
+  await host.pass(10);
+  assert.equal(host.states(), ['nginx 80 read']);
+});
+
+test('the page of nginx is found after Lua, and has a fourth counter in Tengine', async () => {
+  const host = makeHost();
+  const lua = `content_by_lua_block { if #list > 0 then say("}") end -- it's\n}`;
+  host.write('/etc/nginx/nginx.conf', `http { server { location / { ${lua} } location /s { stub_status; } } }`);
+  host.run(1, 0, 'nginx', 'nginx: master process nginx');
+  host.listen(80, 0);
+  host.servers.set('http://127.0.0.1:80/s', () =>
+    STATUS.replace('requests\n 5 4 9', 'requests request_time\n 5 4 9 70'),
+  );
+  await host.pass(10);
+  assert.match(await host.scrape(80), 'nginx_http_requests_total 9');
+});
+
 test('an exporter replaces the reader only once it has answered, and only while it runs', async () => {
   const host = makeHost();
   host.redis(6379, () => INFO);
@@ -382,7 +469,7 @@ test('the page of nginx is found in its configuration, and a new port is no seco
   host.run(1, 0, 'nginx', 'nginx: master process /usr/sbin/nginx -g daemon on;');
   for (const port of [22, 25, 8443, 8008]) host.listen(port, 0);
   await host.pass(10);
-  assert.equal([host.states(), host.asked], [['nginx 8443 refused'], ['https://127.0.0.1:8443/s']]);
+  assert.equal([host.states(), [...new Set(host.asked)]], [['nginx 8443 refused'], ['https://127.0.0.1:8443/s']]);
   assert.match(
     host.list()[0]?.remedy ?? '',
     /:8009;.* tee \/etc\/nginx\/sites\/vedette-status.conf && sudo \/usr\/sbin\/nginx -s reload$/,

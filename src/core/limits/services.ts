@@ -28,6 +28,8 @@ export const services = {
   /** The configuration files of one nginx together, and the depth of their includes. The rest is left out. */
   configBytesMax: 32 * MIB,
   includesDeepMax: 8,
+  /** The addresses, names and paths at which the agent asks one nginx for its status. */
+  pagesMax: 16,
   /** The answer of Redis, and all answers of PostgreSQL in one reading. A longer one counts as no answer. */
   infoBytesMax: 1 * MIB,
   rowsBytesMax: 16 * MIB,

@@ -1,12 +1,15 @@
 // Finds the ports and the `stub_status` pages in the configuration of nginx, so that the agent need not probe for them.
 import { limits } from '../limits.ts';
+import { exampleOf } from './pattern-example.ts';
 
 export interface NginxServer {
   /** The words of each `listen`. */
   readonly listens: string[][];
   readonly names: string[];
-  /** The paths of its locations with `stub_status`. */
+  /** A path for each location with `stub_status`, as in a URL. */
   readonly statusPaths: string[];
+  /** True with `ssl on`, which nginx knows before version 1.25. */
+  hasTls?: boolean;
 }
 
 export interface NginxConfig {
@@ -17,6 +20,33 @@ export interface NginxConfig {
 
 /** A quote that is never closed ends with the file, so that the text is read only once. */
 const TOKEN = /#.*|"(?:[^"\\]|\\[^])*"?|'(?:[^'\\]|\\[^])*'?|[{};]|(?:\$\{\w*\}|\\[^]|[^\s{};])+/g;
+
+/** Lua has other comments and quotes, and its `#` is an operator. */
+const LUA_TOKEN = /(?:--)?\[(={0,9})\[[^]*?(?:\]\1\]|$)|--.*|"(?:[^"\\\n]|\\[^])*"?|'(?:[^'\\\n]|\\[^])*'?|[{}]/g;
+
+/** Returns the place after the block of Lua that is open at `from`. */
+function endOfLua(file: string, from: number): number {
+  const tokens = Object.assign(new RegExp(LUA_TOKEN), { lastIndex: from });
+  for (let depth = 1; depth > 0; ) {
+    const [token] = tokens.exec(file) ?? [];
+    if (token === undefined) return file.length;
+    depth += Number(token === '{') - Number(token === '}');
+  }
+  return tokens.lastIndex;
+}
+
+/** Unlike `encodeURIComponent`, it takes half of a surrogate pair. */
+const escaped = (character: string): string =>
+  Array.from(new TextEncoder().encode(character), (byte) => `%${byte.toString(16).padStart(2, '0')}`).join('');
+
+/** @param block the words before its brace. */
+function pathIn([name, ...words]: readonly string[]): string | undefined {
+  if (name === 'server') return '/';
+  const [, modifier = '', written = ''] = /^(=|\^~|~\*?)? ?(.*)$/s.exec(words.join(' ')) ?? [];
+  const path = modifier.startsWith('~') ? exampleOf(written).replace(/^\/?/, '/') : written;
+  if (name !== 'location' || !path.startsWith('/')) return undefined;
+  return path.replaceAll(/[^\w./~:@=+,-]/gu, escaped);
+}
 
 /** @param include returns the texts of the files that match a pattern. */
 export function parseNginxConfig(text: string, include: (pattern: string) => Iterable<string>): NginxConfig {
@@ -32,18 +62,20 @@ export function parseNginxConfig(text: string, include: (pattern: string) => Ite
     const server = isInServer() ? config.servers.at(-1) : undefined;
     if (name === 'listen') server?.listens.push(words);
     if (name === 'server_name') for (const word of words) server?.names.push(word);
-    const path =
-      name === 'stub_status' ? /^location (?:= ?|\^~ ?)?(\/[\w./-]*)$/.exec(blocks.at(-1)?.join(' ') ?? '') : null;
-    if (path?.[1] !== undefined) server?.statusPaths.push(path[1]);
+    if (name === 'ssl' && server !== undefined) server.hasTls = first === 'on';
+    const path = name === 'stub_status' ? pathIn(blocks.at(-1) ?? []) : undefined;
+    if (path !== undefined) server?.statusPaths.push(path);
   }
 
   function read(file: string, depth: number): void {
     let words: string[] = [];
-    for (const [token] of file.matchAll(TOKEN)) {
+    const tokens = new RegExp(TOKEN);
+    for (let token = tokens.exec(file)?.[0]; token !== undefined; token = tokens.exec(file)?.[0]) {
       if (token.startsWith('#')) continue;
       if (token === ';') directive(words, depth);
       else if (token === '}') blocks.pop();
       else if (token !== '{') words.push(/^["']/.test(token) ? token.slice(1, -1) : token);
+      else if (words[0]?.endsWith('_by_lua_block')) tokens.lastIndex = endOfLua(file, tokens.lastIndex);
       else if (blocks.push(words) === 2 && isInServer())
         config.servers.push({ listens: [], names: [], statusPaths: [] });
       if (/^[{};]$/.test(token)) words = [];

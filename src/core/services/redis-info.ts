@@ -45,7 +45,14 @@ export function redisPage(info: string): string {
   const page = new Page();
   const fields = pairsOf(info.split(/\r?\n/), ':');
   const add = (name: string, text?: string, labels = {}) => page.add(`redis_${name}`, numberOf(text), labels);
-  add('instance_info', '1', Object.fromEntries(ABOUT.map((field) => [field, fields.get(field) ?? ''])));
+  const about = Object.fromEntries(ABOUT.map((field) => [field, fields.get(field) ?? '']));
+  // The `redis_version` of Valkey is that of the Redis which it came from.
+  const valkey = fields.has('valkey_version') && { valkey_version: fields.get('valkey_version') };
+  add('instance_info', '1', {
+    ...about,
+    redis_mode: about['redis_mode'] || (fields.get('server_mode') ?? ''),
+    ...valkey,
+  });
   for (const [field, name] of NAMES) add(name, fields.get(field));
   add('config_maxmemory', fields.get('maxmemory'));
   add('max_clients', fields.get('maxclients'));

@@ -21,6 +21,8 @@ import { createProblemLog } from '../problem-log.ts';
 export interface ScrapedTarget extends Target, Pick<ScrapeOptions, 'rules' | 'namesError' | 'isBare' | 'canEnd'> {
   /** Gives the pieces of its page. Throws if it does not respond in time. */
   readonly read: (pace: Pace, signal: AbortSignal) => AsyncIterable<string>;
+  /** Says why its server is down, or gives ''. The reader of a service has a page even then. */
+  readonly outage?: () => string;
 }
 
 export interface RunningTargetPorts {
@@ -179,7 +181,9 @@ export class RunningTarget {
     const durationMs = clock.monotonic() - began;
     if (isRecorded) await this.#record(target, at, (send) => scrape.finish(durationMs, send));
     const problems = scrape.problems.join('; ');
-    const [health, lastError] = [scrape.isUp ? 'up' : 'down', scrape.hasLosses ? problems : ''] as const;
+    const outage = scrape.isUp ? (target.outage?.() ?? '') : '';
+    const health = scrape.isUp && outage === '' ? 'up' : 'down';
+    const lastError = outage || (scrape.hasLosses ? problems : '');
     this.#outcome = { health, lastError, lastScrapeMs: at, durationMs, samples: scrape.samples };
     this.#failure = '';
     this.#report(problems);

@@ -14,6 +14,7 @@ export interface PlannedService {
   readonly wasRead: boolean;
   /** The server that its password is meant for, as it was first read. */
   readonly trusted: RememberedService | undefined;
+  readonly ownersAt: Facts['ownersAt'];
   /** Set if its metrics come another way: the name of an exporter, or SCRAPED. */
   readonly readBy?: string | undefined;
   /** True if it is remembered, but must be forgotten: it is off, has moved, or is read another way. */
@@ -41,6 +42,8 @@ export interface Facts {
   readonly scrapedPorts: ReadonlySet<number>;
   /** Tells whether the agent's last try to read a service has failed. */
   readonly fails: (id: string) => boolean;
+  /** The users that may answer at an address, at the moment of the call. */
+  readonly ownersAt: (address: string) => readonly string[];
 }
 
 export const SCRAPED = '--scrape';
@@ -77,7 +80,10 @@ function ofKind(known: KnownService, facts: Facts): PlannedService[] {
     const trusted =
       owned.find((other) => other.port === port) ??
       owned.find((other) => isShared && settingsOf(other.port) === one.settings);
-    return [{ known, name, port, ...one, wasRead: before !== undefined, trusted, isLeaving: isOff || hasMoved }];
+    const { ownersAt } = facts;
+    return [
+      { known, name, port, ...one, wasRead: before !== undefined, trusted, ownersAt, isLeaving: isOff || hasMoved },
+    ];
   });
 }
 

@@ -1,6 +1,7 @@
 // What a file of readers/ exports, and what it is given.
 import type { Duplex } from 'node:stream';
 import type { Listener, ServiceProcess } from '../../../core/services/listeners.ts';
+import type { PageAddress } from '../../../core/services/nginx-pages.ts';
 import type { NamedService, ServiceSettings } from '../../../core/services/settings.ts';
 
 export interface KnownService extends NamedService {
@@ -25,8 +26,8 @@ export interface Found {
   readonly address: string;
   /** The name of the user that runs it. No other user gets its password. It is unknown if the settings give the address. */
   readonly owner?: string;
-  /** The name of its virtual host. */
-  readonly serverName?: string | undefined;
+  /** The places at which its page may be, if there are several. */
+  readonly pages?: readonly PageAddress[];
   /** Identifies it, if its port may change. */
   readonly home?: string;
   /** Set if it cannot be read, as a sentence. Then the agent does not connect. */
@@ -45,7 +46,7 @@ export interface HostView {
   userName(uid: number): string;
 }
 
-export interface HttpAccess {
+export interface HttpAccess extends Omit<PageAddress, 'address'> {
   readonly headers?: Readonly<Record<string, string>>;
   readonly basicAuth?: { readonly username: string; readonly password: string };
   readonly insecure?: boolean;
@@ -73,8 +74,8 @@ export interface Access {
   /** Logs that a part of the page is missing. */
   warn(problem: string): void;
   connect(): Promise<Duplex>;
-  /** Gives the page at its address. Throws a Refusal if the server answers with something else. */
-  fetchPage(): AsyncIterable<string>;
+  /** Gives a page, by default that at its address. Throws a Refusal if the server answers with something else. */
+  fetchPage(at?: PageAddress): AsyncIterable<string>;
 }
 
 export interface Reader {

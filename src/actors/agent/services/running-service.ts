@@ -7,13 +7,14 @@
 // Invariants
 //   1. A service has no series before it was read once. Afterwards, a failure sets its own `up` metric to 0, and not that of the job.
 //   2. The agent connects only while the service listens, because another program may take its port.
-//   3. Once a service with a known `owner` has been read, its password goes to no server of another user.
+//   3. Once a service has been read, its password goes to no server of another user. The owner is looked up before each connection.
 import { existsSync } from 'node:fs';
 import { describeError } from '../../../core/errors.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { instanceName } from '../../../core/instances.ts';
 import { limits } from '../../../core/limits.ts';
 import type { HostService } from '../../../core/services/host-service.ts';
+import type { PageAddress } from '../../../core/services/nginx-pages.ts';
 import { shellWord } from '../../../core/services/shell.ts';
 import type { Clock } from '../../../streams/clock.ts';
 import { whenAborted } from '../../../streams/run-work.ts';
@@ -25,6 +26,7 @@ import { idOf, type PlannedService } from './plan.ts';
 import { type Access, Busy, type Found, type Network, Refusal } from './reader.ts';
 import { fileOf, type Remembered } from './remembered.ts';
 import { readerOf } from './scan-host.ts';
+import { servicePage } from './service-page.ts';
 
 export interface RunningServicePorts extends Network {
   readonly hostId: string;
@@ -43,6 +45,12 @@ export interface RunningServicePorts extends Network {
 const { retryMs, quickRetries, rareRetryMs } = limits.services;
 const { waitMs } = limits.scrape;
 
+const SERVER_IS_DOWN =
+  /^((?:pg|redis|nginx|haproxy|mysql|mongodb|memcached|pgbouncer|apache|phpfpm|bind)_up)(?:\{.*\})? 0\n/m;
+const LINE_LENGTH = 1_000;
+
+const placeOf = (found: Found | null): string => JSON.stringify([found?.address, found?.owner, found?.pages]);
+
 class Silent extends Busy {}
 
 export class RunningService {
@@ -54,6 +62,10 @@ export class RunningService {
   #closing = new AbortController();
   #failure: { error: unknown; count: number; retryAt: Millis; cue: string } | null = null;
   #isTrying = false;
+  /** The last of its pages that was asked for. */
+  #askedAddress = '';
+  /** Set while the page of an exporter says that its server is down. */
+  #serverProblem = '';
 
   constructor(plan: PlannedService, ports: RunningServicePorts) {
     [this.#plan, this.#ports] = [plan, ports];
@@ -76,10 +88,12 @@ export class RunningService {
   get target(): ScrapedTarget {
     const { hostId, intervalMs } = this.#ports;
     const { name: job, port, found } = this.#plan;
+    const address = (found?.pages !== undefined && this.#failure === null && this.#askedAddress) || found?.address;
     return {
-      ...{ key: `${hostId}/${job}:${port}`, job, url: found?.address || `${job}:${port}`, isLoopback: true },
+      ...{ key: `${hostId}/${job}:${port}`, job, url: address || `${job}:${port}`, isLoopback: true },
       ...{ labels: { instance: instanceName(hostId), job, port: `${port}` }, discoveredLabels: { job } },
       ...{ intervalMs, timeoutMs: waitMs, namesError: true, canEnd: true, read: (_, signal) => this.#page(signal) },
+      outage: () => this.shown.reason ?? this.#serverProblem,
     };
   }
 
@@ -87,12 +101,12 @@ export class RunningService {
   follow(plan: PlannedService): void {
     const { name, port, found, wasRead } = plan;
     // A session has the password, and HTTP sends it with each request.
-    if (found?.address !== this.#plan.found?.address || found?.owner !== this.#plan.found?.owner) this.stop();
+    if (placeOf(found) !== placeOf(this.#plan.found)) this.stop();
     this.#plan = plan;
-    const remember = () =>
-      this.#ports.remembered.add({ name, port, home: found?.home ?? '', owner: found?.owner ?? '' });
-    // It may have been read by an `address` that is no longer set.
-    if (wasRead && plan.trusted === undefined && found?.owner !== undefined) remember();
+    const ownerOf = () => found?.owner ?? plan.ownersAt(found?.address ?? '')[0];
+    const remember = () => this.#ports.remembered.add({ name, port, home: found?.home ?? '', owner: ownerOf() ?? '' });
+    // Its owner may have been unknown when it was first read.
+    if (wasRead && plan.trusted === undefined && found !== null && ownerOf() !== undefined) remember();
     if (wasRead || found === null || this.#isTrying) return;
     this.#isTrying = true;
     void this.#read(found).then((page) => {
@@ -124,7 +138,15 @@ export class RunningService {
     }
     try {
       if (found === null || found.obstacle !== undefined) throw new Error('it does not listen');
-      yield* this.#access(found, signal).fetchPage();
+      let down: string | undefined;
+      let lastLine = '';
+      for await (const piece of this.#access(found, signal).fetchPage()) {
+        const text = lastLine + piece;
+        if (known.name.endsWith('_exporter')) down ??= SERVER_IS_DOWN.exec(text)?.[1];
+        lastLine = text.slice(text.lastIndexOf('\n') + 1).slice(0, LINE_LENGTH);
+        yield piece;
+      }
+      this.#serverProblem = down === undefined ? '' : `The exporter answers, but cannot read its server: ${down} is 0.`;
       this.#failure = null;
     } catch (error) {
       this.#failure = { error, count: 0, retryAt: 0, cue: '' };
@@ -187,8 +209,8 @@ export class RunningService {
   }
 
   #access(found: Found, signal: AbortSignal): Access {
-    const { user, directory, connect, fetchPage } = this.#ports;
-    const [{ name, settings, trusted }, file] = [this.#plan, this.#passwordFile];
+    const { user, directory, connect } = this.#ports;
+    const [{ name, settings }, file] = [this.#plan, this.#passwordFile];
     const isGiven = settings['password-file'] !== undefined;
     const ask = `read -rsp "Password of ${name}: " p && echo && printf "%s\\n" "$p" > "$0"`;
     const passwordRemedy = `sudo${isGiven ? '' : ` -u ${shellWord(user)}`} bash -c 'umask 77; ${ask}' ${shellWord(file)}`;
@@ -200,30 +222,33 @@ export class RunningService {
       const remedy = existsSync(file) ? chown : `${passwordRemedy} && ${chown}`;
       throw new Refusal(`The agent cannot read its password: ${describeError(error)}.`, remedy);
     }
-    if (password !== '' && trusted !== undefined && (found.owner ?? trusted.owner) !== trusted.owner)
-      throw new Refusal(
-        `The user ${found.owner} runs it now, not ${trusted.owner}, so it gets no password. If that is intended, run this.`,
-        `sudo rm ${shellWord(`${directory}/${fileOf(trusted)}`)}`,
-      );
+    const guard = (address: string) => password === '' || this.#checkOwner(found, address);
+    const login = password === '' ? {} : { basicAuth: { username: settings.user ?? '', password } };
     return {
       ...{ found, settings, user, password, passwordRemedy, signal },
       retryCommand: `sudo touch -c ${shellWord(directory)}`,
       warn: (problem) => this.#warnOfPart(problem),
-      connect: () => connect(found.address, signal),
-      async *fetchPage() {
-        try {
-          yield* fetchPage(found.address, signal, {
-            // A certificate is for the public name of a server, and this connection stays on the host.
-            ...{ redirectsMax: undefined, insecure: true, headers: found.serverName ? { host: found.serverName } : {} },
-            ...(password !== '' && { basicAuth: { username: settings.user ?? '', password } }),
-          });
-        } catch (error) {
-          const message = describeError(error);
-          if (/^HTTP (?:5|429)/.test(message)) throw new Busy(message);
-          if (!message.startsWith('HTTP ')) throw error;
-          throw new Refusal(`${found.address} answers with ${message}.`, found.remedy);
-        }
+      connect: async () => {
+        guard(found.address);
+        return connect(found.address, signal);
+      },
+      fetchPage: (at: PageAddress = found) => {
+        guard(at.socketPath ?? at.address);
+        this.#askedAddress = at.socketPath ?? at.address;
+        return servicePage(this.#ports, at, signal, { ...login, remedy: found.remedy });
       },
     };
+  }
+
+  /** @throws Refusal if another user may answer at the address. */
+  #checkOwner(found: Found, address: string): void {
+    const { trusted, ownersAt } = this.#plan;
+    const meant = trusted?.owner ?? found.owner;
+    const other = [found.owner, ...ownersAt(address)].find((owner) => owner !== undefined && owner !== meant);
+    if (meant === undefined || other === undefined) return;
+    const message = `The user ${other} runs it now, not ${meant}, so it gets no password.`;
+    if (trusted === undefined) throw new Refusal(message);
+    const remedy = `sudo rm ${shellWord(`${this.#ports.directory}/${fileOf(trusted)}`)}`;
+    throw new Refusal(`${message} If that is intended, run this.`, remedy);
   }
 }

@@ -66,7 +66,7 @@ function processOf(root: string, pid: string): ServiceProcess {
 }
 
 /** Returns `#UID`, which sudo understands, for a user without a name. */
-function userName(root: string, uid: number): string {
+export function userName(root: string, uid: number): string {
   const users = readText(`${root}/etc/passwd`).matchAll(/^([^:\n]+):[^:\n]*:(\d+):/gm);
   return [...users].find(([, , id]) => Number(id) === uid)?.[1] ?? `#${uid}`;
 }

@@ -16,6 +16,7 @@ import { createPace } from '../../../streams/run-work.ts';
 import type { AgentServices } from '../agent.ts';
 import { createProblemLog } from '../problem-log.ts';
 import type { FoundTargets } from '../scrape/scraper.ts';
+import { ownersAt } from './owners.ts';
 import { type PlannedService, planServices, SCRAPED } from './plan.ts';
 import type { KnownService } from './reader.ts';
 import type { Remembered } from './remembered.ts';
@@ -58,7 +59,8 @@ export function watchServices(ports: ServicesPorts): Services {
   function plan(): void {
     if (found === null || stopping.signal.aborted) return;
     const fails = (id: string) => running.get(id)?.shown.reason !== undefined;
-    planned = planServices({ ...ports, found, scrapedPorts, fails, remembered: reading?.remembered.list() ?? [] });
+    const remembered = reading?.remembered.list() ?? [];
+    planned = planServices({ ...ports, found, scrapedPorts, fails, remembered, ownersAt: (at) => ownersAt(root, at) });
     const wanted = new Map([...planned].filter(([, { wasRead, readBy }]) => wasRead || readBy === undefined));
     for (const [id, service] of running) if (!wanted.has(id) && running.delete(id)) service.stop();
     for (const [id, one] of wanted) {

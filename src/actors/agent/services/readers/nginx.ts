@@ -1,59 +1,93 @@
 // Reads the page `stub_status` of nginx, under the names of nginx-prometheus-exporter.
-import { existsSync, statSync } from 'node:fs';
-import { basename, dirname, resolve } from 'node:path';
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { networkInterfaces } from 'node:os';
+import { dirname, resolve } from 'node:path';
 import { limits } from '../../../../core/limits.ts';
 import { compileGlob } from '../../../../core/names.ts';
 import * as sockets from '../../../../core/services/listeners.ts';
-import { type NginxConfig, type NginxServer, parseNginxConfig } from '../../../../core/services/nginx-config.ts';
+import { type NginxConfig, parseNginxConfig } from '../../../../core/services/nginx-config.ts';
+import {
+  type NginxHost,
+  openListens,
+  OUR_PATH,
+  type PageAddress,
+  statusPagesOf,
+} from '../../../../core/services/nginx-pages.ts';
 import { Page } from '../../../../core/services/page.ts';
+import { endpointOf } from '../../../../core/services/settings.ts';
 import { shellWord } from '../../../../core/services/shell.ts';
-import { namesIn, readText } from '../../host/files.ts';
-import { type HostView, type Located, type Reader, Refusal } from '../reader.ts';
+import { namesIn } from '../../host/files.ts';
+import { uidOfFile } from '../owners.ts';
+import { type Access, Busy, type HostView, type Located, type Reader, Refusal } from '../reader.ts';
 
 const CONFIG_FILES = ['/etc/nginx', '/usr/local/nginx/conf', '/usr/local/openresty/nginx/conf'];
-const OUR_PATH = '/vedette_status';
 /** SELinux lets nginx listen on the first two. */
 const OUR_PORTS = [8008, 8009, 18_008, 18_009, 18_010];
+/** Tengine has a fourth counter. */
 const STATUS =
-  /^Active connections: (\d+)\s+server accepts handled requests\s+(\d+) (\d+) (\d+)\s+Reading: (\d+) Writing: (\d+) Waiting: (\d+)/;
+  /^Active connections: (\d+)\s+server accepts handled requests.*\s+(\d+) (\d+) (\d+)(?: \d+)?\s+Reading: (\d+) Writing: (\d+) Waiting: (\d+)/;
+const PATH_PARTS_MAX = 64;
 const NAMES = ['active', 'accepted', 'handled', 'requests', 'reading', 'writing', 'waiting'];
 
+interface ReadConfig extends NginxConfig {
+  /** The first included file that the agent may not read. */
+  readonly hidden: string | undefined;
+}
+
 /** By path. A reload starts new workers, so the files are read again only when the processes change. */
-let configs = new Map<string, NginxConfig | null>();
+let configs = new Map<string, ReadConfig | null>();
 let configsOf = '';
 
+/** A class such as `[0-9]` counts as any character, which can only add a file. */
+const isMatch = (pattern: string) => compileGlob(pattern.replaceAll(/\[[^\]]{1,99}\]/g, '?'));
+
 /** Null if the main file cannot be read. */
-function readConfig(root: string, path: string): NginxConfig | null {
+function readConfig(root: string, path: string): ReadConfig | null {
   let room: number = limits.services.configBytesMax;
+  let hidden: string | undefined;
   function textOf(file: string): string {
     try {
       const stats = statSync(root + file);
       // Reading a named pipe would wait for a writer. Small files count, too, so that a loop of includes ends soon.
-      return (room -= Math.max(stats.size, 1_024)) >= 0 && stats.isFile() ? readText(root + file) : '';
-    } catch {
+      return (room -= Math.max(stats.size, 1_024)) >= 0 && stats.isFile() ? readFileSync(root + file, 'utf8') : '';
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'EACCES') hidden ??= file;
       return '';
     }
   }
+  function* filesOf(directory: string, [part, ...rest]: readonly string[]): Iterable<string> {
+    if (part === undefined) return yield directory;
+    if (!/[*?[]/.test(part)) return yield* filesOf(`${directory}/${part}`, rest);
+    if ((room -= 1_024) < 0) return;
+    const names = namesIn(`${root}${directory}/`).filter(isMatch(part));
+    for (const name of names.sort()) if (!name.startsWith('.')) yield* filesOf(`${directory}/${name}`, rest);
+  }
   function* include(pattern: string): Iterable<string> {
-    const full = resolve(dirname(path), pattern);
-    if (room < 0) return;
-    const names = full.includes('*')
-      ? namesIn(root + dirname(full)).filter(compileGlob(basename(full)))
-      : [basename(full)];
-    for (const name of names.sort()) if (!name.startsWith('.')) yield textOf(`${dirname(full)}/${name}`);
+    const parts = resolve(dirname(path), pattern).split('/').slice(1, PATH_PARTS_MAX);
+    if (room >= 0) for (const file of filesOf('', parts)) yield textOf(file);
   }
   const text = textOf(path);
-  return text === '' ? null : parseNginxConfig(text, include);
+  if (text === '') return null;
+  const config = parseNginxConfig(text, include);
+  return { ...config, hidden };
 }
 
-/** Returns those addresses of a server at which its nginx listens now. */
-function openAddresses({ listens }: NginxServer, own: readonly sockets.Listener[]) {
-  return (listens.length === 0 ? [['80']] : listens).flatMap(([address = '', ...options]) => {
-    const [, host = '', port = '80'] = /^(\[.*\]|[^:]*[^:\d][^:]*)?:?(\d+)?$/.exec(address) ?? [];
-    const at = address.startsWith('unix:') ? [] : own.filter((listener) => listener.port === Number(port));
-    const listener = at.find((one) => one.host === host) ?? at[0];
-    return listener === undefined ? [] : [{ listener, options, isLocal: sockets.isLoopbackHost(host) }];
-  });
+function ownAddresses(): string[] {
+  try {
+    const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+    return all
+      .filter(({ internal }) => !internal)
+      .map(({ address }) => (address.includes(':') ? `[${address}]` : address));
+  } catch {
+    // A sandbox may forbid the call.
+    return [];
+  }
+}
+
+function obstacleOf({ hidden }: ReadConfig, isBlocked: boolean): string {
+  if (isBlocked) return 'Its page with stub_status needs proxy_protocol, which the agent does not speak.';
+  if (hidden === undefined) return 'It has no page with stub_status.';
+  return `The agent may not read ${hidden}, and the other files have no page with stub_status.`;
 }
 
 function remedyFor(master: sockets.ServiceProcess, path: string, config: NginxConfig, host: HostView): string {
@@ -63,23 +97,28 @@ function remedyFor(master: sockets.ServiceProcess, path: string, config: NginxCo
   // Root must not load the configuration of another user.
   if (pattern === undefined || master.uid !== 0) return `# Add this to the block "http", and reload nginx.\n${block}`;
   const file = shellWord(resolve(dirname(path), dirname(pattern), 'vedette-status.conf'));
-  const flags = / -c /.test(master.title) ? ` -c ${shellWord(path)}` : '';
+  const flags = / -c/.test(master.title) ? ` -c ${shellWord(path)}` : '';
   const program = shellWord(/process (\S+)/.exec(master.title)?.[1] ?? 'nginx');
   return `echo '${block}' | sudo tee ${file} && sudo ${program}${flags} -s reload`;
 }
 
 function serverOf(master: sockets.ServiceProcess, host: HostView, usual: readonly number[]): Located[] {
   const own = sockets.listenersOf(master, host.listeners);
-  const [given, prefix = '/'] = [/ -c (\S+)/, / -p (\S+)/].map((flag) => flag.exec(master.title)?.[1]);
+  const [given, prefix = '/'] = [/ -c ?(\S+)/, / -p ?(\S+)/].map((flag) => flag.exec(master.title)?.[1]);
   const directory = CONFIG_FILES.find((place) => existsSync(host.root + place)) ?? CONFIG_FILES[0];
   const home = given === undefined ? `${directory}/nginx.conf` : resolve('/', prefix, given);
   if (!configs.has(home)) configs.set(home, readConfig(host.root, home));
   const config = configs.get(home) ?? null;
-  const open = (config?.servers ?? []).flatMap((server) => openAddresses(server, own).map((at) => ({ ...at, server })));
-  const listening = config === null ? own : open.map(({ listener }) => listener);
+  // The configuration of another user must not send the agent to any socket.
+  const isOwnSocket = (path: string) => uidOfFile(host.root + path) === master.uid;
+  const view: NginxHost = { listeners: own, addresses: host.root === '' ? ownAddresses() : [], isOwnSocket };
+  const open = (config?.servers ?? []).flatMap((server) =>
+    openListens(server, view).map(({ port }) => ({ port, server })),
+  );
+  const ports = open.filter(({ port }) => port !== 0);
   const port =
-    usual.find((one) => listening.some((listener) => listener.port === one)) ??
-    (open.find(({ server }) => !server.statusPaths.includes(OUR_PATH)) ?? open[0])?.listener.port;
+    usual.find((one) => (config === null ? own : ports).some((at) => at.port === one)) ??
+    (ports.find(({ server }) => !server.statusPaths.includes(OUR_PATH)) ?? open[0])?.port;
   if (port === undefined) return [];
   if (config === null) {
     const obstacle = `The agent cannot read ${home}; give it the address of a stub_status page with this flag.`;
@@ -88,18 +127,25 @@ function serverOf(master: sockets.ServiceProcess, host: HostView, usual: readonl
     ];
   }
   const remedy = remedyFor(master, home, config, host);
-  const rankOf = ({ path, isLocal }: { path: string; isLocal: boolean }) =>
-    2 * Number(path === OUR_PATH) + Number(isLocal);
-  const [page] = open
-    .filter(({ options }) => !options.includes('proxy_protocol') && !options.includes('quic'))
-    .flatMap((at) => at.server.statusPaths.map((path) => ({ ...at, path })))
-    .sort((a, b) => rankOf(b) - rankOf(a));
-  if (page === undefined) return [{ port, home, address: '', obstacle: 'It has no page with stub_status.', remedy }];
-  const address = `${page.options.includes('ssl') ? 'https' : 'http'}://${sockets.addressOf(page.listener)}${page.path}`;
-  const owner = host.userName(page.listener.uid);
-  return [
-    { port, home, address, owner, remedy, serverName: page.server.names.find((name) => /^\w[\w.-]*$/.test(name)) },
-  ];
+  const { pages, isBlocked } = statusPagesOf(config, view);
+  const [page] = pages;
+  if (page === undefined) return [{ port, home, address: '', obstacle: obstacleOf(config, isBlocked), remedy }];
+  const { port: pagePort } = endpointOf(page.address) ?? {};
+  const listener = page.socketPath === undefined ? own.find((one) => one.port === pagePort) : undefined;
+  return [{ port, home, address: page.address, pages, owner: host.userName((listener ?? master).uid), remedy }];
+}
+
+async function readStatus(access: Access, at: PageAddress): Promise<string> {
+  let text = '';
+  for await (const piece of access.fetchPage(at)) if ((text += piece).length > 1_000) break;
+  const [, ...values] = STATUS.exec(text) ?? [];
+  if (values.length === 0) throw new Refusal(`${at.address} is not a stub_status page.`, access.found.remedy);
+  const page = new Page();
+  for (const [index, name] of NAMES.entries()) {
+    const metric = name === 'requests' ? 'nginx_http_requests_total' : `nginx_connections_${name}`;
+    page.add(metric, Number(values[index]), {}, index >= 1 && index <= 3);
+  }
+  return page.text;
 }
 
 export const nginx: Reader = {
@@ -109,17 +155,21 @@ export const nginx: Reader = {
     const masters = processes.filter(({ title }) => title.includes(': master process '));
     return masters.flatMap((master) => serverOf(master, host, ports));
   },
-  open: (access) => async () => {
-    let text = '';
-    for await (const piece of access.fetchPage()) if ((text += piece).length > 1_000) break;
-    const [, ...values] = STATUS.exec(text) ?? [];
-    if (values.length === 0)
-      throw new Refusal(`${access.found.address} is not a stub_status page.`, access.found.remedy);
-    const page = new Page();
-    for (const [at, name] of NAMES.entries()) {
-      const metric = name === 'requests' ? 'nginx_http_requests_total' : `nginx_connections_${name}`;
-      page.add(metric, Number(values[at]), {}, at >= 1 && at <= 3);
-    }
-    return page.text;
+  open(access) {
+    let pages = access.found.pages ?? [access.found];
+    return async () => {
+      const errors: unknown[] = [];
+      for (const at of pages)
+        try {
+          const text = await readStatus(access, at);
+          pages = [at, ...pages.filter((other) => other !== at)];
+          return text;
+        } catch (error) {
+          access.signal.throwIfAborted();
+          errors.push(error);
+        }
+      // The right page may be the busy one, and then nobody needs to act.
+      throw errors.find((one) => one instanceof Busy) ?? errors.find((one) => one instanceof Refusal) ?? errors[0];
+    };
   },
 };

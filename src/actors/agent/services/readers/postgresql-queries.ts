@@ -12,6 +12,8 @@ export interface Query {
   readonly since?: number;
   /** True if the query reads many files, so that its answer is used several times. */
   readonly isCostly?: boolean;
+  /** A column of its only row that is NULL while the server cannot tell. It then keeps its last value. */
+  readonly holds?: string;
 }
 
 const settings = (names: string, column: (name: string) => string): string => names.split(' ').map(column).join();
@@ -21,8 +23,14 @@ const SIZES = 'shared_buffers effective_cache_size work_mem maintenance_work_mem
 const STATES = 'active,idle,idle in transaction,idle in transaction (aborted),fastpath function call,disabled';
 const LOCKS =
   'accessshare,rowshare,rowexclusive,shareupdateexclusive,share,sharerowexclusive,exclusive,accessexclusive,siread';
-const POSITION = 'CASE WHEN pg_is_in_recovery() THEN pg_last_wal_receive_lsn() ELSE pg_current_wal_lsn() END';
+const POSITION =
+  'CASE WHEN pg_is_in_recovery() THEN greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) ELSE pg_current_wal_lsn() END';
 const REPLAY_AGE = 'greatest(0, extract(epoch FROM now() - pg_last_xact_replay_timestamp()))';
+/** A standby that restores archives has received nothing. It has replayed all that there is if it waits for the next file. */
+const LAG = `CASE WHEN NOT pg_is_in_recovery() OR pg_last_wal_receive_lsn() <= pg_last_wal_replay_lsn() THEN 0
+  WHEN pg_last_wal_receive_lsn() IS NOT NULL THEN ${REPLAY_AGE}
+  ELSE (SELECT CASE WHEN wait_event IN ('RecoveryRetrieveRetryInterval', 'RecoveryWalStream', 'RecoveryWalAll') THEN 0
+    WHEN wait_event = 'RestoreCommand' THEN NULL ELSE ${REPLAY_AGE} END FROM pg_stat_activity WHERE backend_type = 'startup') END`;
 
 /** The series that the built-in rules need come first, so that the limit of a page does not cut them off. */
 export const QUERIES: readonly Query[] = [
@@ -41,8 +49,8 @@ export const QUERIES: readonly Query[] = [
   { prefix: 'pg_postmaster', sql: 'SELECT extract(epoch FROM pg_postmaster_start_time()) AS start_time_seconds' },
   {
     prefix: 'pg_replication',
-    sql: `SELECT pg_is_in_recovery() AS is_replica, ${REPLAY_AGE} AS last_replay_seconds,
-      CASE WHEN NOT pg_is_in_recovery() OR pg_last_wal_receive_lsn() <= pg_last_wal_replay_lsn() THEN 0 ELSE ${REPLAY_AGE} END AS lag_seconds`,
+    sql: `SELECT pg_is_in_recovery() AS is_replica, ${REPLAY_AGE} AS last_replay_seconds, ${LAG} AS lag_seconds`,
+    holds: 'lag_seconds',
   },
   {
     // postgres_exporter lacks this one. A replica that is cut off has no lag, because it has replayed all that it got.
@@ -86,13 +94,14 @@ export const QUERIES: readonly Query[] = [
     prefix: 'pg_stat_activity',
     sql: `SELECT d.datname, s.state, count(a.pid), coalesce(max(extract(epoch FROM now() - a.xact_start)), 0) AS max_tx_duration
       FROM pg_database d CROSS JOIN unnest('{${STATES}}'::text[]) s (state)
-      LEFT JOIN pg_stat_activity a ON a.datid = d.oid AND a.state = s.state GROUP BY 1, 2`,
+      LEFT JOIN pg_stat_activity a ON a.datid = d.oid AND a.state = s.state AND a.pid <> pg_backend_pid() GROUP BY 1, 2`,
     labels: ['datname', 'state'],
   },
   {
     prefix: 'pg_locks',
     sql: `SELECT datname, m.mode || 'lock' AS mode, count(l.mode) FROM pg_database d CROSS JOIN unnest('{${LOCKS}}'::text[]) m (mode)
-      LEFT JOIN pg_locks l ON l.database = d.oid AND lower(l.mode) = m.mode || 'lock' GROUP BY 1, 2`,
+      LEFT JOIN pg_locks l ON l.database = d.oid AND lower(l.mode) = m.mode || 'lock' AND l.pid IS DISTINCT FROM pg_backend_pid()
+      GROUP BY 1, 2`,
     labels: ['datname', 'mode'],
   },
   {

@@ -1,12 +1,12 @@
 // Reads PostgreSQL by its socket, as the agent's own user. The connection stays open, so that the agent still reads a server that has no
 // connections left.
-import { statSync } from 'node:fs';
 import type Postgres from 'postgres';
 import { limits } from '../../../../core/limits.ts';
 import { addressOf, listenersOf, parseSocketPaths } from '../../../../core/services/listeners.ts';
 import { Page } from '../../../../core/services/page.ts';
 import { shellWord } from '../../../../core/services/shell.ts';
 import { readText } from '../../host/files.ts';
+import { uidOfFile } from '../owners.ts';
 import { type Access, Busy, type Located, type Reader, Refusal } from '../reader.ts';
 import { QUERIES, type Query } from './postgresql-queries.ts';
 
@@ -19,14 +19,6 @@ const VERSION_MIN = 100_000;
 
 /** Loaded at the first connection, so that an agent that only lists the server does not pay for it. */
 let driver: Promise<{ default: typeof Postgres }> | undefined;
-
-function ownerOf(path: string): number | undefined {
-  try {
-    return statSync(path).uid;
-  } catch {
-    return undefined;
-  }
-}
 
 const roleOf = ({ settings, user }: Access): string => settings.user ?? user;
 const databaseOf = ({ settings }: Access): string => settings.database ?? 'postgres';
@@ -69,6 +61,11 @@ function explained(error: unknown, access: Access): unknown {
           run(`CREATE ROLE ${role} LOGIN IN ROLE pg_monitor`),
         );
   if (code === '28000' && mayUsePeer) return new Refusal(`Its pg_hba.conf does not let the role ${role} in.`, allow);
+  if (code === '08P01' && routine === undefined)
+    return new Refusal(
+      `It seems to be a pooler such as PgBouncer, and answers: ${message}. Turn it off, or give the server's own address.`,
+      `--service postgresql:${access.found.port}=off`,
+    );
   if (code === '42501')
     return new Refusal(
       `It answers: ${message}.`,
@@ -136,6 +133,9 @@ function addRows(page: Page, server: string, query: Query, rows: readonly Row[])
   }
 }
 
+const withEarlierValue = (rows: readonly Row[], [earlier]: readonly Row[] = [], column?: string): readonly Row[] =>
+  column === undefined ? rows : rows.map((row) => ({ ...row, [column]: row[column] ?? earlier?.[column] ?? 0 }));
+
 export const postgresql: Reader = {
   find(processes, { root, listeners, userName }, { ports }) {
     const users = new Set(processes.map(({ uid }) => uid));
@@ -143,12 +143,17 @@ export const postgresql: Reader = {
     // Anybody can write to /tmp, so the other places come first. PgBouncer has such a socket, too, but no lock beside it.
     paths.sort((a, b) => Number(a.startsWith('/tmp/')) - Number(b.startsWith('/tmp/')));
     const bySocket = paths.flatMap((address): Located[] => {
-      const uid = ownerOf(`${root}${address}.lock`) ?? -1;
+      const uid = uidOfFile(`${root}${address}.lock`) ?? -1;
       return users.has(uid) ? [{ port: Number(SOCKET.exec(address)?.[1]), address, owner: userName(uid) }] : [];
     });
-    const byPort = processes.flatMap((process) => {
-      if (process.title.startsWith('postgres: ')) return [];
-      const port = Number(/ (?:-p ?|--port=|-c port=)(\d+)/.exec(process.title)?.[1] ?? ports[0]);
+    const servers = processes.filter(({ title }) => !title.startsWith('postgres: '));
+    // If all servers of a user have a socket, the usual port may be that of PgBouncer.
+    const lacksSocket = (uid: number) =>
+      servers.filter((one) => one.uid === uid).length >
+      new Set(bySocket.filter(({ owner }) => owner === userName(uid)).map(({ port }) => port)).size;
+    const byPort = servers.flatMap((process) => {
+      const told = / (?:-p ?|--port=|-c port=)(\d+)/.exec(process.title)?.[1];
+      const port = Number(told ?? (lacksSocket(process.uid) ? ports[0] : Number.NaN));
       const listener = listenersOf(process, listeners).find((one) => one.port === port);
       return listener === undefined ? [] : [{ port, address: addressOf(listener), owner: userName(process.uid) }];
     });
@@ -165,8 +170,9 @@ export const postgresql: Reader = {
       const known = kept.get(query);
       if (known !== undefined && readings < known.until) return known.rows;
       try {
-        const rows = await client.unsafe(query.sql);
-        if (query.isCostly) kept.set(query, { rows, until: readings + costlyEveryReadings });
+        const rows = withEarlierValue(await client.unsafe(query.sql), known?.rows, query.holds);
+        if (query.isCostly || query.holds)
+          kept.set(query, { rows, until: readings + (query.isCostly ? costlyEveryReadings : 0) });
         return rows;
       } catch (error) {
         // A query that is too slow or forbidden costs only its own series. Each try is a line in the server's log.

@@ -38,11 +38,13 @@ async function connect(access: Access): Promise<Ask> {
       const piece = await pieces.next();
       if (piece.done === true) throw new Error('it closed the connection');
       text += piece.value;
-      if (!/^[-+$]/.test(text)) throw new Refusal('It does not answer as Redis does.');
+      if (!/^[-+$*]/.test(text)) throw new Refusal('It does not answer as Redis does.');
       const end = text.indexOf('\r\n');
       if (end < 0) continue;
       if (text[0] === '-') throw errorOf(text.slice(1, end), access);
-      if (text[0] === '+' || text.length >= end + 4 + Number(text.slice(1, end))) return text.slice(end + 2);
+      // The only list is that of CONFIG GET. Each of its items has two lines.
+      if (text[0] === '*' && text.split('\r\n').length < 2 + 2 * Number(text.slice(1, end))) continue;
+      if (text[0] !== '$' || text.length >= end + 4 + Number(text.slice(1, end))) return text.slice(end + 2);
     }
     throw new Error('its answer is too long');
   };
@@ -67,9 +69,19 @@ export const redis: Reader = {
     }),
   open(access) {
     let connection: Promise<Ask> | undefined;
+    let mayAskConfig = true;
     return async () => {
       const ask = await (connection ??= connect(access));
-      return redisPage(await ask('INFO', 'all'));
+      const info = await ask('INFO', 'all');
+      if (!mayAskConfig || /^maxclients:/m.test(info)) return redisPage(info);
+      // INFO has this field only since Redis 6.2.
+      const answer = await ask('CONFIG', 'GET', 'maxclients').catch((error: unknown) => {
+        if (!(error instanceof Refusal || error instanceof Busy)) throw error;
+        mayAskConfig = error instanceof Busy;
+        if (!mayAskConfig) access.warn('redis_config_maxclients is left out: it does not allow CONFIG GET');
+        return '';
+      });
+      return redisPage(`${info}\nmaxclients:${/(\d+)\r\n$/.exec(answer)?.[1] ?? ''}`);
     };
   },
 };
