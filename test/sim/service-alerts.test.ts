@@ -174,6 +174,20 @@ test("a user's rule about the same metric is sent instead, for the servers and r
   assert.equal(await toDba(3 * MINUTE), ['dba: over: Postgres of db-1 is gone (job=exporter, port=5432)']);
 });
 
+for (const [what, expr] of [
+  ['only reads `redis_up`', 'redis_connected_clients > 100 and on (instance) redis_up == 1'],
+  ['is also about something else', 'redis_up == 0 or redis_connected_clients > 100'],
+  ['has stopped firing', 'redis_up == 0 and redis_connected_clients > 100'],
+] as const)
+  test(`a user's rule that ${what} does not hide redis-down`, async () => {
+    const cache: Page = { redis_up: what.includes('stopped') ? 0 : 1, redis_connected_clients: 500 };
+    const { news, load } = await watched({ 'cache-1': cache });
+    await load('Mine', { expr, for: '1m' });
+    assert.match((await news(2.5 * MINUTE)).join('\n'), /^ops: Mine of cache-1.*$/);
+    cache['redis_up'] = cache['redis_connected_clients'] = 0;
+    assert.match((await news(3 * MINUTE)).join('|'), 'ops: Redis on cache-1 is down');
+  });
+
 test("no built-in message follows the end of a user's alert with a higher threshold", async () => {
   const cache: Page = { redis_up: 1, redis_connected_clients: 99, redis_config_maxclients: 100 };
   const { news, load } = await watched({ 'cache-1': cache });

@@ -6,7 +6,8 @@ import { limits } from '../limits.ts';
 import { durationOf } from '../units.ts';
 import type { Alert } from './alert-log.ts';
 import type { Rule } from './rule.ts';
-import { asServiceRule, SERVER_LABELS, SERVICE_RULES } from './service-rules.ts';
+import { asServiceRule, SERVER_LABELS, SERVICE_RULES, type ServiceRule } from './service-rules.ts';
+import { asDownRule } from './up-rules.ts';
 
 export interface SameTopic {
   /** The names of the built-in rules. */
@@ -18,7 +19,10 @@ export interface SameTopic {
 function find(rule: Rule): SameTopic | null {
   const text = rule.promql || rule.metric;
   if (rule.off || asServiceRule(rule) !== undefined) return null;
-  const builtIn = [...SERVICE_RULES].flatMap(([name, { topic }]) => (topic.test(text) ? name : []));
+  // Many rules read `redis_up` only to leave out servers that are down.
+  const isSame = ({ topic, up, json }: ServiceRule) =>
+    topic.test(text) && (json['metric'] !== up || asDownRule(rule, up) !== null);
+  const builtIn = [...SERVICE_RULES].flatMap(([name, service]) => (isSame(service) ? name : []));
   const ranges = Array.from(text.matchAll(/\[\s*(\d\w+)\s*[:\]]/g), ([, range = '']) => durationOf(range) ?? 0);
   const rangeMs = rule.promql === '' ? rule.windowMs : Math.max(0, ...ranges);
   // A rule over a long range, such as the availability of a day, is not about one failure.

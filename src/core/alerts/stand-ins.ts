@@ -7,7 +7,8 @@
 // Invariants
 //   1. An alert stands in only at the receivers to which it is routed. It does so while it is pending or silenced, too.
 //   2. The rules are evaluated at different times. So a built-in alert waits for a stand-in to begin, and for its own end after that of one.
-//   3. A user's rule that has stood in for an alert about a service does so until this alert ends. Their thresholds differ, so it may end long before.
+//   3. A user's rule that has stood in for a warning about a service does so until this alert ends. Their thresholds differ, so it may end
+//      long before. A critical alert gives way only while the other one is active.
 import { cached } from '../cached.ts';
 import type { Millis } from '../ids.ts';
 import { splitValues } from '../labels.ts';
@@ -17,7 +18,7 @@ import { HOST_OFFLINE_METRIC, JOB_SILENT_METRIC, MACHINE_OFFLINE_METRIC, TARGET_
 import { isSentTo, type Rule } from './rule.ts';
 import { defaultIntervalMs } from './schedule.ts';
 import type { Selectable } from './selection.ts';
-import { asServiceRule } from './service-rules.ts';
+import { asServiceRule, SERVICE_RULES } from './service-rules.ts';
 import { isSameServer, sameTopicOf } from './service-stand-ins.ts';
 import { asUpRule } from './up-rules.ts';
 
@@ -160,7 +161,8 @@ export function createStandIns(
       if (standInsOf(alert).length > 0) return WHILE_COVERED;
       if (alert.waitsUntilMs !== WHILE_COVERED) return alert.waitsUntilMs ?? 0;
       const hasUsersRule = cached(awaitedRules, rules, awaitedOf).some(({ builtIn }) => builtIn?.includes(alert.rule));
-      return hasUsersRule ? WHILE_COVERED : Math.round(now + standInMs);
+      const isCritical = SERVICE_RULES.get(alert.rule)?.json['severity'] === 'critical';
+      return hasUsersRule && !isCritical ? WHILE_COVERED : Math.round(now + standInMs);
     },
   };
 }
