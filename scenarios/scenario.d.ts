@@ -211,6 +211,10 @@ export type Expectation =
       readonly 'matches-model': true;
     }
   | {
+      /** The alerts of a lasting problem end only when it ends */
+      readonly 'alerts-match-model': true;
+    }
+  | {
       /** Redis holds every acknowledged sample at the end */
       readonly 'redis-complete': true;
     }

@@ -1,7 +1,7 @@
 // Converts host records to and from protobuf.
 import { assert } from './assert.ts';
 import type { AgentAddress, HostChange, HostState } from './frame.ts';
-import { jobsFromProto } from './host-jobs.ts';
+import { jobsFromProto, jobsToProto } from './host-jobs.ts';
 import type { HostId } from './ids.ts';
 import type { vedette } from './proto.ts';
 import { servicesFromProto } from './services/host-service.ts';
@@ -51,7 +51,7 @@ export function hostToProto(change: HostChange): vedette.v1.IHostChange {
     ...(forgottenIndex === undefined ? {} : { forgottenAt: forgottenIndex }),
     hostId: host,
     labels: { ...labels },
-    jobs: [...jobs],
+    jobs: jobsToProto(jobs),
     services: [...services],
     duplicates: agentsToProto(duplicates),
   };

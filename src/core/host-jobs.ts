@@ -17,6 +17,8 @@ export interface HostJob {
   readonly isDown: boolean;
   /** The reason why the scrape fails; '' if it is not known. */
   readonly error: string;
+  /** The time between its samples, if it reports rarely. Needs the format `release-0.4`. */
+  readonly intervalMs?: Millis | undefined;
 }
 
 /** An agent sends this series, with the label `error`, while its scrape fails. */
@@ -34,23 +36,28 @@ export function sentJobName(job: Pick<HostJob, 'labels'>): string {
 }
 
 /** At least its size in a message. */
-export const jobBytes = ({ labels, error }: HostJob): number => 40 + labelBytes(labels) + 3 * error.length;
+export const jobBytes = ({ labels, error }: HostJob): number => 48 + labelBytes(labels) + 3 * error.length;
 
 const sameJob = (a: HostJob, b: HostJob | undefined): boolean =>
   a.state === b?.state &&
   a.sinceMs === b.sinceMs &&
   a.isDown === b.isDown &&
   a.error === b.error &&
+  a.intervalMs === b.intervalMs &&
   sameLabels(a.labels, b.labels);
 
 export const sameJobs = (a: readonly HostJob[] = [], b: readonly HostJob[] = []): boolean =>
   a === b || (a.length === b.length && a.every((job, at) => sameJob(job, b[at])));
 
+export const jobsToProto = (jobs: readonly HostJob[]): vedette.v1.IHostJob[] =>
+  jobs.map(({ intervalMs, ...job }) => (intervalMs === undefined ? job : { ...job, intervalMs }));
+
 export const jobsFromProto = (jobs: readonly vedette.v1.IHostJob[]): HostJob[] =>
-  jobs.map(({ labels, state, sinceMs, isDown, error }) => ({
+  jobs.map(({ labels, state, sinceMs, isDown, error, intervalMs }) => ({
     labels: labels ?? {},
     state: state === 'reporting' || state === 'silent' ? state : 'ended',
     sinceMs: sinceMs ?? 0,
     isDown: isDown ?? false,
     error: error ?? '',
+    ...(intervalMs ? { intervalMs } : {}),
   }));

@@ -34,7 +34,7 @@ export interface AlertInput {
 export interface AlertContext {
   /** The recorded state to start in. Reset to `inactive` after it was entered. */
   readonly restored: AlertPhase;
-  /** The time at which the condition was first met in `pending`, or no longer met in `recovering`. */
+  /** The time at which the condition was first met in `pending`, or no longer met in `recovering`, plus the unobserved time. */
   readonly since: Millis;
 }
 
@@ -45,6 +45,8 @@ export type AlertEvent = { readonly at: Millis } & (
       readonly forMs: Millis;
     }
   | { readonly type: 'near' }
+  /** Nothing was observed for this time, so it does not count toward `forMs`. */
+  | { readonly type: 'unobserved'; readonly ms: Millis }
   /** The host, its series or the rule was deleted, or the rule was switched off. */
   | { readonly type: 'gone' }
   /** Whether a user has switched off the notifications for this alert. Sent after each evaluation. */
@@ -73,6 +75,7 @@ export const alertMachine = setup({
   },
   actions: {
     noteTime: assign({ since: ({ event }: Scope) => event.at }),
+    skipTime: assign({ since: ({ context, event }: Scope) => context.since + ('ms' in event ? event.ms : 0) }),
     continued: assign({ restored: 'inactive' }),
   },
 }).createMachine({
@@ -100,6 +103,7 @@ export const alertMachine = setup({
       description: 'The condition is met, but not yet for long enough.',
       on: {
         breached: { guard: 'longEnough', target: 'firing' },
+        unobserved: { actions: 'skipTime' },
         near: 'inactive',
         normal: 'inactive',
         gone: 'inactive',
@@ -132,6 +136,7 @@ export const alertMachine = setup({
       description: 'The condition is no longer met, but not yet for long enough.',
       on: {
         normal: { guard: 'longEnough', target: 'inactive' },
+        unobserved: { actions: 'skipTime' },
         near: 'firing',
         breached: 'firing',
         gone: 'inactive',

@@ -71,6 +71,32 @@ test('if a host dies and then the leading broker, one message is sent within 25 
   assert.equal(hostEvents, ['resolved: web-1 is offline'], events.join());
 });
 
+for (const [what, brokers] of [
+  ['a stop of the leader', 3],
+  ['a transfer of the control group', 3],
+  ['a stop of the only broker', 1],
+] as const)
+  test(`${what} does not repeat a message that is on its way`, async () => {
+    let calls = 0;
+    const sendMessage: SendMessage = () => {
+      calls++;
+      return new Promise((resolve) => cluster.clock.after(1_000, resolve));
+    };
+    const { cluster, leader } = await withReceiver(2, { brokers, shards: 1, replicas: brokers, sendMessage });
+    const first = leader();
+    const rule = cluster.broker(first).alerts.putRule('always', { promql: 'vector(1)' }, undefined);
+    await answerOf(cluster, 'the rule is stored', rule);
+    await cluster.until('the message is on its way', () => calls === 1, 15_000);
+    const other = cluster.ids.find((id) => id !== first) ?? first;
+    if (what.includes('transfer'))
+      await answerOf(cluster, what, cluster.broker(other).admin.transfer('control', other));
+    else await answerOf(cluster, what, new Promise<void>((resolve) => cluster.stop(first, resolve)));
+    if (brokers === 1) cluster.start(first);
+    await cluster.advance(15_000);
+    assert.is(leader() === first, brokers === 1);
+    assert.is(calls, 1);
+  });
+
 test('nobody is notified while all is well, nor if the leader cannot reach a broker that others reach', async () => {
   const { cluster, messages, leader } = await withReceiver(6, { shards: 1 });
   await cluster.advance(40_000);

@@ -1,4 +1,5 @@
 // The router for tests that run the evaluator of alerts without a broker.
+import type { Evidence } from '../../src/actors/alerts/evidence.ts';
 import { createRouter, type Router } from '../../src/actors/alerts/routing-fields.ts';
 import { createAlertLog } from '../../src/core/alerts/alert-log.ts';
 import { createDispatch } from '../../src/core/alerts/dispatch.ts';
@@ -16,3 +17,6 @@ export function routerWithoutReceivers(clock: Clock, silences: readonly Silence[
   });
   return createRouter(dispatch, { labelsOf: () => undefined });
 }
+
+/** For an evaluator whose readings do not come from stored samples. */
+export const NO_SAMPLES: Evidence = { appliesTo: () => false, ofEnds: async () => [], ofFiring: async () => [] };

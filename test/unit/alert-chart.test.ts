@@ -13,7 +13,7 @@ function run(story: string, forSeconds: number, from: Partial<AlertInput> = {}):
   const states = [snapshot.value];
   for (const word of story.split(' ').filter(Boolean)) {
     const [type, seconds] = word.split('@');
-    const event = { type, at: Number(seconds) * 1000, forMs: forSeconds * 1000 } as AlertEvent;
+    const event = { type, at: Number(seconds) * 1000, forMs: forSeconds * 1000, ms: 5_000 } as AlertEvent;
     ({ snapshot } = stepper.step(snapshot, event));
     states.push(snapshot.value);
   }
@@ -33,6 +33,12 @@ const TABLE: readonly [what: string, forSeconds: number, story: string, states: 
     10,
     'breached@0 normal@5 breached@9 breached@12',
     'inactive pending inactive pending pending',
+  ],
+  [
+    'five unobserved seconds count neither before an alert fires, nor before it ends',
+    10,
+    'breached@0 unobserved@9 breached@14 breached@15 normal@20 unobserved@29 normal@34 normal@35',
+    'inactive pending pending pending firing recovering recovering recovering inactive',
   ],
   ['a value near the threshold ends a pending alert', 10, 'breached@0 near@5', 'inactive pending inactive'],
   [

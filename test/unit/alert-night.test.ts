@@ -9,7 +9,7 @@ import type { BrokerId } from '../../src/core/ids.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { routerWithoutReceivers } from '../support/alert-router.ts';
+import { NO_SAMPLES, routerWithoutReceivers } from '../support/alert-router.ts';
 
 const test = suite('a night');
 
@@ -37,7 +37,6 @@ async function night(ruleFields: object, { valueAt, minutes, isGone, silences }:
     excuses: { refresh() {}, isExcused: () => false, mayLackRows: () => false },
     readings: {
       refresh: () => Promise.resolve(),
-      hosts: () => new Map(),
       read() {
         const value = valueAt(minute());
         const values = new Map(value === null ? [] : [['web-1', value]]);
@@ -46,7 +45,9 @@ async function night(ruleFields: object, { valueAt, minutes, isGone, silences }:
     },
     rules: () => new Map([['busy', rule]]),
     router: () => routerWithoutReceivers(clock, silences),
+    evidence: NO_SAMPLES,
     recorded: () => log.active,
+    recordedMs: () => log.changedMs,
     record({ alertsChanged }) {
       log.change(++index, (alertsChanged?.alerts ?? []) as never);
       for (const { firedMs, state } of log.active.values())

@@ -17,7 +17,7 @@ import { parseSelector } from '../../src/core/names.ts';
 import { vedette } from '../../src/core/proto.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { routerWithoutReceivers } from '../support/alert-router.ts';
+import { NO_SAMPLES, routerWithoutReceivers } from '../support/alert-router.ts';
 import { scenarioFiles } from '../support/scenario-files.ts';
 
 const test = suite('built-in alerts');
@@ -117,7 +117,9 @@ async function firedIn(samples: Samples, { hasTooManySeries = false, points = 13
     }),
     rules: () => builtInRules,
     router: () => routerWithoutReceivers(clock),
+    evidence: NO_SAMPLES,
     recorded: () => log.active,
+    recordedMs: () => log.changedMs,
     async record({ alertsChanged }) {
       log.change(1, (alertsChanged?.alerts ?? []) as never);
       for (const { rule, state, text } of log.active.values()) if (state === 'firing') fired.add(`${rule}: ${text}`);

@@ -2,6 +2,7 @@
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
 import { createRequestHandler } from '../../src/actors/broker/request-handler.ts';
+import { createLeaderWork } from '../../src/actors/control/leader-work.ts';
 import { createRpc, type Rpc } from '../../src/actors/peers/rpc.ts';
 import { createSchemaCache } from '../../src/actors/shard/schemas.ts';
 import { createRowQueue } from '../../src/actors/ingest/row-queue.ts';
@@ -181,7 +182,7 @@ test('received rows are proposed to the local replica; unreadable ones are refus
   const clock = createVirtualClock();
   const handle = createRequestHandler({
     self: id('a'),
-    control: { propose() {}, confirm() {} },
+    control: { propose() {}, confirm() {}, work: createLeaderWork(clock) },
     groups: new Map(),
     shards: new Map([[0 as ShardId, { raft, propose } as unknown as Shard]]),
     schemas: createSchemaCache(),

@@ -47,4 +47,12 @@ test("a user's alert that waits for a long `for` goes on when its target leaves 
   assert.equal([...values], [['silent', 1]]);
 });
 
+test('target-down goes on while the job of its target is silent, unless the target was deleted', async () => {
+  const hosts = ['silent', 'deleted'];
+  const alerts = hosts.map((host) => ({ rule: 'target-down', subject: host, host, labels: { job: 'api' } }));
+  const rule = parseRule('target-down', { metric: 'vedette.target.down', threshold: 0.5 });
+  const { isGone } = await (await readings(alerts)).down(rule, new Set(hosts));
+  assert.equal(hosts.map(isGone), [false, true]);
+});
+
 test.run();

@@ -60,6 +60,9 @@ const shapes = {
   'matches-model': record({
     isExpected: field('matches-model', yes, undefined, 'Answers equal a plain model, or say that they are incomplete'),
   }),
+  'alerts-match-model': record({
+    isExpected: field('alerts-match-model', yes, undefined, 'The alerts of a lasting problem end only when it ends'),
+  }),
   'redis-complete': record({
     isExpected: field('redis-complete', yes, undefined, 'Redis holds every acknowledged sample at the end'),
   }),

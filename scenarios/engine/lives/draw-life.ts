@@ -28,6 +28,8 @@ interface Setting {
 }
 
 const FOR_MS = 12_000;
+/** The faults of a life with alerts begin about this much later. */
+const ALERTS_FIRE_MS = 12_000;
 const FULL_HOUR_MS = Date.UTC(2026, 0, 31, 23);
 
 const time = (random: Random, low: number, high: number): string => `${10 * random.integer(low / 10, high / 10)}ms`;
@@ -144,6 +146,7 @@ export function drawLife(seed: number): Life {
   const hosts = random.integer(1, 2);
   const hasRedis = random.next() < 0.1;
   const hasTargets = random.fork('targets').next() < 0.25;
+  const hasAlerts = random.fork('alert-model').next() < 0.5;
   const [past, pastEvery] = pick(random, [
     ['3m', '5s'],
     ['25m', '15s'],
@@ -154,8 +157,9 @@ export function drawLife(seed: number): Life {
     ...(random.next() < 0.8 ? { 'memory.windowBytes': pick(random, [2_000, 8_000, 30_000]) } : {}),
     ...(brokers > replicas && random.next() < 0.3 ? { 'members.replaceAfterMs': 2_000 } : {}),
   };
+  const waitMs = hasAlerts ? ALERTS_FIRE_MS : 0;
   // In most lives the hour ends, so that the brokers write files.
-  const startMs = FULL_HOUR_MS - (random.next() < 0.7 ? 1_000 * random.integer(4, 14) : HOUR_MS / 2);
+  const startMs = FULL_HOUR_MS - (random.next() < 0.7 ? 1_000 * random.integer(4, 14) + waitMs : HOUR_MS / 2);
   return {
     name: `seed ${seed}`,
     seed,
@@ -176,6 +180,10 @@ export function drawLife(seed: number): Life {
     },
     for: `${FOR_MS / 1000}s`,
     steps: drawSteps({ random: random.fork('steps'), brokers, shards, replicas, hosts, hasRedis, hasTargets }),
-    expect: [{ 'matches-model': true }, { 'one-leader-per-term': true }],
+    expect: [
+      { 'matches-model': true },
+      ...(hasAlerts ? [{ 'alerts-match-model': true }] : []),
+      { 'one-leader-per-term': true },
+    ],
   };
 }

@@ -139,7 +139,7 @@ function startExporter(
       const acknowledge = model?.send(request);
       const broker = stage.brokers[turn % stage.brokers.length];
       const response = await clients(broker?.grpc ?? '')
-        .write({ body: encode(request) })
+        .write({ body: encodeWrite(request) })
         .catch(() => null);
       // A response does not name the samples that were refused, so none of the request count as acknowledged.
       if (response?.rejected === 0) acknowledge?.();
@@ -182,7 +182,7 @@ function startExporter(
 }
 
 /** A WriteRequest of remote write 1.0. It is written by hand, because JavaScript cannot keep the bits of a stale marker in a number. */
-function encode(request: Request): Uint8Array {
+export function encodeWrite(request: Request): Uint8Array {
   const bySeries = new Map<SeriesName, SentSample[]>();
   for (const sample of request) cached(bySeries, sample.series, () => []).push(sample);
   const writer = protobuf.Writer.create();

@@ -30,6 +30,8 @@ function find(facts: Facts, expectation: Expectation): Finding | Promise<Finding
       return topKExact(facts);
     case 'matches-model':
       return matchesModel(facts);
+    case 'alerts-match-model':
+      return facts.problem?.finish() ?? missed('there was no problem');
     case 'redis-complete':
       return redisComplete(facts);
     case 'scraped-within':

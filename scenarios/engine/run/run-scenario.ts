@@ -7,14 +7,15 @@ import type { Recorder } from '../../../src/actors/inspector/recorder.ts';
 import { describeError, VedetteError } from '../../../src/core/errors.ts';
 import type { Millis } from '../../../src/core/ids.ts';
 import { compileGlob } from '../../../src/core/names.ts';
-import { createRandom } from '../../../src/streams/random.ts';
+import { createRandom, type Random } from '../../../src/streams/random.ts';
 import type { ExpectationName } from '../format/expectations.ts';
 import type { Scenario } from '../format/scenario.ts';
 import type { Step } from '../format/steps.ts';
 import { startExaminer } from '../model/examiner.ts';
+import { startLastingProblem } from '../model/lasting-problem.ts';
 import { createModel } from '../model/model.ts';
 import { tapStage } from '../model/tap.ts';
-import { createHost } from './agents.ts';
+import { createHost, type ScenarioHost } from './agents.ts';
 import { receiveAlerts, usesAlerts } from './alerts.ts';
 import { startExporters } from './exporters.ts';
 import type { Facts, Mark } from './facts.ts';
@@ -87,10 +88,31 @@ interface Running {
   heal: () => Promise<readonly string[]>;
 }
 
+const isExpected = (scenario: Scenario, name: ExpectationName): boolean =>
+  scenario.expect.some(({ expect }) => expect === name);
+
+/** Starts what the expectations need to watch the run. */
+async function startObservers(
+  stage: Stage,
+  scenario: Scenario,
+  hosts: readonly ScenarioHost[],
+  random: Random,
+  { stops }: Running,
+) {
+  const expects = (name: ExpectationName) => isExpected(scenario, name);
+  const problem = expects('alerts-match-model') ? await startLastingProblem(stage, random.fork('problem')) : null;
+  const reader = expects('linearizable') ? startReader(stage, hosts, random.fork('reader')) : null;
+  const rowWatcher = expects('no-gap') ? startRowWatcher(stage, 'every') : null;
+  const cluster = NEED_CLUSTER_WATCH.some(expects) ? watchCluster(stage, scenario.cluster.replicas) : null;
+  const alerts = usesAlerts(scenario) ? await receiveAlerts(stage, scenario) : null;
+  const observers = { problem, reader, rowWatcher, cluster, alerts };
+  for (const observer of Object.values(observers)) if (observer !== null) stops.push(() => observer.stop());
+  return observers;
+}
+
 async function play(scenario: Scenario, given: Stage, options: RunOptions, running: Running): Promise<Report> {
   const { clock } = given;
-  const expects = (name: ExpectationName) => scenario.expect.some(({ expect }) => expect === name);
-  const model = expects('matches-model') ? createModel(clock) : null;
+  const model = isExpected(scenario, 'matches-model') ? createModel(clock) : null;
   const stage = model === null ? given : tapStage(given, model);
   const { tell = () => {} } = options;
   const random = createRandom(`${scenario.seed}/scenario`);
@@ -120,18 +142,15 @@ async function play(scenario: Scenario, given: Stage, options: RunOptions, runni
   const hasReported = () => hosts.every(({ rows }) => rows.some(({ ackedAt }) => ackedAt !== null));
   if (!(await eventually(clock, READY_MS, hasReported)))
     throw new VedetteError('UNAVAILABLE', 'the hosts could not report before the first fault');
-  const reader = expects('linearizable') ? startReader(stage, hosts, random.fork('reader')) : null;
-  const rowWatcher = expects('no-gap') ? startRowWatcher(stage, 'every') : null;
-  const cluster = NEED_CLUSTER_WATCH.some(expects) ? watchCluster(stage, scenario.cluster.replicas) : null;
-  const alerts = usesAlerts(scenario) ? await receiveAlerts(stage, scenario) : null;
-  for (const observer of [reader, rowWatcher, cluster, alerts])
-    if (observer !== null) running.stops.push(() => observer.stop());
+  const observers = await startObservers(stage, scenario, hosts, random, running);
+  const { reader, cluster, alerts, problem } = observers;
   await saveChecks(stage, scenario, (stop) => running.stops.push(stop));
 
   // ---------------------------------------------------------------- steps
 
   const from = clock.monotonic();
   examiner?.begin();
+  problem?.begin();
   const occurrences: Occurrence[] = [];
   const clone = (host: { readonly name: string }) =>
     createHost(
@@ -252,12 +271,10 @@ async function play(scenario: Scenario, given: Stage, options: RunOptions, runni
     marks,
     faults,
     disruptions: all.filter(({ step }) => !HARMLESS.includes(step.fault)),
-    reader,
-    rowWatcher,
+    ...observers,
     examiner,
     isSettled,
     viewers: viewers(),
-    alerts,
     cluster: cluster?.samples ?? [],
   };
   const expectations: ExpectationReport[] = [];

@@ -47,6 +47,11 @@ const USUAL_STEP_MS: Millis = 5 * 60 * 1000;
 const { usualRateMin } = limits.alerts;
 const { deadlineMs } = limits.queries;
 
+/** A host that is offline has neither agents nor rows, whatever is wrong with them. */
+const agentsOf = ({ state, duplicates }: HostAnswer) => (state === 'offline' ? null : Math.max(1, duplicates.length));
+const rejectionOf = ({ state, rejection }: HostAnswer) =>
+  state === 'offline' && rejection === '' ? null : Number(rejection !== '');
+
 function receiverReading(ports: BuiltInPorts): Reading {
   const receivers = ports.receivers();
   const outcomes = [...ports.outcomes()].filter(([name]) => receivers.has(name));
@@ -170,16 +175,16 @@ export function createBuiltInReading(
       case 'vedette.machine.offline':
         return targets.offline(rule, alerted);
       case 'vedette.target.down':
-        return targets.down(rule);
+        return targets.down(rule, alerted);
       case 'vedette.job.silent':
         return targets.silent(rule);
       case 'vedette.host.clock_skew':
         return hostReading(rule, (host) => (host.state === 'online' ? Math.abs(host.clockSkewMs) / 1000 : null));
       case 'vedette.host.agents':
-        return hostReading(rule, ({ duplicates }) => Math.max(1, duplicates.length));
+        return hostReading(rule, agentsOf);
       case 'vedette.host.rejected':
         return {
-          ...hostReading(rule, ({ rejection }) => Number(rejection !== '')),
+          ...hostReading(rule, rejectionOf),
           reasons: new Map(
             [...hosts().values()].flatMap(({ hostId, rejection }) => (rejection ? [[hostId, rejection]] : [])),
           ),

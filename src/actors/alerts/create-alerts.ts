@@ -24,6 +24,7 @@ import { createActiveAlerts } from './active-alerts.ts';
 import type { Alerts } from './alerts.ts';
 import { createAlertDocuments, openAlertStores } from './documents.ts';
 import { createEvaluator } from './evaluator.ts';
+import { createEvidence, type EvidencePorts } from './evidence.ts';
 import { type ClusterTrouble, createExcuses } from './excuses.ts';
 import { createExplainer, type ExplainerPorts } from './explainer.ts';
 import { createExternalLabels, withExternalLabels } from './external-labels.ts';
@@ -38,7 +39,7 @@ import { createRules } from './rules.ts';
 import type { SendMessage } from './send-message.ts';
 import { createSender } from './sender.ts';
 import { createSilences } from './silences.ts';
-import { createUnrecordedAlarm } from './unrecorded-alarm.ts';
+import { createUnrecordedAlarm, type UnrecordedAlarmPorts, type UnrecordedProblem } from './unrecorded-alarm.ts';
 
 /** Within this time, a healthy broker always acknowledges some batch. */
 const UNACKED_MS: Millis = 5_000;
@@ -49,10 +50,10 @@ export interface AlertsPorts extends Pick<ReadingsPorts, 'leaderlessShards' | 'o
   readonly slackMs: () => Millis;
   readonly trouble: () => ClusterTrouble;
   readonly tokenHosts: TokenHosts;
-  readonly recordingRuns: RuleRuns;
+  readonly recordingRules: EvidencePorts['recordingRules'];
   readonly ruleErrors: AskRuleErrors;
   readonly self: BrokerId;
-  readonly control: Pick<ControlGroup, 'raft' | 'state' | 'features'>;
+  readonly control: Pick<ControlGroup, 'raft' | 'state' | 'features' | 'work'>;
   /** Makes a change to the control group's state. Rejects with a VedetteError. */
   readonly change: (change: ControlChange) => Promise<number>;
   /** Resolves when this broker knows everything that was agreed on before. */
@@ -80,6 +81,34 @@ function createRecord(ports: AlertsPorts): (change: ControlChange) => Promise<bo
   };
 }
 
+/** The alarms about problems in which nothing can be recorded. */
+function createOutageAlarms(
+  ports: AlertsPorts,
+  alarmPorts: UnrecordedAlarmPorts,
+  record: (change: ControlChange) => Promise<boolean>,
+  isOverloadToBlame: () => boolean,
+) {
+  const hasLeader = () => ports.control.raft.status.leader !== null;
+  const noQuorum: UnrecordedProblem = {
+    rule: 'no-quorum',
+    text: 'The cluster has no quorum',
+    why: 'Too few brokers answer each other. Hosts keep their rows until the quorum is back.',
+    isSeen: () => !hasLeader(),
+    // If only the link to the leader is broken, there is a quorum.
+    isConfirmed: async (hasFired) => (hasFired || !isOverloadToBlame()) && !(await ports.reachesLeader()),
+  };
+  const noWrites: UnrecordedProblem = {
+    rule: 'no-writes',
+    text: 'The brokers cannot store anything',
+    why: 'They have a quorum, but their disks are full or do not respond. Hosts keep their rows until there is room again.',
+    isSeen: () => hasLeader() && ports.unackedForMs() > UNACKED_MS,
+    // If an empty change can be recorded, only some shards are affected, and the rules report the cause.
+    isConfirmed: async (hasFired) =>
+      (hasFired || !isOverloadToBlame()) && !(await record({ alertsChanged: { alerts: [] } })),
+  };
+  return [noQuorum, noWrites].map((problem) => createUnrecordedAlarm(problem, alarmPorts));
+}
+
 export function createAlerts(ports: AlertsPorts): Alerts {
   const { self, control, change, caughtUp, pool, promql, clock, warn, inspector } = ports;
   const [{ state }, externalLabels] = [control, createExternalLabels(promql, clock)];
@@ -97,7 +126,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     others: ports.others,
     slackMs: ports.slackMs,
     verdicts: ports.verdicts,
-    runs: (): RuleRuns[] => [evaluator.runs, ports.recordingRuns],
+    runs: (): RuleRuns[] => [evaluator.runs, ports.recordingRules.runs],
     warn,
     receivers: documents.allReceivers,
     outcomes: () => new Map([...notifier.outcomes, ...heartbeats.outcomes]),
@@ -133,7 +162,9 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     tokenHosts: ports.tokenHosts,
     excuses: createExcuses({ ...ports, rules: documents.rules }),
     router: () => createRouter(dispatch(), { labelsOf, hasJobs: hasJobs() }),
+    evidence: createEvidence({ ...ports, list: readings.list }),
     recorded: () => state.alerts.active,
+    recordedMs: () => state.alerts.changedMs,
     inspector,
   });
   const notifier = createNotifier({
@@ -147,6 +178,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     send,
     random: ports.random,
   });
+  control.work.add(notifier.pause);
   const heartbeats = createHeartbeats({ ...common, receivers: documents.allReceivers, send });
 
   const hasLeader = () => control.raft.status.leader !== null;
@@ -159,33 +191,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     rules: documents.rules,
     recorded: () => state.alerts,
   });
-  const alarms = [
-    overloadAlarm,
-    createUnrecordedAlarm(
-      {
-        rule: 'no-quorum',
-        text: 'The cluster has no quorum',
-        why: 'Too few brokers answer each other. Hosts keep their rows until the quorum is back.',
-        isSeen: () => !hasLeader(),
-        // If only the link to the leader is broken, there is a quorum.
-        isConfirmed: async (hasFired) =>
-          (hasFired || !overloadAlarm.explainsOutage()) && !(await ports.reachesLeader()),
-      },
-      alarmPorts,
-    ),
-    createUnrecordedAlarm(
-      {
-        rule: 'no-writes',
-        text: 'The brokers cannot store anything',
-        why: 'They have a quorum, but their disks are full or do not respond. Hosts keep their rows until there is room again.',
-        isSeen: () => hasLeader() && ports.unackedForMs() > UNACKED_MS,
-        // If an empty change can be recorded, only some shards are affected, and the rules report the cause.
-        isConfirmed: async (hasFired) =>
-          (hasFired || !overloadAlarm.explainsOutage()) && !(await record({ alertsChanged: { alerts: [] } })),
-      },
-      alarmPorts,
-    ),
-  ];
+  const alarms = [overloadAlarm, ...createOutageAlarms(ports, alarmPorts, record, overloadAlarm.explainsOutage)];
 
   const silenceStore = createSilences({
     ...{ ...common, state, documents, store: stores.silences },

@@ -9,21 +9,15 @@
 // Invariants
 //   1. The recorded state decides. Notifications follow from it (notifier.ts), never from a statechart.
 //   2. A new leader continues every alert where it was recorded.
-//   3. Rows that are late or missing never end an alert that has fired. They begin one only if the brokers are not the reason
-//      (excuses.ts).
+//   3. Rows that are late or missing never end an alert that has fired (evidence.ts). They begin one only if the brokers are not the
+//      reason (excuses.ts).
+//   4. While an alert waits for its `for`, every round is recorded. So a new leader knows until when it was observed.
 
 import type { ControlChange } from '../../core/control/control-state.ts';
-import {
-  type Alert,
-  alertKey,
-  type AgreedAlert,
-  hostOrSubject,
-  isFromPrometheus,
-} from '../../core/alerts/alert-log.ts';
+import { type Alert, alertKey, type AgreedAlert, isFromPrometheus } from '../../core/alerts/alert-log.ts';
 import { OVERLOAD_METRIC, OVERLOAD_RULE, RULE_FAILING_METRIC } from '../../core/alerts/built-in.ts';
-import { findingsOf, hostOf } from '../../core/alerts/findings.ts';
-import { levelOf } from '../../core/alerts/level.ts';
-import { recoveryMs, type Rule } from '../../core/alerts/rule.ts';
+import { hostOf } from '../../core/alerts/findings.ts';
+import type { Rule } from '../../core/alerts/rule.ts';
 import { createSchedule } from '../../core/alerts/schedule.ts';
 import { cached } from '../../core/cached.ts';
 import { VedetteError } from '../../core/errors.ts';
@@ -31,28 +25,33 @@ import type { BrokerId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { sameLabels } from '../../core/names.ts';
 import { createSpareRoom, type TokenHosts, withSpare } from '../../core/spare-room.ts';
-import { each, type Work } from '../../core/work.ts';
+import { each } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { forEachConcurrently } from '../../streams/concurrency.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import { repeat } from '../../streams/repeat.ts';
 import { runWork } from '../../streams/run-work.ts';
 import { createRuleRunner, type RuleRuns } from '../promql/rule-runs.ts';
+import { ALERT_UNITS, type ApplyPorts, applyRule } from './apply-reading.ts';
+import type { Evidence } from './evidence.ts';
 import type { Excuses } from './excuses.ts';
-import type { Reading, Readings } from './readings.ts';
+import type { Readings } from './readings.ts';
 import { isRoutedAlike, type Router } from './routing-fields.ts';
-import { hasFired, phaseOfAlert, updateAlert, type WatchedAlert, watchAlert } from './watched-alert.ts';
+import { isWaiting, phaseOfAlert, settleTimes, type WatchedAlert, watchAlert } from './watched-alert.ts';
 
 export interface EvaluatorPorts {
   readonly self: BrokerId;
   readonly isLeading: () => boolean;
-  readonly readings: Readings;
+  readonly readings: Pick<Readings, 'read' | 'refresh'>;
   readonly excuses: Excuses;
+  readonly evidence: Evidence;
   readonly rules: () => ReadonlyMap<string, Rule>;
   readonly router: () => Router;
   readonly tokenHosts: TokenHosts;
   /** The alerts in the state of the control group. */
   readonly recorded: () => ReadonlyMap<string, AgreedAlert>;
+  /** The time at which alerts were last recorded, by any leader. */
+  readonly recordedMs: () => Millis;
   /** Resolves to false if the change was not made, or may not have been. */
   readonly record: (change: ControlChange) => Promise<boolean>;
   readonly clock: Clock;
@@ -61,15 +60,11 @@ export interface EvaluatorPorts {
 }
 
 const { readConcurrency, everyMs, activeMax, entryLengthMax, prometheus } = limits.alerts;
-/** Queries take varying times. Without this, `for: 1m` with an interval of 1m would often take two minutes. */
-const JITTER_MS: Millis = 500;
-
-/** The units of work (core/work.ts) for the text of an alert and a step of its statechart. */
-const ALERT_UNITS = 3_000;
 
 const differs = (before: Alert, now: Alert): boolean =>
   before.state !== now.state ||
   before.beganMs !== now.beganMs ||
+  (isWaiting(now.state) && before.sinceMs !== now.sinceMs) ||
   !isRoutedAlike(before, now) ||
   (now.firedMs > 0 && before.series?.join() !== now.series?.join());
 
@@ -145,75 +140,20 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
     if (others?.delete(alert) === true && others.size === 0) byRule.delete(alert.facts.rule);
   }
 
-  /** Call this when the problem seems to be over. Returns true once all rows up to the first such moment have arrived. */
-  function confirmOver(alert: WatchedAlert, { arrivedUntil }: Reading): boolean {
-    if (arrivedUntil === undefined) return true;
-    const arrived = arrivedUntil(hostOrSubject(alert.facts), alert.facts.firedMs);
-    if (arrived === null) {
-      alert.seemsOverMs = null;
-      return false;
-    }
-    // The clock may have been set back. Rows up to a time in the future would not arrive.
-    alert.seemsOverMs = Math.min(alert.seemsOverMs ?? Number.POSITIVE_INFINITY, clock.now());
-    return arrived >= alert.seemsOverMs;
-  }
-
-  /** The recovery of a pending alert needs no confirmation. Otherwise short recoveries would be missed, and the alert would fire. */
-  const isRecoveryConfirmed = (alert: WatchedAlert, reading: Reading): boolean =>
-    !hasFired(alert) || confirmOver(alert, reading);
-
-  /** Sends the values of a rule to the statecharts of its alerts. Returns the number of alerts for which there is no room. */
-  function* applyReading(rule: Rule, reading: Reading): Work<number> {
-    const { values, series, isGone } = reading;
-    const isPartial = reading.isPartial === true;
-    const isExcused = ports.excuses.isExcused(rule, isPartial);
-    const at = clock.monotonic();
-    const forMs = rule.prometheus !== null && rule.forMs > everyMs ? rule.forMs - JITTER_MS : rule.forMs;
-    const alertOf = (subject: string) => watched.get(alertKey({ rule: rule.name, subject }));
-    const found = new Set<string>();
-    let refused = 0;
-    for (const finding of findingsOf(rule, values, series, (subject) => alertOf(subject)?.failing.marks())) {
-      const { subject } = finding;
-      found.add(subject);
-      const level = levelOf(rule, finding.value);
-      yield level === 'normal' ? 100 : ALERT_UNITS;
-      if (!wasLeading) return 0;
-      let alert = alertOf(subject);
-      if (alert === undefined && level !== 'breached') continue;
-      if (isExcused && level === 'breached' && !hasFired(alert)) continue;
-      if (alert === undefined && !hasRoom(rule, finding.owner)) {
-        refused++;
-        continue;
-      }
-      alert ??= watch(rule.name, subject, null);
-      if (level !== 'normal') alert.seemsOverMs = null;
-      else if (!isRecoveryConfirmed(alert, reading)) continue;
-      updateAlert(alert, rule, finding, reading, at);
-      alert.machine.send({ type: level, at, forMs: level === 'breached' ? forMs : recoveryMs(rule) });
-    }
-    // The rules of Prometheus do not wait for the rows of a host, but they do wait for the brokers.
-    if (rule.prometheus !== null && ports.excuses.mayLackRows(rule, isPartial)) return refused;
-    for (const alert of byRule.get(rule.name) ?? []) {
-      if (found.has(alert.facts.subject)) continue;
-      const owner = hostOrSubject(alert.facts);
-      // If the host has a value, only this series of it is gone.
-      if (isGone(owner) || (rule.promql === '' && values.has(owner))) {
-        if (confirmOver(alert, reading)) alert.machine.send({ type: 'gone', at });
-      } else if (rule.promql !== '' && isRecoveryConfirmed(alert, reading))
-        // A query leaves out the series that do not meet its condition.
-        alert.machine.send({ type: 'normal', at, forMs: recoveryMs(rule) });
-    }
-    return refused;
-  }
+  const applying: ApplyPorts = {
+    ...ports,
+    isActive: () => wasLeading && isLeading(),
+    alertOf: (key) => watched.get(key),
+    alertsOf: ({ name }) => byRule.get(name) ?? [],
+    begin: (rule, subject, owner) => (hasRoom(rule, owner) ? watch(rule.name, subject, null) : undefined),
+    intervalOf: schedule.intervalOf,
+  };
 
   const isDue = (rule: Rule): boolean => rule.prometheus === null && schedule.take(rule, clock.monotonic());
 
   const evaluateRule = (rule: Rule): Promise<void> =>
     runner.run(rule, clock.now(), async () => {
-      const alerted = Array.from(byRule.get(rule.name) ?? [], ({ facts }) => hostOrSubject(facts));
-      const reading = await readings.read(rule, new Set(alerted));
-      const refused = isLeading() ? await runWork(applyReading(rule, reading), clock) : 0;
-      const problem = refused > 0 ? 'some of its alerts are not started, because too many are active' : reading.problem;
+      const problem = await applyRule(applying, rule);
       if (problem !== undefined) throw new VedetteError('RESOURCE_EXHAUSTED', problem);
     });
 
@@ -254,6 +194,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
     const router = ports.router();
     const changes: Alert[] = [];
     let refreshes = 0;
+    let isAnyWaiting = false;
     function finish(alert: WatchedAlert): void {
       const { machine } = alert;
       const at = clock.monotonic();
@@ -262,11 +203,12 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
       if (rules.get(alert.facts.rule)?.off !== false || isEndedByPerson(alert, before))
         machine.send({ type: 'gone', at });
       machine.send({ type: router.isSilenced(alert.facts, before) ? 'silenced' : 'unsilenced', at });
-      const { facts } = alert;
+      const facts = settleTimes(alert, clock);
       if (before?.acknowledged && before.beganMs === facts.beganMs) machine.send({ type: 'acknowledged', at });
       const phase = phaseOfAlert(alert);
       const state = phase === 'inactive' ? 'ended' : phase;
       if (state === 'ended' && before === undefined) return forget(alert);
+      isAnyWaiting ||= isWaiting(state);
       const change: Alert = {
         ...facts,
         ...router.fieldsOf(facts, state, before),
@@ -282,7 +224,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
     }
     await runWork(each([...watched.values()].filter(isMeant), ALERT_UNITS, finish), clock);
     // If this fails, the next round finds the same differences.
-    for (const alerts of entriesOf(changes))
+    for (const alerts of changes.length === 0 && isAnyWaiting ? [[]] : entriesOf(changes))
       if (!wasLeading || !(await ports.record({ alertsChanged: { alerts } }))) return;
   }
 

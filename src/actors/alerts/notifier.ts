@@ -7,6 +7,7 @@
 //
 // Invariants
 //   1. No message is lost when a broker dies. One may be repeated if the broker dies between sending and recording; then it has the same id.
+//      A planned stop or transfer first waits for the messages that are on their way (control/leader-work.ts).
 //   2. If an alert ends before a receiver could be reached, the receiver gets one message that says so, unless that takes more than a day.
 //   3. A message that is refused for good keeps no other one waiting. Its alerts are sent again when somebody changes the receiver.
 import {
@@ -58,6 +59,8 @@ export interface NotifierPorts {
 export interface Notifier {
   /** For each receiver, why its last message failed, or null. A receiver has no entry while its first message is due but not yet tried. */
   readonly outcomes: ReadonlyMap<string, string | null>;
+  /** Begins no message while the leadership is being given away. Returns the deliveries that are not recorded yet. */
+  readonly pause: () => Promise<void>[];
   stop(): void;
 }
 
@@ -73,13 +76,15 @@ interface Outbox {
   failures: number;
   /** The time at which an Alertmanager gets its alerts again. */
   resendAt: Millis;
-  isBusy: boolean;
+  /** The delivery that is under way. */
+  work: Promise<void> | null;
   /** The records of a message that has arrived. */
   unrecorded: ControlChange[];
 }
 
 const { retryBaseMs, retryMaxMs, giveUpAfterMs, resendMs, perEntryMax, groupMaxMs } = limits.alerts;
 const CHECK_EVERY_MS = 1_000;
+const PAUSE_MS = limits.supervisor.leaderWorkMs + limits.supervisor.handOverMs;
 
 const isNews = ({ occasion }: Due): boolean => ['fired', 'escalation', 'ended'].includes(occasion);
 
@@ -155,21 +160,22 @@ function recordsOf(
   });
 }
 
+/** The hosts that have missed heartbeats, and may soon have an alert about that. */
+function fadingHosts(ports: NotifierPorts, { rules, now, offlineAlertOf }: Dispatch): Set<string> {
+  const isFading = ({ hostId, kind, state, stateSince }: HostAnswer): boolean =>
+    kind !== 'target' &&
+    (state === 'suspect' || (state === 'offline' && now - (stateSince ?? 0) < groupMaxMs)) &&
+    !offlineAlertOf(hostId);
+  const hosts = [...rules.values()].some(watchesOffline) ? [...ports.hosts().values()] : [];
+  return new Set(hosts.filter(isFading).map(({ hostId }) => hostId));
+}
+
 export function createNotifier(ports: NotifierPorts): Notifier {
   const { clock, random } = ports;
   const outboxes = new Map<string, Outbox>();
   const outcomes = new Map<string, string | null>();
   const formerIncidents = createFormerIncidents(ports);
-
-  /** The hosts that have missed heartbeats, and may soon have an alert about that. */
-  function fadingHosts({ rules, now, offlineAlertOf }: Dispatch): Set<string> {
-    const isFading = ({ hostId, kind, state, stateSince }: HostAnswer): boolean =>
-      kind !== 'target' &&
-      (state === 'suspect' || (state === 'offline' && now - (stateSince ?? 0) < groupMaxMs)) &&
-      !offlineAlertOf(hostId);
-    const hosts = [...rules.values()].some(watchesOffline) ? [...ports.hosts().values()] : [];
-    return new Set(hosts.filter(isFading).map(({ hostId }) => hostId));
-  }
+  let pausedUntil: Millis = 0;
 
   function noteOutcome(outbox: Outbox, outcome: Outcome): void {
     const { name, receiver } = outbox;
@@ -239,7 +245,9 @@ export function createNotifier(ports: NotifierPorts): Notifier {
     outbox.gathering = news.length === 0 ? null : gather(outbox.gathering, news, awaited, at);
     if (due.length === 0 && (isChanged || !outcomes.has(outbox.name))) outcomes.set(outbox.name, null);
     const extraMs = extraWaitMs(ports, receiver, news);
-    const isWaiting = at < outbox.retryAt || (outbox.gathering !== null && !isGathered(outbox.gathering, at - extraMs));
+    const isWaiting =
+      at < Math.max(outbox.retryAt, pausedUntil) ||
+      (outbox.gathering !== null && !isGathered(outbox.gathering, at - extraMs));
     return due.length === 0 || isWaiting ? null : deliver(outbox, due, dispatch);
   }
 
@@ -252,21 +260,21 @@ export function createNotifier(ports: NotifierPorts): Notifier {
       outcomes.delete(name);
     }
     if (dispatch === null || dispatch.receivers.size === 0) return;
-    const fading = fadingHosts(dispatch);
+    const fading = fadingHosts(ports, dispatch);
     for (const [name, receiver] of dispatch.receivers) {
       const outbox = cached(outboxes, name, () => ({
-        ...{ name, receiver, gathering: null, isBusy: false, unrecorded: [] },
+        ...{ name, receiver, gathering: null, work: null, unrecorded: [] },
         ...{ retryAt: 0, failures: 0, resendAt: 0, toldAt: Number.NEGATIVE_INFINITY },
       }));
-      const work = outbox.isBusy ? null : serve(outbox, receiver, dispatch, fading);
-      if (work === null) continue;
-      outbox.isBusy = true;
-      void work.finally(() => {
-        outbox.isBusy = false;
-      });
+      outbox.work ??= serve(outbox, receiver, dispatch, fading)?.finally(() => (outbox.work = null)) ?? null;
     }
   }
 
+  function pause(): Promise<void>[] {
+    pausedUntil = clock.monotonic() + PAUSE_MS;
+    return [...outboxes.values()].flatMap((outbox) => outbox.work ?? []);
+  }
+
   const timer = repeat(clock, CHECK_EVERY_MS, runRound);
-  return { outcomes, stop: () => timer.cancel() };
+  return { outcomes, pause, stop: () => timer.cancel() };
 }

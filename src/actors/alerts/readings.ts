@@ -13,7 +13,7 @@ import { each, type Work } from '../../core/work.ts';
 import { runWork } from '../../streams/run-work.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import { type BuiltInPorts, createBuiltInReading } from './built-in-reading.ts';
-import { createHostList } from './host-list.ts';
+import { createHostList, type HostList } from './host-list.ts';
 import type { ExternalLabels } from './external-labels.ts';
 import { createPrometheusReading } from './prometheus-reading.ts';
 import { promqlValues, type RuleQueries } from './promql-values.ts';
@@ -50,6 +50,7 @@ export interface Readings {
   refresh(): Promise<void>;
   /** The hosts, as they were at the start of this round. */
   hosts(): ReadonlyMap<string, HostAnswer>;
+  readonly list: HostList;
 }
 
 export interface ReadingsPorts extends BuiltInPorts {
@@ -108,8 +109,7 @@ export function createReadings(ports: ReadingsPorts): Readings {
 
   async function queryReading(rule: Rule): Promise<Reading> {
     const now = clock.now();
-    const range = { startMs: now, endMs: now, stepMs: 1_000 };
-    const answer = await ports.promql.query(rule.promql, range, { isRule: true });
+    const answer = await ports.promql.query(rule.promql, { startMs: now, endMs: now, stepMs: 1_000 }, { isRule: true });
     const { values, series, complete } = await runWork(promqlValues(answer, rule), clock);
     return {
       values,
@@ -175,6 +175,7 @@ export function createReadings(ports: ReadingsPorts): Readings {
   }
 
   return {
+    list,
     hosts: list.hosts,
     refresh: list.refresh,
     async read(rule, alerted = new Set()) {

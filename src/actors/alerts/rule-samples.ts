@@ -45,6 +45,10 @@ async function aggregate(pool: QueryPool, rule: Rule, range: Range, groupBy: str
   return { series: groupBy === BY_SERIES ? judgedSeries(rule, series, named) : series, complete };
 }
 
+/** The points of each series that the rule's metric selects. @throws VedetteError */
+export const samplesBySeries = (pool: QueryPool, rule: Rule, range: Range): Promise<Samples> =>
+  aggregate(pool, rule, range, BY_SERIES);
+
 /** Keeps the series that also count in the value of their host. Whether one is derived makes no difference to its alert. */
 function judgedSeries({ metric, labels }: Rule, all: readonly Entry[], named: string | undefined): Entry[] {
   const { metrics } = withoutDoubles({ metrics: splitSelectors(metric), labels, by: [] });

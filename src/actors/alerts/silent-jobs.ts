@@ -116,7 +116,7 @@ export function silentReading(jobs: Jobs, { rule, alerts, isWanted, isComplete, 
   const toldMs = new Map<string, Millis>();
   for (const alert of [...alerts.past, ...alerts.active.values()].filter((each) => each.rule === rule)) {
     const keys = sentJobsOf(alert);
-    for (const key of keys) toldMs.set(key, alert.state === 'ended' ? alert.sinceMs : Number.POSITIVE_INFINITY);
+    for (const key of keys) toldMs.set(key, alert.state === 'ended' ? alert.beganMs : Number.POSITIVE_INFINITY);
     const left = keys.filter((key) => !jobs.reporting.has(key));
     if (alert.state !== 'ended') add(alert.subject, left, alert.seriesLabels ?? {});
   }

@@ -1,10 +1,10 @@
 // The values of the rules about offline hosts, failed scrapes and silent jobs. They follow from the list of hosts (core/host-jobs.ts).
-import type { AlertLog } from '../../core/alerts/alert-log.ts';
+import type { Alert, AlertLog } from '../../core/alerts/alert-log.ts';
 import { JOB_SILENT_METRIC, MACHINE_OFFLINE_METRIC } from '../../core/alerts/built-in.ts';
 import { keyOf, type SeriesValue } from '../../core/alerts/findings.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { ALSO_NAMED } from '../../core/alerts/selection.ts';
-import { SENT_JOBS, watchesOffline } from '../../core/alerts/stand-ins.ts';
+import { jobsOf as jobsOfAlert, SENT_JOBS, watchesOffline } from '../../core/alerts/stand-ins.ts';
 import { cached } from '../../core/cached.ts';
 import { type HostJob, jobName, sentJobName } from '../../core/host-jobs.ts';
 import type { Millis } from '../../core/ids.ts';
@@ -24,7 +24,10 @@ export interface TargetReadingsPorts {
   readonly alerts: () => Pick<AlertLog, 'active' | 'past'>;
 }
 
-const { silentMs } = limits.jobs;
+const { silentMs, secondReportMs } = limits.jobs;
+
+/** The parts of one scrape may arrive this far apart. */
+const FIRST_REPORT_MS: Millis = 10_000;
 
 /** Returns a test for the `hosts` and `labels` of a rule. Its second argument has the labels of a series. */
 export function selectorOf(rule: Rule): (host: HostAnswer, labels?: Labels) => boolean {
@@ -33,6 +36,33 @@ export function selectorOf(rule: Rule): (host: HostAnswer, labels?: Labels) => b
   const [isNamed, hasLabels] = [matchHosts(rule.hosts), matchLabels(Object.fromEntries(labels))];
   const isAny = labels.length === 0;
   return (host, own = {}) => isNamed(host.hostId) && (isAny || hasLabels({ ...labelsOfHost(host), ...own }));
+}
+
+/** True if a host without an agent has reported only once. Its interval is not known, so it may report again. */
+const awaitsSecondReport = (host: HostAnswer, now: Millis): boolean =>
+  !hasAgent(host) &&
+  host.jobs.length > 0 &&
+  host.jobs.every(
+    ({ state, isDown, sinceMs }) =>
+      !isDown &&
+      state !== 'silent' &&
+      now - sinceMs < secondReportMs &&
+      (host.lastSeen ?? 0) - host.firstSeen < FIRST_REPORT_MS,
+  );
+
+/** A target also leaves the list because it has been silent for long. That is a recovery only if its job goes on without it. */
+async function goneTargets(
+  ports: TargetReadingsPorts,
+  list: HostList,
+  { reporting }: Jobs,
+  { name }: Rule,
+  unlisted: readonly string[],
+): Promise<ReadonlySet<string>> {
+  if (unlisted.length === 0 || !list.isComplete()) return new Set();
+  const isJobSilent = (alert: Alert) => alert.rule === name && jobsOfAlert(alert).some((job) => !reporting.has(job));
+  const silent = new Set([...ports.alerts().active.values()].filter(isJobSilent).map(({ host }) => host));
+  const deleted = await list.deletedOf(unlisted.filter((id) => silent.has(id)));
+  return new Set(unlisted.filter((id) => !silent.has(id) || deleted.has(id)));
 }
 
 export function createTargetReadings(ports: TargetReadingsPorts, list: HostList) {
@@ -68,7 +98,7 @@ export function createTargetReadings(ports: TargetReadingsPorts, list: HostList)
     for (const host of hosts.values()) {
       if (!host.current || host.state === 'unseen' || !isWanted(host)) continue;
       const isOffline = host.state === 'offline' && !renamed.has(host.hostId);
-      if (isOffline && isForMachines && awaitsJob(host)) continue;
+      if (isOffline && ((isForMachines && awaitsJob(host)) || awaitsSecondReport(host, ports.clock.now()))) continue;
       values.set(host.hostId, Number(isOffline));
       if (!isOffline || hasAgent(host)) continue;
       // These tell stand-ins.ts which jobs the alert is about.
@@ -88,7 +118,7 @@ export function createTargetReadings(ports: TargetReadingsPorts, list: HostList)
     return { values, labels, isGone };
   }
 
-  function down(rule: Rule): Reading {
+  async function down(rule: Rule, alerted: ReadonlySet<string>): Promise<Reading> {
     const [hosts, isWanted, now] = [list.current(), selectorOf(rule), ports.clock.now()];
     const [values, series] = [new Map<string, number>(), new Map<string, SeriesValue[]>()];
     const labels = new Map<string, Labels>();
@@ -120,7 +150,9 @@ export function createTargetReadings(ports: TargetReadingsPorts, list: HostList)
         })),
       );
     }
-    return { values, series, labels, isGone: (id) => (hosts.has(id) ? !undecided.has(id) : list.isComplete()) };
+    const unlisted = [...alerted].filter((id) => !hosts.has(id));
+    const gone = await goneTargets(ports, list, jobs(), rule, unlisted);
+    return { values, series, labels, isGone: (id) => (hosts.has(id) ? !undecided.has(id) : gone.has(id)) };
   }
 
   function silent(rule: Rule): Reading {

@@ -9,8 +9,9 @@ import type { BrokerId, Millis } from '../../core/ids.ts';
 import { joinLabels, type Labels, SEPARATOR } from '../../core/labels.ts';
 import { limits } from '../../core/limits.ts';
 import { sameLabels, VERBATIM } from '../../core/names.ts';
+import { type Doubt, newDoubt } from './evidence.ts';
 import type { Reading } from './readings.ts';
-import { type AlertEvent, alertMachine, type AlertPhase, phaseOf } from '../../machines/alert.ts';
+import { type AlertContext, type AlertEvent, alertMachine, type AlertPhase, phaseOf } from '../../machines/alert.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import { runMachine, type Running } from '../../streams/run-machine.ts';
@@ -19,11 +20,15 @@ type Facts = Description &
   Pick<Alert, 'rule' | 'subject' | 'beganMs' | 'sinceMs' | 'firedMs' | 'value' | 'seriesLabels'>;
 
 export interface WatchedAlert {
-  readonly machine: Running<{ readonly value: unknown }, AlertEvent>;
+  readonly machine: Running<{ readonly value: unknown; readonly context: AlertContext }, AlertEvent>;
   readonly failing: FailingSeries;
   facts: Facts;
   /** The time at which the problem first seemed to be over; null while it persists. */
   seemsOverMs: Millis | null;
+  doubt: Doubt;
+  /** The monotonic time at which the rule last had an answer about it, and whether an evaluation has had none since. */
+  observedAt: Millis;
+  isMissed: boolean;
   /** The monotonic time at which it was last sent to the control group. */
   savedAt: Millis;
   /** Its `beganMs` when it was last seen in the control group's state; 0 if it never was. */
@@ -34,6 +39,8 @@ export interface WatchPorts {
   readonly self: BrokerId;
   readonly clock: Clock;
   readonly inspector: Inspector;
+  /** The time at which alerts were last recorded, by any leader. */
+  readonly recordedMs: () => Millis;
 }
 
 export const phaseOfAlert = ({ machine }: WatchedAlert): AlertPhase => phaseOf(machine.snapshot.value as AlertPhase);
@@ -41,16 +48,42 @@ export const phaseOfAlert = ({ machine }: WatchedAlert): AlertPhase => phaseOf(m
 export const hasFired = (alert: WatchedAlert | undefined): boolean =>
   alert !== undefined && phaseOfAlert(alert) !== 'inactive' && alert.facts.firedMs !== 0;
 
+/** True for the states in which the time counts toward `for`. */
+export const isWaiting = (state: string | undefined): boolean => state === 'pending' || state === 'recovering';
+
+/** The observed time in such a state. */
+export const heldMs = ({ machine }: WatchedAlert, at: Millis): Millis => at - machine.snapshot.context.since;
+
+/** Call this when the rule has an answer about the alert. The time since the last one counts only if no evaluation is missing in it. */
+export function noteObserved(alert: WatchedAlert, at: Millis, intervalMs: () => Millis): void {
+  const sinceLastMs = at - alert.observedAt;
+  alert.observedAt = at;
+  if (!isWaiting(phaseOfAlert(alert))) return;
+  const lateMs = sinceLastMs - intervalMs();
+  if (lateMs > (alert.isMissed ? 0 : limits.alerts.rowsLateMs))
+    alert.machine.send({ type: 'unobserved', at, ms: lateMs });
+}
+
+/** Returns the facts to record. A new leader reads the observed time from `sinceMs`, so that moves after a gap, or with the clock. */
+export function settleTimes(alert: WatchedAlert, clock: Clock): Facts {
+  const sinceMs = Math.round(clock.now() - heldMs(alert, clock.monotonic()));
+  if (isWaiting(phaseOfAlert(alert)) && Math.abs(sinceMs - alert.facts.sinceMs) > limits.alerts.everyMs / 2)
+    alert.facts = { ...alert.facts, sinceMs };
+  return alert.facts;
+}
+
 const NEW = { firedMs: 0, value: 0, text: '', labels: {}, host: '', severity: DEFAULT_SEVERITY, annotations: {} };
 
 /** @param before the record to continue from; null for a new alert. */
 export function watchAlert(
-  { self, clock, inspector }: WatchPorts,
+  { self, clock, inspector, recordedMs }: WatchPorts,
   { rule, subject }: Pick<Alert, 'rule' | 'subject'>,
   before: AgreedAlert | null,
 ): WatchedAlert {
   const now = clock.now();
-  const { beganMs, sinceMs } = before ?? { beganMs: now, sinceMs: now };
+  const { beganMs, sinceMs: enteredMs } = before ?? { beganMs: now, sinceMs: now };
+  const unobservedMs = isWaiting(before?.state) ? Math.max(0, now - Math.max(enteredMs, recordedMs())) : 0;
+  const sinceMs = enteredMs + unobservedMs;
   const { firedMs, value, text, labels, host, severity, annotations } = before ?? NEW;
   let phase: AlertPhase = before === null || before.state === 'ended' ? 'inactive' : before.state;
   const alert: WatchedAlert = {
@@ -86,6 +119,9 @@ export function watchAlert(
     },
     recordedMs: before?.beganMs ?? 0,
     seemsOverMs: null,
+    doubt: newDoubt(null),
+    observedAt: clock.monotonic(),
+    isMissed: false,
     savedAt: clock.monotonic(),
   };
   return alert;

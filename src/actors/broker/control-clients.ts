@@ -95,7 +95,7 @@ export function createControlClients({
     tokenHosts,
     verdicts: () => checks.verdicts(),
     ruleErrors,
-    recordingRuns: recordingRules.runs,
+    recordingRules,
     promql: parts.promql,
     reachesLeader,
     others: () =>

@@ -190,7 +190,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
         budget,
         seriesMemory,
         seriesLimits,
-        mayLogJobs: () => control.features.has('jobs'),
+        mayLogJobs: (format) => control.features.has(format),
         mayDrop: () => control.features.has('targets'),
         filedHosts: async () => (history === null ? [] : history.allHosts(shard)),
         schemas,
@@ -389,8 +389,8 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
 
   function handOverGroups(done: () => void): void {
     const preferredReplicas = (group: GroupId) => layouts.current.replicas[groupNumber(group) - 1] ?? [];
-    const isConnected = (broker: BrokerId) => isLinked(peers.views, broker);
-    handOver({ groups: raft.groups.values(), wanted: preferredReplicas, isLinked: isConnected, clock }, done);
+    const transfers = { wanted: preferredReplicas, isLinked: (peer: BrokerId) => isLinked(peers.views, peer), clock };
+    control.work.finish(() => handOver({ ...transfers, groups: raft.groups.values() }, done));
   }
 
   const healthTimer = watchHealth(clock, merge(control.raft.statusChanges, shardChanges), () => {

@@ -18,7 +18,7 @@ type Done = (outcome: RpcOutcome) => void;
 
 export interface RequestHandlerPorts {
   readonly self: BrokerId;
-  readonly control: Pick<ControlGroup, 'propose' | 'confirm'>;
+  readonly control: Pick<ControlGroup, 'propose' | 'confirm' | 'work'>;
   readonly groups: ReadonlyMap<GroupId, RaftGroup>;
   readonly shards: ReadonlyMap<ShardId, Shard>;
   readonly schemas: SchemaCache;
@@ -69,7 +69,10 @@ export function createRequestHandler(ports: RequestHandlerPorts): Handler {
           `${to} is not a member of ${member.id}; its members are ${member.members.join(', ')}`,
         ),
       );
-    member.transfer(to, (error) => done(error === null ? DONE : failed(error, 'INTERNAL', member.status.leader)));
+    const begin = () =>
+      member.transfer(to, (error) => done(error === null ? DONE : failed(error, 'INTERNAL', member.status.leader)));
+    if (member.id === 'control') control.work.finish(begin);
+    else begin();
   }
 
   async function acceptLoss(broker: BrokerId, done: Done): Promise<void> {

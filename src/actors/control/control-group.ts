@@ -24,6 +24,7 @@ import type { RpcOutcome } from '../../streams/envelope.ts';
 import type { RaftGroup, Restoring, StateMachine } from '../raft/raft-group.ts';
 import { type ClusterConfig, configFrom, defaultConfig } from './cluster-config.ts';
 import type { FeatureSwitch } from './feature-switch.ts';
+import { createLeaderWork, type LeaderWork } from './leader-work.ts';
 import type { Founding } from '../stores/identity.ts';
 import type { LogEntry } from '../stores/log-store.ts';
 
@@ -33,6 +34,8 @@ const RETRY_AFTER: Millis = 100;
 export interface ControlGroup {
   readonly raft: RaftGroup;
   readonly state: ControlState;
+  /** Finish it before the leadership is given away. */
+  readonly work: LeaderWork;
   /** The configuration as of the last applied entry. */
   readonly config: ClusterConfig;
   /** The formats that this broker may write, because all members can read them. The set only grows. */
@@ -161,8 +164,7 @@ export function createControlGroup(ports: ControlGroupPorts): ControlGroup {
     const change = nextChange();
     if (change === null) return;
     isProposing = true;
-    const entry = encodeControlEntry({ stampMs: clock.now(), ...change });
-    raft.propose(entry, PROPOSAL_TIMEOUT, ({ outcome }) => {
+    raft.propose(encodeControlEntry({ stampMs: clock.now(), ...change }), PROPOSAL_TIMEOUT, ({ outcome }) => {
       isProposing = false;
       if (outcome === 'done') proposeNext();
       else if (!stopped) retry = clock.after(RETRY_AFTER, proposeNext);
@@ -173,6 +175,7 @@ export function createControlGroup(ports: ControlGroupPorts): ControlGroup {
   return {
     raft,
     state,
+    work: createLeaderWork(clock),
     get config() {
       return config.values;
     },

@@ -55,6 +55,9 @@ export interface ControlChanges {
   reachesLeader(): Promise<boolean>;
 }
 
+/** One attempt to transfer a leadership. The leader first records the messages that it is sending. */
+const TRANSFER_MS: Millis = limits.control.attemptMs + limits.supervisor.leaderWorkMs;
+
 export function createAdminService(ports: AdminServicePorts): AdminService & ControlChanges & { stop(): void } {
   const { control, view, leaderOf, shardOf, clock, random, ask } = ports;
   const leader = () => control.raft.status.leader;
@@ -176,8 +179,8 @@ export function createAdminService(ports: AdminServicePorts): AdminService & Con
     async transfer(name, to) {
       const group = parseGroup(name, view.status().shards.length);
       const successor = parseMember(to, control.state.brokers, 'to');
-      const deadline = clock.monotonic() + deadlineMs();
-      await askLeader({ what: 'transfer', group, to: successor }, () => leaderOf(group), deadline);
+      const deadline = clock.monotonic() + deadlineMs() + limits.supervisor.leaderWorkMs;
+      await askLeader({ what: 'transfer', group, to: successor }, () => leaderOf(group), deadline, TRANSFER_MS);
     },
     stop() {
       proposer.stop();

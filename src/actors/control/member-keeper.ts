@@ -18,7 +18,7 @@ import { repeat } from '../../streams/repeat.ts';
 
 export interface MemberKeeperPorts {
   readonly self: BrokerId;
-  readonly control: Pick<ControlGroup, 'raft' | 'state' | 'changes' | 'propose'>;
+  readonly control: Pick<ControlGroup, 'raft' | 'state' | 'changes' | 'propose' | 'work'>;
   readonly peers: Pick<Peers, 'views' | 'changes'>;
   readonly clock: Clock;
   /** True if the broker has a replica of any shard, or if that is unknown. */
@@ -87,7 +87,7 @@ export function createMemberKeeper({ self, control, peers, clock, holdsReplicas 
           outcome === 'done' ? stepDone() : stepFailed(),
         );
       case 'handOver':
-        return raft.transfer(step.to, (error) => (error === null ? stepDone() : stepFailed()));
+        return control.work.finish(() => raft.transfer(step.to, (error) => (error ? stepFailed() : stepDone())));
       case 'forget': {
         const entry = encodeControlEntry({ stampMs: clock.now(), brokerRemoved: { brokerId: step.broker } });
         return control.propose(entry, keeperStepMs, ({ outcome }) => (outcome === 'done' ? stepDone() : stepFailed()));

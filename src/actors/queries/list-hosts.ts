@@ -4,6 +4,7 @@
 import { invalidArgument } from '../../core/errors.ts';
 import type { HostRecord } from '../../core/frame.ts';
 import { agentsToProto } from '../../core/host-codec.ts';
+import { jobsToProto } from '../../core/host-jobs.ts';
 import { type BrokerId, type HostId, type Millis, parseHostId, type ShardId } from '../../core/ids.ts';
 import { isLeaving } from '../../core/kubernetes/leaving.ts';
 import { limits } from '../../core/limits.ts';
@@ -209,7 +210,7 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
       clockSkewMs,
       duplicates: agentsToProto(duplicates ?? []),
       rejection: record.rejection ?? '',
-      jobs: [...jobs],
+      jobs: jobsToProto(jobs),
       services: [...services],
       ...(stateSinceMs === undefined ? {} : { stateSince: toTimestamp(stateSinceMs) }),
     };

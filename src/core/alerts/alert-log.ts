@@ -28,7 +28,7 @@ export interface Alert {
   readonly state: AlertState;
   /** The time at which the condition was first met. */
   readonly beganMs: Millis;
-  /** The time at which the alert entered its current state. */
+  /** The time at which the alert entered its current state. In `pending` and `recovering`, unobserved time is added to it. */
   readonly sinceMs: Millis;
   /** The time at which the alert fired; 0 if it has not. */
   readonly firedMs: Millis;
@@ -100,7 +100,9 @@ export interface AlertLog {
   readonly active: ReadonlyMap<string, AgreedAlert>;
   /** Ended alerts that have fired, oldest first: the newest ones, and those whose end a receiver does not know yet. */
   readonly past: readonly AgreedAlert[];
-  change(index: LogIndex, alerts: readonly Alert[], hasNewFormats?: boolean): void;
+  /** The time of the last `change`. A snapshot does not have it, so it may be 0. */
+  readonly changedMs: Millis;
+  change(index: LogIndex, alerts: readonly Alert[], hasNewFormats?: boolean, stampMs?: Millis): void;
   /** Records that a receiver was notified. @param fired the ids of alerts that fired. @param ended the ids of alerts that ended. */
   recordNotified(receiver: string, fired: readonly string[], ended: readonly string[], delivery?: Delivery): void;
   /** Only the first acknowledgement counts. Returns false if no alert with this id has fired and is still active. */
@@ -153,6 +155,7 @@ export function createAlertLog(
 ): AlertLog {
   const active = new Map(savedActive.map((alert) => [alertKey(alert), alert]));
   let past = [...savedPast];
+  let changedMs: Millis = 0;
 
   function end(alert: AgreedAlert, index: LogIndex, at: Millis, value: number): void {
     active.delete(alertKey(alert));
@@ -200,7 +203,11 @@ export function createAlertLog(
     get past() {
       return past;
     },
-    change(index, alerts, hasNewFormats = false) {
+    get changedMs() {
+      return changedMs;
+    },
+    change(index, alerts, hasNewFormats = false, stampMs = 0) {
+      changedMs = stampMs;
       // Readers may hold the old list.
       past = [...past];
       for (const alert of alerts) changeOne(index, alert, hasNewFormats);

@@ -11,6 +11,8 @@ export interface Schedule {
   /** If the rule is due, this also schedules its next evaluation. Times are monotonic. */
   take(rule: Rule, at: Millis): boolean;
   takeFromPrometheus(rules: Iterable<Rule>, at: Millis): Rule[];
+  /** The time between two evaluations of a rule that has been taken. */
+  intervalOf(rule: Rule): Millis;
   /** Call this when a rule has failed. With a long window, it would count as failing for minutes after one timeout. */
   retry(rule: Rule, at: Millis): void;
   clear(): void;
@@ -25,21 +27,24 @@ export const defaultIntervalMs = (count: number): Millis =>
 export function createSchedule(): Schedule {
   /** A changed rule is a new object, and so is due at once. */
   let dueAt = new WeakMap<Rule, Millis>();
+  let defaultMs: Millis = everyMs;
+  const intervalOf = (rule: Rule): Millis =>
+    rule.prometheus === null
+      ? Math.min(everyMaxMs, Math.max(everyMs, rule.windowMs / perWindow, restOf(rule)))
+      : everyMs * Math.ceil((rule.prometheus.intervalMs || defaultMs) / everyMs);
   const dueOf = (rule: Rule): Millis => dueAt.get(rule) ?? 0;
 
   return {
+    intervalOf,
     take(rule, at) {
       if (rule.off || at < dueOf(rule)) return false;
-      dueAt.set(
-        rule,
-        at + Math.min(everyMaxMs, Math.max(everyMs, rule.windowMs / perWindow, restOf(rule))) - everyMs / 2,
-      );
+      dueAt.set(rule, at + intervalOf(rule) - everyMs / 2);
       return true;
     },
     takeFromPrometheus(all, at) {
       const rules = [...all].filter((rule) => rule.prometheus !== null && !rule.off);
-      const roundsOf = (rule: Rule) =>
-        Math.ceil((rule.prometheus?.intervalMs || defaultIntervalMs(rules.length)) / everyMs);
+      defaultMs = defaultIntervalMs(rules.length);
+      const roundsOf = (rule: Rule) => intervalOf(rule) / everyMs;
       const share = Math.ceil(rules.reduce((sum, rule) => sum + 1 / roundsOf(rule), 0));
       const due = rules.filter((rule) => dueOf(rule) <= at).sort((a, b) => dueOf(a) - dueOf(b));
       const taken = due.slice(0, Math.max(share, prometheus.perRound));

@@ -55,7 +55,7 @@ export interface ControlState extends Omit<AgreedMembers, 'change' | 'restore' |
   readonly events: Pick<ClusterEvents, 'observed' | 'all'>;
   /** Alert rules, silences, receivers of notifications, tokens and so on (documents.ts). */
   readonly documents: Pick<Documents, 'get' | 'all'>;
-  readonly alerts: Pick<AlertLog, 'active' | 'past'>;
+  readonly alerts: Pick<AlertLog, 'active' | 'past' | 'changedMs'>;
   /** The journal's lines about failures. They may hold secrets (`maySeeLogs`). */
   readonly excerpts: Pick<Excerpts, 'linesOf' | 'inUse' | 'isNews'>;
   /** The changes that admins made. */
@@ -168,7 +168,7 @@ export function createControlState(
     if (entry.documentChanged) return documents.change(index, entry.documentChanged, features);
     if (entry.alertsChanged) {
       const changedAlerts = (entry.alertsChanged.alerts ?? []).map(alertFromProto);
-      alerts.change(index, changedAlerts, features.has('alerts'));
+      alerts.change(index, changedAlerts, features.has('alerts'), stampMs);
       excerpts.follow(changedAlerts, stampMs);
       return doneResult();
     }

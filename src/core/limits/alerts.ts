@@ -41,6 +41,30 @@ export const alerts = {
   rowsLateMs: 15_000,
   /** Lasting trouble of the brokers puts off an alert about missing rows by at most this time (actors/alerts/excuses.ts). */
   excusedMaxMs: 5 * 60 * 1000,
+  /** The search for gaps in the samples of a rule, before an alert fires or ends (actors/alerts/evidence.ts). */
+  evidence: {
+    /** The selectors of a rule and of its recording rules. Further ones are not searched. */
+    inputsMax: 50,
+    /** A query covers the range of the rule, and `rhythmMs` before it. A range has `perRange` steps, but none is below `stepMinMs`. */
+    rhythmMs: 10 * 60_000,
+    perRange: 40,
+    stepMinMs: 500,
+    /** The steps are longer if there would be more values than this. A query that is still too large gets `coarseSteps`. */
+    valuesMax: 100_000,
+    coarseSteps: 20,
+    /** A query names at most so many instances. For more, it reads all. */
+    instancesMax: 200,
+    /** Queries for the sources of alerts, for each selector in one evaluation. Further alerts wait for the next one. */
+    lookupsMax: 20,
+    /** For this time after a problem seems to be over, every evaluation looks for evidence. Later, one in `rowsLateMs` does. */
+    eagerMs: 2 * 60_000,
+    /** A source that keeps having gaps puts off the end of an alert by at most so many ranges, and five minutes. */
+    rangesMax: 3,
+    /** A new instance of a job replaces a silent one if it appeared at most this long before that one's last sample. */
+    successorMs: 5 * 60_000,
+    /** Gaps within this time before an alert would fire do not count toward `for`. */
+    pendingMaxMs: 60 * 60_000,
+  },
   /** The number of rules whose values are read at the same time. */
   readConcurrency: 10,
   /** The maximum number of active alerts. No more are started then, and their rules report an error. */

@@ -7,7 +7,8 @@ export const supervisor = {
   steadyMs: 10_000,
   /** A process that was asked to stop is killed after this time. */
   graceMs: 5_000,
-  /** Parts of `graceMs`: a stopping broker has this time to transfer its leaderships, and then this time to finish calls. */
+  /** Parts of `graceMs`: the times that a stopping broker has to record its messages, to transfer its leaderships, and to finish calls. */
+  leaderWorkMs: 2_000,
   handOverMs: 2_000,
   callsMs: 500,
   /** Backoff between an exit and the next start. */

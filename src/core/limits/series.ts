@@ -63,9 +63,14 @@ export const jobs = {
   everyMs: 1_000,
   recheckMs: 15_000,
   replanMs: 60_000,
-  /** A job of one host is silent after `quietMs`. `job-silent` fires after `silentMs`, which is above the longest usual interval of scrapes. */
+  /** A job of one host is silent after `quietMs`. `job-silent` fires after `silentMs`. */
   quietMs: 150_000,
   silentMs: 315_000,
+  /** A job whose samples are further apart than `rareMs` has its interval longer, up to `intervalMaxMs`. */
+  rareMs: 2 * 60_000,
+  intervalMaxMs: 25 * 60 * 60_000,
+  /** A host without an agent that has reported only once has no known rhythm. Its alert waits this long for a second report. */
+  secondReportMs: 65 * 60_000,
   /** Jobs whose last samples are this close share an alert. It begins only within `beginsWithinMs` of them. */
   togetherMs: 90_000,
   beginsWithinMs: 60 * 60_000,

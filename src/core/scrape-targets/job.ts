@@ -92,7 +92,7 @@ export function readShared(fields: Fields, outer: Shared | null, dialect: Dialec
     fields.report(
       'note',
       'scrape_interval',
-      'with an interval of 5m or more, targets count as offline between their scrapes',
+      'with an interval of 5m or more, queries find the series only for 5m after each scrape; use last_over_time',
     );
   const native = ['scrape_native_histograms', 'convert_classic_histograms_to_nhcb'];
   fields.mention('unsupported', native, 'is not supported: only classic histograms are scraped');

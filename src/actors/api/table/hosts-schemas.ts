@@ -23,6 +23,7 @@ const Host = z.object({
         sinceMs: time.describe('When it began to report; afterwards, the time of its last sample.'),
         isDown: z.boolean().describe('True if its last `up` is 0.'),
         error: text.describe('The reason why the scrape fails; empty if it is not known.'),
+        intervalMs: z.number().optional().describe('The time between its samples, if that is more than two minutes.'),
       }),
     )
     .describe("The jobs of Prometheus, of OTLP or of its agent's scrapes that report for it."),

@@ -27,6 +27,7 @@ import type { HostUpdate } from './host-records.ts';
 import { endsUp, hostsWithEndedUp, lastUps, targetState } from './removed-targets.ts';
 import type { SeriesStore } from '../series/series-store.ts';
 import { hasAgentLabels } from './host-kind.ts';
+import { isBetweenReports } from './job-rhythm.ts';
 import { createTargetStates } from './target-states.ts';
 import { createHostRejections } from './host-rejections.ts';
 import { type Running, runMachine } from '../../../streams/run-machine.ts';
@@ -76,6 +77,19 @@ const { staleAfterMs, staleAfterRows } = limits.shard;
 
 const isAway = (state: HostState | undefined): boolean => state === 'removed' || state === 'retired';
 
+/** What excuses the silence of a host without an agent. Searching its series is worth it only if a heartbeat is missing. */
+function lostAtTimer(ports: HostStatesPorts, host: HostId, chart: HostChart | undefined, lost: LostTime): LostTime {
+  const { isForwarded = false, beatAt = 0, intervalMs = 0 } = chart?.snapshot.context ?? {};
+  const silentMs = ports.clock.monotonic() - beatAt;
+  if (!isForwarded || silentMs <= intervalMs) return lost;
+  const ups = lastUps(ports.series(), host, ports.clock.now());
+  // A lost forwarder does not excuse a host whose scrapes fail.
+  if (ups.length > 0 && ups.every((up) => up === 0)) return { ...lost, forwarderLostAt: Number.NEGATIVE_INFINITY };
+  // Its forwarder sends heartbeats only for some minutes after each report.
+  if (!isBetweenReports(ports.hosts.get(host)?.jobs)) return lost;
+  return { ...lost, delayedMs: lost.delayedMs + silentMs, deafMs: lost.deafMs + silentMs };
+}
+
 export function createHostStates(ports: HostStatesPorts): HostStates {
   const { self, hosts, clock, inspector, heartbeatMs, announce } = ports;
   const charts = new Map<HostId, HostChart>();
@@ -99,15 +113,6 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
     return isOwnHost(host) ? { ...lost, delayedMs: lost.deafMs } : lost;
   }
 
-  /** A lost forwarder does not excuse a host whose scrapes fail. Searching its series is worth it only if a heartbeat is missing. */
-  function lostAtTimer(host: HostId): LostTime {
-    const { isForwarded = false, beatAt = 0, intervalMs = 0 } = charts.get(host)?.snapshot.context ?? {};
-    const isLate = isForwarded && clock.monotonic() - beatAt > intervalMs;
-    const ups = isLate ? lastUps(ports.series(), host, clock.now()) : [];
-    const isDown = ups.length > 0 && ups.every((up) => up === 0);
-    return isDown ? { ...lostTime(host), forwarderLostAt: Number.NEGATIVE_INFINITY } : lostTime(host);
-  }
-
   function open(host: HostId): HostChart {
     const existing = charts.get(host);
     if (existing !== undefined) return existing;
@@ -119,7 +124,7 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
       input: { state, isForwarded, intervalMs: heartbeatMs(), lost: lostTime(host), at: clock.monotonic() },
       clock,
       inspector,
-      timerFields: () => ({ lost: lostAtTimer(host) }),
+      timerFields: () => ({ lost: lostAtTimer(ports, host, charts.get(host), lostTime(host)) }),
       onEffect: ({ params }) =>
         announce({
           host,

@@ -3,6 +3,8 @@
 //   unseen ──heartbeat──▶ online ──every `up` is 0, or no samples for five minutes──▶ offline ──heartbeat──▶ online
 //   any ──`up` ends──▶ removed ──samples──▶ unseen
 //
+// A target whose jobs report rarely stays online until one of them is overdue (job-rhythm.ts).
+//
 // The broker that takes current samples of a target sends its heartbeats (core/protocols/reporting-hosts.ts). They end when every `up` is 0. Their
 // end alone means nothing, because that broker may be the one that has failed.
 import type { HostRecord, HostState } from '../../../core/frame.ts';
@@ -11,6 +13,7 @@ import { limits } from '../../../core/limits.ts';
 import type { Clock, Timer } from '../../../streams/clock.ts';
 import type { SeriesStore } from '../series/series-store.ts';
 import type { HostUpdate } from './host-records.ts';
+import { isBetweenReports } from './job-rhythm.ts';
 import { lastUps } from './removed-targets.ts';
 
 export interface TargetStates {
@@ -46,13 +49,13 @@ export function createTargetStates({ hosts, clock, heartbeatMs, series, announce
     const [at, before] = [clock.monotonic(), heard];
     let hasTargets = false;
     heard = new Map();
-    for (const { host, kind, state } of hosts.values()) {
+    for (const { host, kind, state, jobs } of hosts.values()) {
       if (kind !== 'target' || !MAY_GO_OFFLINE.has(state)) continue;
       hasTargets = true;
       const times = before.get(host) ?? { beatAt: at, storedAt: at };
       heard.set(host, times);
       if (at - times.beatAt < OFFLINE_AFTER * heartbeatMs()) continue;
-      const isSilent = at - times.storedAt >= limits.protocols.blockIdleMs;
+      const isSilent = at - times.storedAt >= limits.protocols.blockIdleMs && !isBetweenReports(jobs);
       if (isSilent || lastUps(series(), host, clock.now()).includes(0)) announce({ host, kind, state: 'offline' });
     }
     timer = hasTargets ? clock.after(heartbeatMs(), check) : null;

@@ -6,6 +6,7 @@
 // Invariants
 //   1. Only a current sample begins a job. It can become silent only after a sample that was taken later, so an import never does.
 //   2. A new leader gives every job the full time again.
+//   3. A job that reports rarely is silent only when its next sample is overdue (job-rhythm.ts).
 import { cached } from '../../../core/cached.ts';
 import type { HostRecord, SampleRecord } from '../../../core/frame.ts';
 import { type HostJob, jobBytes, jobName, sameJobs, sentJobName } from '../../../core/host-jobs.ts';
@@ -17,6 +18,7 @@ import { STALE } from '../../../core/series/sample-record.ts';
 import type { Clock, Timer } from '../../../streams/clock.ts';
 import type { SeriesStore } from '../series/series-store.ts';
 import type { HostUpdate } from './host-records.ts';
+import { lastDistances, nextInterval } from './job-rhythm.ts';
 import { type JobSeries, jobSeriesOf, newestOf } from './job-series.ts';
 
 export interface JobWatcher {
@@ -29,8 +31,8 @@ export interface JobWatcher {
 export interface JobWatcherPorts {
   readonly series: () => SeriesStore;
   readonly hosts: ReadonlyMap<HostId, HostRecord>;
-  /** False until the cluster has the format `jobs`. */
-  readonly mayLogJobs: () => boolean;
+  /** False until the cluster has this format. Jobs need the first, and their intervals the second. */
+  readonly mayLogJobs: (format: 'jobs' | 'release-0.4') => boolean;
   readonly announce: (update: HostUpdate) => void;
   readonly clock: Clock;
 }
@@ -54,24 +56,28 @@ interface Seen extends JobSeries {
   readonly downMs: Millis | null;
   /** The time of the first sample after a recent 0; otherwise 0. */
   readonly backMs: Millis;
+  /** Those between its last samples; null if they say nothing. */
+  readonly distances: readonly Millis[] | null;
 }
 
 const { everyMs, recheckMs, replanMs, quietMs, silentMs, togetherMs, machineWaitMs, bytesMax, seriesAtOnce } =
   limits.jobs;
+const { beginsWithinMs } = limits.jobs;
 const RANKS = ['reporting', 'silent', 'ended'];
 
 const keyOf = ({ labels }: Pick<HostJob, 'labels'>): string => seriesKey({ metric: '', labels });
 
-function look(store: SeriesStore, job: JobSeries): Seen[] {
+function look(store: SeriesStore, job: JobSeries, learnsRhythm: boolean): Seen[] {
   const last = newestOf(job.series.filter(({ isActive }) => isActive)) ?? newestOf(job.series);
   if (last === undefined || !Number.isFinite(last.newest)) return [];
   const { newest } = last;
+  const distances = learnsRhythm ? lastDistances(store, last) : null;
   const { times, values } = store.samples(last, job.hasUp ? newest - silentMs : newest, newest);
   let downMs: Millis | null = null;
   for (let at = values.length - 1; job.hasUp && values[at] === 0; at--) downMs = times[at] ?? newest;
   const lastZero = job.hasUp ? values.lastIndexOf(0) : -1;
   const backMs = lastZero < 0 ? 0 : (times[lastZero + 1] ?? 0);
-  return [{ ...job, newest, isMarked: values[values.length - 1] === STALE, downMs, backMs }];
+  return [{ ...job, newest, isMarked: values[values.length - 1] === STALE, downMs, backMs, distances }];
 }
 
 /** The jobs of a machine without an agent fail one by one when it dies, and return one by one. Then none of them is down by itself. */
@@ -90,11 +96,11 @@ function isJobDown(seen: Seen, wasDown: boolean, all: readonly Seen[], record: H
 function nextState(
   before: HostJob | undefined,
   { newest, isMarked }: Pick<Seen, 'newest' | 'isMarked'>,
-  { now, arrivedMs, quietForMs }: { now: Millis; arrivedMs: Millis; quietForMs: Millis },
+  { now, arrivedMs, quietForMs, intervalMs }: Record<'now' | 'arrivedMs' | 'quietForMs' | 'intervalMs', Millis>,
 ): Pick<HostJob, 'state' | 'sinceMs'> | undefined {
   if (before?.state === 'reporting') {
     const isSteady = newest > before.sinceMs;
-    if (!isMarked && quietForMs < (isSteady ? quietMs : silentMs)) return before;
+    if (!isMarked && quietForMs < (isSteady ? quietMs + intervalMs : silentMs)) return before;
     // After an outage of the brokers, the time for an alert must not be over already.
     const sinceMs = Math.round(Math.min(now, Math.max(newest, now - silentMs)));
     return { state: isSteady && !isMarked ? 'silent' : 'ended', sinceMs };
@@ -102,8 +108,9 @@ function nextState(
   const isNew = newest >= now - silentMs && newest > (before?.sinceMs ?? 0) && quietForMs < quietMs;
   if (!isNew) return before;
   if (isMarked) return before && { state: 'ended', sinceMs: Math.round(newest) };
-  // A job with a long interval goes on.
-  const goesOn = before !== undefined && now - before.sinceMs < 2 * silentMs;
+  // A job with a long interval goes on. So does one that was silent: it must be missed again, even after a single sample.
+  const goesOn =
+    before !== undefined && (intervalMs > 0 || before.state === 'silent' || now - before.sinceMs < 2 * silentMs);
   return { state: 'reporting', sinceMs: goesOn ? before.sinceMs : Math.round(Math.max(arrivedMs, newest)) };
 }
 
@@ -114,23 +121,41 @@ function isReplaced(job: HostJob, reporting: readonly HostJob[] = []): boolean {
   return job.state !== 'reporting' && reporting.some(isNoTwin);
 }
 
+/** The series of a job that reports rarely may leave memory before its next sample is due. */
+function leftMemory({ jobs, heard }: Watched, all: readonly Seen[], now: Millis): Seen[] {
+  const isAwaited = (job: HostJob) =>
+    job.intervalMs !== undefined &&
+    (job.state === 'reporting' || now - job.sinceMs < beginsWithinMs) &&
+    !all.some((seen) => jobName(seen) === jobName(job));
+  return jobs.filter(isAwaited).map((job) => {
+    const { labels, error, isDown, sinceMs } = job;
+    const newest = heard.get(keyOf(job))?.newest ?? sinceMs + Number(job.state === 'reporting');
+    const downMs = isDown ? newest : null;
+    return { labels, error, hasUp: true, series: [], newest, isMarked: false, downMs, backMs: 0, distances: null };
+  });
+}
+
 function nextJobs(watched: Watched, all: readonly Seen[], record: HostRecord, clock: Clock): HostJob[] {
   const [now, at] = [clock.now(), clock.monotonic()];
   const before = new Map(watched.jobs.map((job) => [keyOf(job), job]));
   const heard = new Map<string, { newest: Millis; at: Millis }>();
   const jobs = new Map<string, HostJob>();
-  for (const seen of all) {
-    const { labels, newest, hasUp } = seen;
+  for (const seen of [...all, ...leftMemory(watched, all, now)]) {
+    const { labels, newest, hasUp, distances } = seen;
     const key = keyOf(seen);
     // The labels of a job without `up` change in place.
     const old = before.get(key) ?? (hasUp ? undefined : watched.jobs.find((job) => jobName(job) === jobName(seen)));
     const known = watched.heard.get(key);
     const last = known?.newest === newest ? known : { newest, at };
     heard.set(key, last);
-    const next = nextState(old, seen, { now, arrivedMs: watched.arrivedMs ?? now, quietForMs: at - last.at });
+    const intervalMs =
+      last !== known && distances !== null ? nextInterval(old, newest, distances) : (old?.intervalMs ?? 0);
+    const arrivedMs = watched.arrivedMs ?? now;
+    const next = nextState(old, seen, { now, arrivedMs, quietForMs: at - last.at, intervalMs });
     if (next === undefined) continue;
     const isDown = isJobDown(seen, old?.isDown === true, all, record, now);
-    jobs.set(key, { labels, state: next.state, sinceMs: next.sinceMs, isDown, error: isDown ? seen.error : '' });
+    const job = { labels, state: next.state, sinceMs: next.sinceMs, isDown, error: isDown ? seen.error : '' };
+    jobs.set(key, intervalMs > 0 ? { ...job, intervalMs } : job);
   }
   watched.heard = heard;
   const reporting = new Map<string, HostJob[]>();
@@ -174,11 +199,11 @@ export function createJobWatcher(ports: JobWatcherPorts): JobWatcher {
   function check(id: HostId, watched: Watched, at: Millis): number {
     const [store, record] = [ports.series(), hosts.get(id)];
     const host = store.hosts.get(id);
-    if (record === undefined || record.state === 'retired' || !ports.mayLogJobs()) return Number(all.delete(id));
+    if (record === undefined || record.state === 'retired' || !ports.mayLogJobs('jobs')) return Number(all.delete(id));
     const shape = `${host?.series.size} ${host?.activeSeries}`;
     const kept = watched.plan?.shape === shape && at - watched.plan.at < replanMs ? watched.plan : null;
     const plan = kept ?? { shape, at, jobs: host === undefined ? [] : jobSeriesOf(host) };
-    const seen = plan.jobs.flatMap((job) => look(store, job));
+    const seen = plan.jobs.flatMap((job) => look(store, job, ports.mayLogJobs('release-0.4')));
     const jobs = nextJobs(watched, seen, record, clock);
     const isLogged = sameJobs(jobs, record.jobs);
     const isOpen = seen.some(({ downMs }) => downMs !== null) && !jobs.some(({ isDown }) => isDown);

@@ -1,0 +1,300 @@
+// Decides whether a rule has seen enough to end an alert, or to fire one. A gap in the samples looks like a recovery: a series is missing,
+// or a rate or a sum falls. So this looks at the sources whose series the rule read when it last saw the problem. Each must be one of these:
+//
+//   heard      its series cover the range of the rule
+//   changed    it has reported throughout that range, but without these series
+//   gone       it was removed, deleted or replaced
+//
+// Invariants
+//   1. No alert ends while one of its sources is silent, or its scrape fails.
+//   2. A source that keeps having gaps puts off the end only for a limited time.
+//   3. The answers follow from stored samples, so a new leader gives the same ones.
+import type { Alert } from '../../core/alerts/alert-log.ts';
+import {
+  type Coverage,
+  coverageOf,
+  type Demand,
+  presenceOf,
+  type Track,
+  unheardMs,
+  witnessOf,
+} from '../../core/alerts/coverage.ts';
+import { firesOnMissingRows } from '../../core/alerts/missing-rows.ts';
+import type { Rule } from '../../core/alerts/rule.ts';
+import { inputsOf, lagOf, type RuleInput } from '../../core/alerts/rule-inputs.ts';
+import { cached } from '../../core/cached.ts';
+import { describeError, VedetteError } from '../../core/errors.ts';
+import type { Millis } from '../../core/ids.ts';
+import { instanceName } from '../../core/instances.ts';
+import { limits } from '../../core/limits.ts';
+import { LOOKBACK_MS } from '../../core/promql/evaluate.ts';
+import type { RecordingRule } from '../../core/promql/recording-rule.ts';
+import { labelKey, type Labels } from '../../core/promql/samples.ts';
+import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
+import type { RuleRuns } from '../promql/rule-runs.ts';
+import type { HostList } from './host-list.ts';
+import { createSourceStates, type SourceStates } from './source-states.ts';
+import { type Grouped, type Scope, type Source, sourcesOf, type TrackPorts, tracksOf } from './source-tracks.ts';
+
+/** What is known about the end of one alert. It is replaced whenever the rule sees the problem. */
+export interface Doubt {
+  /** The last time at which the rule saw the problem; null if that was under another leader. */
+  readonly seenMs: Millis | null;
+  /** For each input of this rule, the sources that are not gone. */
+  known: { readonly rule: Rule; readonly sources: (Source[] | undefined)[] } | null;
+  /** The time for which all sources have reported, and the monotonic time of the last look at them. */
+  waitedMs: Millis;
+  askedAt: Millis | null;
+}
+
+type Subject = Pick<Alert, 'host' | 'labels' | 'beganMs' | 'firedMs'>;
+
+export interface EndClaim {
+  readonly alert: Subject;
+  readonly doubt: Doubt;
+  readonly overMs: Millis;
+  /** The time for which the value must have been normal. */
+  readonly forMs: Millis;
+}
+
+export interface Evidence {
+  /** False if the rule reads no samples. */
+  appliesTo(rule: Rule): boolean;
+  /** Returns the claims that hold. Read the rule again afterwards: samples may have arrived meanwhile. @throws VedetteError */
+  ofEnds<T extends EndClaim>(rule: Rule, claims: readonly T[]): Promise<T[]>;
+  /** Returns the pending alerts whose sources have reported for the rule's `for`. It never keeps an alert back for an error. */
+  ofFiring<T extends { readonly alert: Subject }>(rule: Rule, claims: readonly T[], forMs: Millis): Promise<T[]>;
+}
+
+export interface EvidencePorts extends TrackPorts {
+  readonly list: HostList;
+  readonly recordingRules: { all(): readonly RecordingRule[]; readonly runs: RuleRuns };
+  readonly warn: (message: string) => void;
+}
+
+/** Claims whose alerts are tied to an input by the same labels. */
+interface Batch<T> extends Grouped {
+  readonly claims: T[];
+  /** The place of the input in its rule. */
+  readonly place: number;
+}
+
+const { rowsLateMs } = limits.alerts;
+const { perRange, stepMinMs, valuesMax, coarseSteps, instancesMax } = limits.alerts.evidence;
+const { rangesMax, lookupsMax, eagerMs, pendingMaxMs } = limits.alerts.evidence;
+const NEVER = Number.POSITIVE_INFINITY;
+
+export const newDoubt = (seenMs: Millis | null): Doubt => ({ seenMs, known: null, waitedMs: 0, askedAt: null });
+
+/** The labels of an alert for a whole host are those of just one of its series. */
+function labelsOf(rule: Rule, { host, labels }: Subject): Labels {
+  const instance = host === '' ? {} : { instance: instanceName(host) };
+  if (rule.each === 'host' && host !== '') return instance;
+  const isOfSource = ([name]: [string, string]) => rule.promql !== '' || name === 'job' || name === 'port';
+  return { ...Object.fromEntries(Object.entries(labels).filter(isOfSource)), ...instance };
+}
+
+function batchesOf<T extends Pick<EndClaim, 'alert'>>(rule: Rule, inputs: readonly RuleInput[], claims: readonly T[]) {
+  const batches = new Map<string, Batch<T>>();
+  for (const claim of claims) {
+    const names = Object.keys(labelsOf(rule, claim.alert)).sort();
+    for (const [place, input] of inputs.entries()) {
+      const by = names.filter((name) => name !== '__name__' && input.isTied(name));
+      cached(batches, `${place} ${by.join()}`, () => ({ rule, input, by, place, claims: [] })).claims.push(claim);
+    }
+  }
+  // Each query names its instances, so it reads only their series.
+  return [...batches.values()].flatMap((batch) => {
+    const size = batch.by.includes('instance') ? instancesMax : batch.claims.length;
+    const part = (_: unknown, at: number) => ({ ...batch, claims: batch.claims.slice(at * size, (at + 1) * size) });
+    return Array.from({ length: Math.ceil(batch.claims.length / size) }, part);
+  });
+}
+
+const instancesOf = ({ by, claims }: Batch<Pick<EndClaim, 'alert'>>): string[] | null =>
+  by.includes('instance') ? [...new Set(claims.map(({ alert }) => instanceName(alert.host)))] : null;
+
+/** Returns a function that gives the items that belong to an alert. */
+function tieTo<T>({ rule, by }: Grouped, items: readonly T[], labelsOfItem: (item: T) => Labels) {
+  const keyOf = (labels: Labels) => JSON.stringify(by.map((name) => labels[name] ?? ''));
+  const byKey = new Map<string, T[]>();
+  for (const item of items) cached(byKey, keyOf(labelsOfItem(item)), () => []).push(item);
+  return (alert: Subject): T[] => byKey.get(keyOf(labelsOf(rule, alert))) ?? [];
+}
+
+/** Finds the sources of the claims that have none yet. Those of further times are left to the next evaluations. */
+async function findSources(ports: EvidencePorts, batch: Batch<EndClaim>): Promise<void> {
+  const { rule, input, place } = batch;
+  const byTime = new Map<Millis, EndClaim[]>();
+  for (const claim of batch.claims) {
+    const { doubt, alert } = claim;
+    if (doubt.known?.rule !== rule) doubt.known = { rule, sources: [] };
+    if (doubt.known.sources[place] === undefined) cached(byTime, doubt.seenMs ?? alert.firedMs, () => []).push(claim);
+  }
+  for (const [seenMs, claims] of [...byTime].slice(0, lookupsMax)) {
+    const scope = {
+      instances: instancesOf({ ...batch, claims }),
+      endMs: Math.floor(seenMs - input.offsetMs),
+      stepMs: 0,
+      spanMs: input.rangeMs + input.lookbackMs + rowsLateMs,
+    };
+    const { sources, complete } = await sourcesOf(ports, batch, scope);
+    const found = tieTo(batch, sources, ({ labels }) => labels);
+    // A shard comes back, but the history of the time at which an alert fired may be lost for good.
+    const isFinal = ({ seenMs: ms }: Doubt) => complete || (ms === null && ports.list.isComplete());
+    for (const { doubt, alert } of claims)
+      if (doubt.known !== null && isFinal(doubt)) doubt.known.sources[place] = found(alert);
+  }
+}
+
+/** The time for which an alert waits, at most, for a source with this coverage. */
+const patienceFor = (coverage: Coverage, { rangeMs }: Demand): Millis =>
+  ({ full: 0, filling: rangesMax * rangeMs + LOOKBACK_MS, silent: NEVER })[coverage];
+
+/** For a source whose series do not cover the range. Null if it is gone. */
+async function patienceWithout(
+  { recordingRules: { runs } }: EvidencePorts,
+  states: SourceStates,
+  { recordedBy }: RuleInput,
+  source: Labels,
+  demand: Demand,
+  own: Track | undefined,
+): Promise<Millis | null> {
+  // The inputs of the recording rules tell whether their sources report. These rules must then run once more.
+  if (recordedBy.some(({ name }) => runs.get(name)?.error !== '')) return NEVER;
+  if (recordedBy.length > 0) return demand.rangeMs + Math.max(...recordedBy.map(lagOf));
+  // Nothing tells whether the sender of such a series is still there.
+  if (source['instance'] === undefined) return demand.rangeMs + LOOKBACK_MS;
+  const witnesses = await states.witnessesOf(source);
+  if (witnesses === 'gone') return null;
+  const lastMs = own?.times.at(-1) ?? -NEVER;
+  // If the last report had the series, it is not gone.
+  if (witnesses.every(({ times }) => (times.at(-1) ?? 0) - lastMs < rowsLateMs)) return NEVER;
+  return Math.max(...witnesses.map((track) => patienceFor(witnessOf(track, demand), demand)));
+}
+
+/** Raises the patience of each claim to what this input needs. */
+async function judge(
+  ports: EvidencePorts,
+  batch: Batch<EndClaim>,
+  patience: Map<EndClaim, Millis>,
+  isCoarse: boolean,
+): Promise<void> {
+  const { input, place, claims } = batch;
+  const { offsetMs } = input;
+  const nowMs = Math.floor(ports.clock.now() - offsetMs);
+  await findSources(ports, batch);
+  const all = claims.flatMap(({ doubt }) => doubt.known?.sources[place] ?? []);
+  const rangeMs = input.rangeMs + claims.reduce((ms, { forMs }) => Math.max(ms, forMs), 0);
+  const states = createSourceStates(ports, all, (instances, rhythmMs) => {
+    const spanMs = rangeMs + rhythmMs;
+    const steps = isCoarse ? coarseSteps : Math.max(coarseSteps, valuesMax / Math.max(instancesMax / 2, all.length));
+    const wantedMs = input.needsAllSamples ? rangeMs / perRange : limits.alerts.everyMs;
+    return { instances, endMs: nowMs, spanMs, stepMs: Math.ceil(Math.max(stepMinMs, wantedMs, spanMs / steps)) };
+  });
+  const tracks = await tracksOf(ports, batch, { ...states.scope, instances: instancesOf(batch) });
+  const tracksOfAlert = tieTo(batch, tracks, ({ labels }) => labels);
+  for (const claim of claims) {
+    const { alert, doubt, overMs, forMs } = claim;
+    const own = new Map(tracksOfAlert(alert).map((track): [string, Track] => [labelKey(track.labels), track]));
+    const known = doubt.known?.sources[place];
+    const sources = new Map(known?.map((source) => [labelKey(source.labels), source]));
+    // A new leader knows only the sources with which the alert fired.
+    if (doubt.seenMs === null && doubt.askedAt === null)
+      for (const [key, { labels }] of own) cached(sources, key, () => ({ labels, intervalMaxMs: NEVER }));
+    let most = known === undefined ? NEVER : 0;
+    for (const [key, source] of sources) {
+      const demand: Demand = {
+        nowMs,
+        rangeMs: input.rangeMs + forMs,
+        beganMs: alert.beganMs - offsetMs,
+        overMs: overMs - offsetMs,
+        intervalMs: states.intervalOf(source),
+      };
+      const track = own.get(key);
+      const coverage =
+        track === undefined ? 'silent' : (input.needsAllSamples ? coverageOf : presenceOf)(track, demand);
+      const needed =
+        coverage === 'full' ? 0 : await patienceWithout(ports, states, input, source.labels, demand, track);
+      if (needed === null) sources.delete(key);
+      else most = Math.max(most, Math.min(needed, patienceFor(coverage, demand)));
+    }
+    if (known !== undefined && doubt.known !== null) doubt.known.sources[place] = [...sources.values()];
+    patience.set(claim, Math.max(most, patience.get(claim) ?? 0));
+  }
+}
+
+/** A rule that looks for missing or old samples observes just that. */
+function watchesSilence(rule: Rule, inputs: readonly RuleInput[]): boolean {
+  const promql = [rule, ...inputs.flatMap(({ recordedBy }) => recordedBy)].map((each) => each.promql).join(' ');
+  return firesOnMissingRows({ ...rule, promql }) || /\btime\s*\(/.test(promql);
+}
+
+const ifTooLarge =
+  <T>(handle: (error: VedetteError) => T) =>
+  (error: unknown): T => {
+    if (error instanceof VedetteError && error.code === 'INVALID_ARGUMENT') return handle(error);
+    throw error;
+  };
+
+export function createEvidence(ports: EvidencePorts): Evidence {
+  const { clock } = ports;
+  const report = createProblemLog('looking for gaps in the samples of a rule', ports, LASTING_MS);
+
+  function inputsOfRule(rule: Rule): RuleInput[] {
+    const recorders = rule.promql === '' ? [] : ports.recordingRules.all();
+    return inputsOf(rule, (metric) =>
+      recorders.filter(({ name, prometheus }) => (prometheus?.name ?? name) === metric),
+    );
+  }
+
+  return {
+    appliesTo: (rule) => inputsOf(rule, () => []).length > 0,
+    async ofEnds(rule, claims) {
+      const at = clock.monotonic();
+      const isDue = ({ doubt, overMs }: EndClaim) =>
+        clock.now() - overMs < eagerMs || at - (doubt.askedAt ?? -NEVER) >= rowsLateMs;
+      const due = claims.filter(isDue);
+      const patience = new Map<EndClaim, Millis>();
+      for (const batch of batchesOf(rule, inputsOfRule(rule), due))
+        await judge(ports, batch, patience, false)
+          .catch(ifTooLarge(() => judge(ports, batch, patience, true)))
+          // Such a query will always be too large. It must not keep an alert for ever.
+          .catch(ifTooLarge((error) => report(`${rule.name}: ${error.message}`)));
+      return due.filter((claim) => {
+        const { doubt } = claim;
+        const neededMs = patience.get(claim) ?? 0;
+        if (neededMs < NEVER) doubt.waitedMs += Math.min(at - (doubt.askedAt ?? at), LOOKBACK_MS);
+        doubt.askedAt = at;
+        return doubt.waitedMs >= neededMs;
+      });
+    },
+    async ofFiring(rule, claims, forMs) {
+      const inputs = inputsOfRule(rule);
+      if (watchesSilence(rule, inputs)) return [...claims];
+      const now = clock.now();
+      const sinceMs = claims.reduce((ms, { alert }) => Math.min(ms, alert.beganMs), now);
+      const unheard = new Map<unknown, Millis>();
+      const reported = inputs.filter(({ recordedBy }) => recordedBy.length === 0);
+      for (const batch of batchesOf(rule, reported, claims)) {
+        const { offsetMs } = batch.input;
+        const spanMs = Math.ceil(Math.min(now - sinceMs, pendingMaxMs)) + LOOKBACK_MS;
+        const stepMs = Math.ceil(spanMs / (5 * perRange));
+        const scope: Scope = { instances: instancesOf(batch), endMs: Math.floor(now - offsetMs), spanMs, stepMs };
+        const tracks = await tracksOf(ports, batch, scope).catch((error: unknown) => {
+          report(`${rule.name}: ${describeError(error)}`);
+          return [];
+        });
+        const tracksOfAlert = tieTo(batch, tracks, ({ labels }) => labels);
+        for (const claim of batch.claims)
+          for (const track of tracksOfAlert(claim.alert)) {
+            const ms = unheardMs(track, claim.alert.beganMs - offsetMs, scope.endMs);
+            unheard.set(claim, Math.min(ms, unheard.get(claim) ?? ms));
+          }
+      }
+      return claims.filter(
+        (claim) => !unheard.get(claim) || now - claim.alert.beganMs - (unheard.get(claim) ?? 0) >= forMs,
+      );
+    },
+  };
+}

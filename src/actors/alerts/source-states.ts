@@ -1,0 +1,102 @@
+// Finds out what has become of sources whose series are missing (evidence.ts). Each query runs at most once, and only if it is needed.
+import type { Track } from '../../core/alerts/coverage.ts';
+import { cached } from '../../core/cached.ts';
+import { jobName } from '../../core/host-jobs.ts';
+import type { Millis } from '../../core/ids.ts';
+import { hostIdFrom } from '../../core/instances.ts';
+import { limits } from '../../core/limits.ts';
+import type { Labels } from '../../core/promql/samples.ts';
+import type { HostAnswer } from '../queries/fetch-hosts.ts';
+import type { HostList } from './host-list.ts';
+import { hasAgent, isReporting } from './silent-jobs.ts';
+import { jobTracksOf, type Scope, type Source, type TrackPorts, upTracksOf } from './source-tracks.ts';
+
+export interface SourceStates {
+  /** Long enough to show the rhythm of every source. */
+  readonly scope: Scope;
+  /** The interval of a job that reports rarely; otherwise 0. */
+  intervalOf(source: Source): Millis;
+  /** The tracks that show whether the source reports. There are none if it is silent. @throws VedetteError */
+  witnessesOf(source: Labels): Promise<readonly Track[] | 'gone'>;
+}
+
+const { instancesMax, rhythmMs, successorMs } = limits.alerts.evidence;
+
+const instanceOf = (labels: Labels): string => labels['instance'] ?? '';
+
+function once<T>(load: () => T): () => T {
+  let loaded: { readonly value: T } | null = null;
+  return () => (loaded ??= { value: load() }).value;
+}
+
+function byInstance(tracks: readonly Track[]): Map<string, Track[]> {
+  const found = new Map<string, Track[]>();
+  for (const track of tracks) cached(found, instanceOf(track.labels), () => []).push(track);
+  return found;
+}
+
+/** For each job that reports, the time at which its youngest instance was first seen. */
+function youngestOf(hosts: Iterable<HostAnswer>): Map<string, Millis> {
+  const youngest = new Map<string, Millis>();
+  for (const { jobs, firstSeen } of hosts)
+    for (const name of jobs.filter(isReporting).map(jobName))
+      youngest.set(name, Math.max(firstSeen, youngest.get(name) ?? 0));
+  return youngest;
+}
+
+/** The figures that are derived for a host without an agent have no job. They may come from any. */
+function ofSource(source: Labels, host: HostAnswer | undefined, tracks: readonly Track[] = []): Track[] {
+  const isAnyJob = source['job'] === undefined && host !== undefined && !hasAgent(host);
+  const isSamePort = (port = source['port']) => port === (source['port'] ?? port);
+  return tracks.filter(({ labels }) => (isAnyJob || labels['job'] === source['job']) && isSamePort(labels['port']));
+}
+
+export function createSourceStates(
+  ports: TrackPorts & { readonly list: HostList },
+  sources: readonly Source[],
+  scopeOf: (instances: readonly string[], rhythmMs: Millis) => Scope,
+): SourceStates {
+  const { list } = ports;
+  const hostOf = (source: Labels) => list.hosts().get(hostIdFrom(instanceOf(source)));
+  const jobsOf = (source: Labels) => hostOf(source)?.jobs.filter((job) => jobName(job) === source['job']) ?? [];
+  const intervalOf = ({ labels, intervalMaxMs }: Source) =>
+    Math.max(0, ...jobsOf(labels).map(({ intervalMs = 0 }) => (intervalMs <= intervalMaxMs ? intervalMs : 0)));
+  const slowestMs = sources.reduce((ms, source) => Math.max(ms, intervalOf(source)), 0);
+  const instances = [...new Set(sources.map(({ labels }) => instanceOf(labels)))].filter((name) => name !== '');
+  const scope = scopeOf(instances, rhythmMs + 2 * slowestMs);
+  const deleted = once(() => list.deletedOf(instances.map(hostIdFrom).filter((id) => !list.hosts().has(id))));
+  const youngest = once(() => youngestOf(list.hosts().values()));
+  const ups = once(() => upTracksOf(ports, scope).then(byInstance));
+  const parts = new Map<number, Promise<Map<string, Track[]>>>();
+
+  async function jobTracks(instance: string): Promise<Track[] | undefined> {
+    const part = Math.floor(instances.indexOf(instance) / instancesMax);
+    const some = instances.slice(part * instancesMax, (part + 1) * instancesMax);
+    const tracks = cached(parts, part, () => jobTracksOf(ports, { ...scope, instances: some }).then(byInstance));
+    return part < 0 ? [] : (await tracks).get(instance);
+  }
+
+  /** A deployment may send no stale markers. Then a target is silent, and its job has a new one, or goes on without it for hours. */
+  function isReplaced(source: Labels, host: HostAnswer | undefined): boolean {
+    const youngestMs = youngest().get(source['job'] ?? '');
+    if (youngestMs === undefined || host === undefined) return youngestMs !== undefined && list.isComplete();
+    const jobs = jobsOf(source);
+    const isSucceeded = jobs.every((job) => !isReporting(job) && youngestMs > job.sinceMs - successorMs);
+    return host.kind === 'target' && jobs.length > 0 && isSucceeded && youngestMs > host.firstSeen + successorMs / 2;
+  }
+
+  return {
+    scope,
+    intervalOf,
+    async witnessesOf(source) {
+      const instance = instanceOf(source);
+      const host = hostOf(source);
+      if (isReplaced(source, host) || (await deleted()).has(hostIdFrom(instance))) return 'gone';
+      // The `up` of an agent's host follows from its heartbeats, not from its rows.
+      const isOfAgent = source['job'] === undefined && (host === undefined || hasAgent(host));
+      const own = isOfAgent ? [] : ofSource(source, host, (await ups()).get(instance));
+      if (own.length > 0) return own.every(({ isEnded }) => isEnded) ? 'gone' : own.filter(({ isEnded }) => !isEnded);
+      return host?.state === 'offline' ? [] : ofSource(source, host, await jobTracks(instance));
+    },
+  };
+}

@@ -1,0 +1,174 @@
+// Asks when the sources of a rule have reported (core/alerts/coverage.ts). A source is a job of an instance, or one of its servers.
+import type { Track } from '../../core/alerts/coverage.ts';
+import type { Rule } from '../../core/alerts/rule.ts';
+import type { RuleInput } from '../../core/alerts/rule-inputs.ts';
+import { SERVICE_RULES } from '../../core/alerts/service-rules.ts';
+import { cached } from '../../core/cached.ts';
+import type { Millis } from '../../core/ids.ts';
+import { hostIdFrom, instanceName, NO_HOST } from '../../core/instances.ts';
+import { limits } from '../../core/limits.ts';
+import { matchHosts } from '../../core/own-hosts.ts';
+import { LOOKBACK_MS } from '../../core/promql/evaluate.ts';
+import { labelKey, type Labels, type StepSeries } from '../../core/promql/samples.ts';
+import type { Matcher } from '../../core/promql/syntax.ts';
+import { isMissingData } from '../../core/promql/warnings.ts';
+import { mapped } from '../../core/work.ts';
+import type { Clock } from '../../streams/clock.ts';
+import { runWork } from '../../streams/run-work.ts';
+import type { QueryPool } from '../api/query-client.ts';
+import { resultSeries, type RuleQueries } from './promql-values.ts';
+import { samplesBySeries } from './rule-samples.ts';
+
+export interface TrackPorts {
+  readonly promql: RuleQueries;
+  readonly pool: QueryPool;
+  readonly clock: Clock;
+}
+
+export interface Scope {
+  /** Null for all. The answer may have others, too. */
+  readonly instances: readonly string[] | null;
+  readonly endMs: Millis;
+  readonly spanMs: Millis;
+  readonly stepMs: Millis;
+}
+
+/** The series of an input, grouped by their sources and by these labels. */
+export interface Grouped {
+  readonly rule: Rule;
+  readonly input: RuleInput;
+  readonly by: readonly string[];
+}
+
+export interface Source {
+  readonly labels: Labels;
+  /** Its samples were at most this far apart. Several outages in a row can make a job seem to report more rarely. */
+  readonly intervalMaxMs: Millis;
+}
+
+const SOURCE_LABELS = ['instance', 'job', 'port'];
+const { instancesMax } = limits.alerts.evidence;
+const NEVER = Number.POSITIVE_INFINITY;
+/** An exporter whose server is down has a working scrape, but lacks the server's series. */
+const UPS = ['up', ...new Set(Array.from(SERVICE_RULES.values(), ({ up }) => up))].join('|');
+/** The brokers compute these, also while a source is silent. */
+const COMPUTED = 'up|target_info|ALERTS.*|.*:.*';
+
+const quoted = (text: string): string => JSON.stringify(text);
+const groupText = (by: readonly string[]): string => [...new Set([...SOURCE_LABELS, ...by])].map(quoted).join();
+
+function selectorText(matchers: readonly Matcher[], { instances }: Scope): string {
+  const value = instances?.map((name) => name.replaceAll(/[\\.+*?^$()[\]{}|]/g, '\\$&')).join('|') ?? '';
+  const named = instances === null || instances.length > instancesMax ? [] : [{ label: 'instance', op: '=~', value }];
+  return `{${[...matchers, ...named].map((one) => `${quoted(one.label)}${one.op}${quoted(one.value)}`).join()}}`;
+}
+
+/** @param series has the time of the newest sample at each step, in seconds. It is negative if that sample is a failure. */
+function trackOf({ labels, values, has }: StepSeries, startMs: Millis, stepMs: Millis, lookbackMs: Millis): Track {
+  const times: Millis[] = [];
+  let failedMs = -NEVER;
+  for (const [step, value] of values.entries()) {
+    const time = Math.round(1000 * Math.abs(value));
+    if (has[step] !== 1) continue;
+    if (time !== times.at(-1)) times.push(time);
+    if (value < 0) failedMs = time;
+  }
+  const isPresent = has.at(-1) === 1;
+  const endedMs = startMs + (has.lastIndexOf(1) + 1) * stepMs;
+  return {
+    labels,
+    times,
+    stepMs,
+    presentSinceMs: isPresent ? startMs + (has.lastIndexOf(0) + 1) * stepMs : NEVER,
+    isEnded: !isPresent && endedMs < (times.at(-1) ?? 0) + lookbackMs,
+    failedMs,
+  };
+}
+
+async function queryTracks(ports: TrackPorts, text: string, scope: Scope, leastLookbackMs = 0): Promise<Track[]> {
+  const { stepMs } = scope;
+  const startMs = scope.endMs - stepMs * Math.ceil(scope.spanMs / stepMs);
+  const lookbackMs = Math.max(LOOKBACK_MS, 2 * stepMs, leastLookbackMs);
+  const { value } = await ports.promql.query(
+    text,
+    { startMs, endMs: scope.endMs, stepMs, lookbackMs },
+    { isRule: true },
+  );
+  const toTrack = (series: StepSeries) => trackOf(series, startMs, stepMs, lookbackMs);
+  return runWork(
+    mapped(resultSeries(value), ({ values }) => 10 * values.length, toTrack),
+    ports.clock,
+  );
+}
+
+/** The sources of a rule with `metric`: the steps that have samples, and the most samples of one series in a step. */
+async function metricSources({ pool }: TrackPorts, rule: Rule, scope: Scope) {
+  const { instances, endMs, spanMs, stepMs } = scope;
+  const hosts = instances === null || instances.length > instancesMax ? rule.hosts : instances.map(hostIdFrom);
+  const range = { startMs: endMs - spanMs, endMs, stepMs };
+  const { series, complete } = await samplesBySeries(pool, { ...rule, fn: 'count', hosts }, range);
+  const isNamed = matchHosts(rule.hosts);
+  const sources = new Map<string, { readonly labels: Labels; readonly times: Set<Millis>; count: number }>();
+  for (const { group, timestampsMs, values } of series) {
+    const { host = '', job = '', port = '' } = group ?? {};
+    if (!isNamed(host)) continue;
+    const all = Object.entries({ instance: host === NO_HOST ? '' : instanceName(host), job, port });
+    const labels = Object.fromEntries(all.filter(([, value]) => value !== ''));
+    const source = cached(sources, labelKey(labels), () => ({ labels, times: new Set<Millis>(), count: 0 }));
+    for (const time of timestampsMs ?? []) source.times.add(time);
+    source.count = Math.max(source.count, ...(values ?? []));
+  }
+  return { sources: [...sources.values()], complete };
+}
+
+/** The time of a sample is the start of its step. */
+async function metricTracks(ports: TrackPorts, rule: Rule, scope: Scope): Promise<Track[]> {
+  const { endMs, stepMs } = scope;
+  const { sources } = await metricSources(ports, rule, scope);
+  return sources.map(({ labels, times: found }): Track => {
+    const times = [...found].sort((a, b) => a - b);
+    const isApart = (earlier: Millis | undefined, later: Millis) =>
+      later - (earlier ?? -NEVER) > rule.windowMs + stepMs;
+    const resumedMs = times.findLast((time, at) => isApart(times[at - 1], time)) ?? NEVER;
+    const presentSinceMs = isApart(times.at(-1), endMs - stepMs) ? NEVER : resumedMs;
+    return { labels, times, stepMs, presentSinceMs, isEnded: false, failedMs: -NEVER };
+  });
+}
+
+/** The groups that have samples in a scope with one step. These functions reject with a VedetteError. */
+export async function sourcesOf(
+  ports: TrackPorts,
+  { rule, input, by }: Grouped,
+  scope: Scope,
+): Promise<{ readonly sources: Source[]; readonly complete: boolean }> {
+  const sourceOf = (labels: Labels, count = 0): Source => ({ labels, intervalMaxMs: count > 1 ? scope.spanMs : NEVER });
+  if (input.matchers === null) {
+    const { sources, complete } = await metricSources(ports, rule, scope);
+    return { sources: sources.map(({ labels, count }) => sourceOf(labels, count)), complete };
+  }
+  const samples = `${selectorText(input.matchers, scope)}[${Math.ceil(scope.spanMs / 1000)}s]`;
+  const text = `max by (${groupText(by)}) (count_over_time(${samples}))`;
+  const range = { startMs: scope.endMs, endMs: scope.endMs, stepMs: 0 };
+  const { value, warnings } = await ports.promql.query(text, range, { isRule: true });
+  const sources = resultSeries(value).map(({ labels, values }) => sourceOf(labels, values[0]));
+  return { sources, complete: !warnings.some(isMissingData) };
+}
+
+export function tracksOf(ports: TrackPorts, { rule, input, by }: Grouped, scope: Scope): Promise<Track[]> {
+  if (input.matchers === null) return metricTracks(ports, rule, scope);
+  const text = `max by (${groupText(by)}) (timestamp(${selectorText(input.matchers, scope)}))`;
+  return queryTracks(ports, text, scope, input.lookbackMs);
+}
+
+/** The tracks of `up`, and of its like. */
+export function upTracksOf(ports: TrackPorts, scope: Scope): Promise<Track[]> {
+  const ups = selectorText([{ label: '__name__', op: '=~', value: UPS }], scope);
+  const sign = `2 * (min by (${groupText([])}) (${ups}) > bool 0) - 1`;
+  return queryTracks(ports, `(${sign}) * max by (${groupText([])}) (timestamp(${ups}))`, scope);
+}
+
+/** The tracks of all series of each job. Use it only for named instances. */
+export function jobTracksOf(ports: TrackPorts, scope: Scope): Promise<Track[]> {
+  const all = selectorText([{ label: '__name__', op: '!~', value: COMPUTED }], scope);
+  return queryTracks(ports, `max by (instance, job) (timestamp(${all}))`, scope);
+}
