@@ -29,7 +29,6 @@ import { createMonitorClients } from '../actors/transports/grpc/grpc-client.ts';
 import { createGrpcPeers } from '../actors/transports/grpc/grpc-peers.ts';
 import { startGrpcServer } from '../actors/transports/grpc/grpc-server.ts';
 import { createGrpcSnapshots } from '../actors/transports/grpc/grpc-snapshots.ts';
-import { openRemoteWriteTarget } from '../actors/transports/remote-write-target.ts';
 import { sendMessage } from '../actors/transports/notifications/send-message.ts';
 import { startHttpServer } from '../actors/transports/http-server.ts';
 import { reduce } from '../core/compute/reduce.ts';
@@ -48,12 +47,12 @@ import { retentionOf } from './common/retention.ts';
 import { certsFlag, credentialsOf } from './common/connect.ts';
 import { checkExposure, insecureFlag } from './common/check-exposure.ts';
 import { checkFree } from './common/check-free.ts';
-import { checkFlag, type Command, publicHostFlag, remoteWriteFlag, storageFlag, type Values } from './common/flags.ts';
-import { httpOptionsOf, remoteWriteHttpFlags } from './common/http-flags.ts';
+import { checkFlag, type Command, publicHostFlag, storageFlag, type Values } from './common/flags.ts';
 import { sizeHeapByLoad } from './common/heap-growth.ts';
 import { limitInlining } from './common/inlining.ts';
 import { logFormatFlag, say, warn } from './common/log.ts';
 import { announce, fail, processFigures, programVersion, randomName, stopSignal } from './common/process.ts';
+import { remoteWriteFlags, remoteWriteOf } from './common/remote-write.ts';
 import { checkNames, warnOfMissingNames } from './common/check-names.ts';
 import { protectData } from './common/protect-data.ts';
 import { route } from '../actors/api/route.ts';
@@ -108,8 +107,7 @@ export const brokerCommand: Command = {
       help: 'keep the cluster from turning on new formats, so that you can return to the older version',
     },
     storage: storageFlag,
-    'remote-write': remoteWriteFlag,
-    ...remoteWriteHttpFlags,
+    ...remoteWriteFlags,
     'log-format': logFormatFlag,
     check: checkFlag,
     'allow-faults': { help: 'let scenarios break its links, disk, clock and memory; only for tests' },
@@ -146,8 +144,7 @@ async function runBroker(values: Values): Promise<number> {
   // Check the certificate before joining. Otherwise the cluster could add a member that it cannot reach.
   if (certificates !== null && !isKnown && values.optional('join') !== undefined) checkNames(certificates, [self.grpc]);
   const storage = parseStorageUrl(values.text('storage'));
-  const [onwards, options] = [values.optional('remote-write'), httpOptionsOf(values, 'remote-write')];
-  const remoteWriteTarget = onwards === undefined ? {} : { remoteWrite: openRemoteWriteTarget(onwards, options) };
+  const remoteWriteTarget = await remoteWriteOf(values);
 
   const memoryBytes = parseSize(values.text('memory'), 'memory');
   const retention = retentionOf(values, historyDirectories(directory).directory);

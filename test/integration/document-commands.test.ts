@@ -117,6 +117,34 @@ test('a hidden secret is refused if none is stored, or if it would go to another
   }
 });
 
+test('an apply that stops halfway says what is stored and what is not', async () => {
+  // Only the brokers know that no secret is stored for the second one.
+  const urls = { first: 'http://127.0.0.1:1/', second: 'http://127.0.0.1:1/…', third: 'http://127.0.0.1:1/' };
+  const three = Object.fromEntries(Object.entries(urls).map(([name, url]) => [name, { url }]));
+  for (const [command, section, more, untried] of [
+    ['checks', 'checks', {}, ['third']],
+    ['alerts', 'receivers', { rules: { later: { promql: 'up == 2' } } }, ['third', 'later']],
+  ] as const) {
+    const path = write('halfway.json', JSON.stringify({ [section]: three, ...more }));
+    const said = await run(2, command, 'apply', path);
+    assert.match(said, /first is stored\n/);
+    assert.match(
+      said,
+      new RegExp(`stored 1 of ${2 + untried.length} .*\n.*not stored: second\n.*not tried: ${untried.join(', ')}\n`),
+    );
+    const json = JSON.parse(/^\{.*/m.exec(await run(2, command, 'apply', path, '--json'))?.[0] ?? '') as Record<
+      string,
+      { name: string; outcome: string }[]
+    >;
+    assert.deepEqual(
+      [...(json[section] ?? []), ...(json['unfinished'] ?? [])].map(
+        ({ name, outcome }) => `${name} ${outcome.replace(' already', '')}`,
+      ),
+      ['first stored', 'second not stored', ...untried.map((name) => `${name} not tried`)],
+    );
+  }
+});
+
 test('a broker that is cut off says so in each answer, and no command trusts it', async () => {
   brokers[1]?.child.kill('SIGKILL');
   await brokers[1]?.closed;
@@ -127,7 +155,9 @@ test('a broker that is cut off says so in each answer, and no command trusts it'
 
   const refused = async (command: string) => {
     assert.match(await run(1, command, 'export'), /nothing is exported/);
-    assert.doesNotMatch(await run(1, command, 'apply', fileOf(command)), /already/);
+    const said = await run(1, command, 'apply', fileOf(command));
+    assert.doesNotMatch(said, /already/);
+    assert.match(said, /apply has stored 0 of \d+ /);
   };
   await Promise.all(COMMANDS.map(refused));
   assert.match(await run(1, 'alerts', 'rules'), /nothing is exported/);

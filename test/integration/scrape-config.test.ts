@@ -289,4 +289,30 @@ scrape_configs:
   assert.deepEqual([jobs.map(({ targets }) => targets), unsupported.map(({ line }) => line)], [[1], [7]]);
 });
 
+test('check fails if it cannot find the files that are named, and its verdict lists them', async () => {
+  const path = write(
+    'container.yml',
+    `rule_files: [none/rules/*.yml]
+scrape_configs: [{ job_name: a, file_sd_configs: [{ files: [none/*.json] }], bearer_token_file: none/token }]`,
+  );
+  const { closed, output } = startVedette('prometheus', 'check', path);
+  assert.equal(await closed, 1, output());
+  const verdict = output().trimEnd().split('\n\n').at(-1) ?? '';
+  for (const name of ['rules/*.yml', '*.json', 'token'])
+    assert.ok(verdict.includes(`${directory}/none/${name}`), verdict);
+});
+
+test('check leads from write_relabel_configs to the filter of the brokers', async () => {
+  const path = write(
+    'onwards.yml',
+    `remote_write:
+- url: http://me:hunter2@other.test/write
+  write_relabel_configs: [{ source_labels: [job], regex: public, action: keep }]`,
+  );
+  const { closed, output } = startVedette('prometheus', 'check', path);
+  assert.equal(await closed, 1);
+  assert.ok(output().includes(`--remote-write URL --remote-write-filter ${path}`), output());
+  assert.doesNotMatch(output(), /hunter2/);
+});
+
 test.run();

@@ -1,20 +1,25 @@
 // Samples that go on to another system by remote write: whole brokers on virtual time, and a receiver that is as strict as Prometheus.
 import { strict as assert } from 'node:assert';
+import { writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { WorldOptions } from '../../scenarios/engine/world/world.ts';
+import { parseFlags } from '../../src/cli/common/flags.ts';
+import { remoteWriteFlags, remoteWriteOf } from '../../src/cli/common/remote-write.ts';
 import { cached } from '../../src/core/cached.ts';
 import { invalidArgument, unavailable } from '../../src/core/errors.ts';
 import type { SeriesDefinition } from '../../src/core/frame.ts';
+import type { WriteFilter } from '../../src/core/protocols/encode-write-request.ts';
 import { STALE, timeAt } from '../../src/core/series/sample-record.ts';
 import { reportFromRemoteWrite } from '../support/remote-write.ts';
 import { hostRows, sampleRecord } from '../support/rows.ts';
 import { allReady, commit } from '../support/scenes.ts';
+import { tempDirectory } from '../support/temp.ts';
 
 const gauge = (metric: string): SeriesDefinition => ({ metric, labels: {}, unit: '', kind: 'gauge' });
 const [A, B] = [gauge('a'), gauge('b')];
 
-async function open(options: Partial<WorldOptions> = {}) {
+async function open(options: Partial<WorldOptions> = {}, filter?: WriteFilter) {
   const stored = new Map<string, [time: number, value: number][]>();
   const receiver = { stored, bodies: [] as Buffer[], calls: 0, refused: 0, error: null as Error | null };
   async function send(body: Uint8Array): Promise<void> {
@@ -33,7 +38,7 @@ async function open(options: Partial<WorldOptions> = {}) {
     }
     for (const { known, time, value } of samples) known.push([time, value]);
   }
-  const remoteWrite = { name: 'prometheus', send };
+  const remoteWrite = { name: 'prometheus', send, ...(filter && { filter }) };
   const world = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, remoteWrite, ...options });
   for (const id of world.ids) world.start(id);
   await world.until('the broker is ready', allReady(world));
@@ -101,6 +106,58 @@ test('what leaves the log during an outage comes from the files, in order and on
       receiver.stored.get(name)?.flatMap(([time, value]) => (value === STALE ? [] : time)),
       times,
     );
+});
+
+const PROMETHEUS_YML = `global: { external_labels: { site: eu, job: other } }
+remote_write:
+- url: http://backup/write
+- url: http://me:secret@partner/write
+  queue_config: { capacity: 10 }
+  write_relabel_configs:
+  - { source_labels: [job, site], regex: "public;eu", action: keep }
+  - { source_labels: [instance], target_label: instance, replacement: shop-$1 }
+  - { source_labels: [__name__], regex: nameless, target_label: __name__, replacement: "" }`;
+
+async function filterOf(text: string, url: string) {
+  const path = `${tempDirectory('filter')}/filter.yml`;
+  writeFileSync(path, text);
+  const command = { name: 'broker', summary: '', flags: remoteWriteFlags, run: () => Promise.resolve(0) };
+  const values = parseFlags(command, ['--remote-write', url, '--remote-write-filter', path], {});
+  return (await remoteWriteOf(values)).remoteWrite?.filter;
+}
+
+test('a filter sends only the series that it keeps, with the labels that it gives them', async () => {
+  const { world, receiver, now } = await open({}, await filterOf(PROMETHEUS_YML, 'http://partner/write'));
+  const of = (metric: string, job: string) => ({ ...gauge(metric), labels: { job } });
+  await commit(world, hostRows('h', [A, of('b', 'private')], [now], [1, 2]));
+  await world.advance(5_000);
+  assert.equal(receiver.calls, 0);
+  const series = [of('a', 'public'), of('b', 'private'), of('nameless', 'public')];
+  await commit(
+    world,
+    sampleRecord(
+      'h',
+      series,
+      [0, 1, 2].map((column) => [column, now + 5_000, 3] as const),
+    ),
+  );
+  await world.until('it is sent', () => receiver.stored.size > 0);
+  assert.deepEqual([...receiver.stored], [['shop-h a', [[now + 5_000, 3]]]]);
+  assert.ok(receiver.bodies[0]?.includes('site'));
+  assert.match(world.warnings.join(), /a series of "nameless" is not sent: the filter has removed its name/);
+});
+
+test('a filter without rules for the receiver is refused, so that it does not get all series', async () => {
+  for (const [text, url, refusal] of [
+    [PROMETHEUS_YML, 'http://backup/write', /:3: write_relabel_configs is missing/],
+    [PROMETHEUS_YML, 'http://stranger/write', /:2: no item of remote_write has the url of stranger\/write/],
+    ['', 'http://a/', /write_relabel_configs is missing/],
+    ['write_relabel_config: []', 'http://a/', /write_relabel_configs is missing/],
+    ['write_relabel_configs: [{ action: keep, regexp: a }]', 'http://a/', /no field "regexp"/],
+  ] as const)
+    await assert.rejects(filterOf(text, url), refusal);
+  const own = await filterOf('write_relabel_configs: [{ source_labels: [a], regex: b, action: drop }]', 'http://a/');
+  assert.deepEqual([own?.(new Map([['a', 'b']])), own?.(new Map())], [false, true]);
 });
 
 test.run();

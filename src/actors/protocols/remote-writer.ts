@@ -5,14 +5,18 @@
 //   files, if entries have left the log ──┘                                  └─ every few seconds ─▶ control group
 //
 // Invariants
-//   1. Every row is sent at least once, or a warning says that it was not.
+//   1. Every row that passes the filter is sent at least once, or a warning says that it was not.
 //   2. Rows are sent in the order of the log, and those from files in the order of time. A new leader starts at the saved position, so it may
 //      repeat the last seconds.
 //   3. After a failure, the same request is sent again. A receiver may have stored it, and would refuse new samples along with the repeated ones.
 import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
 import type { LogIndex, Millis, Term } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import { type WriteRequest, WriteRequestDraft } from '../../core/protocols/encode-write-request.ts';
+import {
+  type FilteredLabels,
+  type WriteRequest,
+  WriteRequestDraft,
+} from '../../core/protocols/encode-write-request.ts';
 import { SentSeries } from '../../core/protocols/sent-series.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
@@ -41,6 +45,7 @@ export interface RemoteWriterPorts {
   /** Null if the broker keeps no history. */
   readonly history: Pick<BrokerHistory, 'samples' | 'hosts'> | null;
   readonly send: SendWriteRequest;
+  readonly filtered: FilteredLabels | undefined;
   /** Resolves when `savedPosition` is up to date. After a restart, that takes a moment. */
   readonly caughtUp: () => Promise<void>;
   /** The position in the control group; null if remote write has just been turned on. */
@@ -228,7 +233,7 @@ export function createRemoteWriter(ports: RemoteWriterPorts): LedShardWriter {
     timer = null;
     if (outgoing === null) {
       const end = reader === null || filing !== null ? position : positionOf(reader);
-      outgoing = { requests: draft.requests(), current: null, end };
+      outgoing = { requests: draft.requests(ports.filtered), current: null, end };
       draft = new WriteRequestDraft();
     }
     const own = outgoing;
@@ -242,7 +247,7 @@ export function createRemoteWriter(ports: RemoteWriterPorts): LedShardWriter {
       }
       sendEvent('written');
     };
-    if (request === null) return settle();
+    if (request === null) return clock.defer(() => stopping.signal.aborted || settle());
     send(request.body).then(
       () => {
         rows += request.rows;

@@ -1,9 +1,10 @@
-// Sends all rows on to another system, such as VictoriaMetrics or Mimir (`vedette broker --remote-write URL`). Each broker sends the rows of the
+// Sends rows on to another system, such as VictoriaMetrics or Mimir (`vedette broker --remote-write URL`). Each broker sends the rows of the
 // shards that it leads.
 import type { ControlState } from '../../core/control/control-state.ts';
 import { describeError, VedetteError } from '../../core/errors.ts';
 import type { Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { filteredLabels, type WriteFilter } from '../../core/protocols/encode-write-request.ts';
 import { repeat } from '../../streams/repeat.ts';
 import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
 import type { ControlChanges } from '../control/create-admin-service.ts';
@@ -20,6 +21,7 @@ export interface RemoteWriteTarget {
   /** Its URL without a password. */
   readonly name: string;
   readonly send: SendWriteRequest;
+  readonly filter?: WriteFilter;
 }
 
 export interface RemoteWritePorts
@@ -82,6 +84,7 @@ export function createRemoteWrite({ target, state, change, ...ports }: RemoteWri
     }
   }
 
+  const filtered = target.filter && filteredLabels(target.filter, createProblemLog('--remote-write-filter', ports));
   const writers = createShardWriters({
     ...ports,
     pollMs: limits.remoteWrite.savePositionMs,
@@ -91,6 +94,7 @@ export function createRemoteWrite({ target, state, change, ...ports }: RemoteWri
         id: `${directory.self}/remote-write/shard-${shard.id}`,
         shard,
         send,
+        filtered,
         savedPosition: () => savedPosition(shard.id),
         savePosition: (position) => savePosition(shard.id, position),
       }),

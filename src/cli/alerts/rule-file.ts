@@ -19,6 +19,7 @@ import { hostMetrics } from '../../core/host-metrics.ts';
 import { isObject } from '../../core/is-object.ts';
 import { recordingRuleKind } from '../../core/promql/recording-rule.ts';
 import { checkWritten } from '../common/named-entries.ts';
+import { skipWarning } from '../common/neighbours.ts';
 import { fromPrometheus, type ImportedRule, itemsOf, type Reporter } from './prometheus-rules.ts';
 import { type Path, readDocuments, type YamlDocument } from '../../actors/stores/yaml-documents.ts';
 
@@ -141,12 +142,23 @@ function addDocument(file: RuleFile, content: unknown, base: Path, source: strin
 /**
  * Adds the contents of a file to `file`.
  * @param path the name of the file in messages. @param source its name in the stored rules.
+ * @param isAlone true if the command got no other file.
  */
-export function parseRuleFile(text: string, path: string, file = emptyRuleFile(), source = path): RuleFile {
+export function parseRuleFile(
+  text: string,
+  path: string,
+  file = emptyRuleFile(),
+  source = path,
+  isAlone = true,
+): RuleFile {
   const documents = readDocuments(text);
   if (!Array.isArray(documents)) file.problems.push(`${path}:${documents.line}: ${documents.message}`);
   else
-    for (const document of documents)
-      addDocument(file, document.content, [], source, reporterFor(file, path, document));
+    for (const document of documents) {
+      const reporter = reporterFor(file, path, document);
+      const skipped = reporter.attempt([], '', () => skipWarning(document.content, 'alerts', isAlone));
+      if (skipped === '') addDocument(file, document.content, [], source, reporter);
+      else if (skipped) file.ignored.push(`${path}: ${skipped}`);
+    }
   return file;
 }

@@ -22,7 +22,7 @@ export function readRuleFiles(paths: readonly string[], recordEveryMs?: number):
       file.problems.push(describeError(error));
       return;
     }
-    parseRuleFile(text, path, file, resolve(path));
+    parseRuleFile(text, path, file, resolve(path), paths.length === 1 && paths[0] === path);
   }
 
   for (const path of findFiles(paths, search)) read(path);

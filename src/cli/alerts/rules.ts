@@ -6,7 +6,7 @@ import type { Json } from '../../actors/api/table/json.ts';
 import type { RuleJson } from '../../core/alerts/rule.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { ageText, countText, parseDuration } from '../../core/units.ts';
-import { forEachConcurrently } from '../../streams/concurrency.ts';
+import { type Done, runSteps, type Step } from '../common/apply-steps.ts';
 import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
 import { printList } from '../common/document-actions.ts';
 import type { Values } from '../common/flags.ts';
@@ -21,6 +21,7 @@ import {
   readList,
   storeDocument,
   warnAbout,
+  warningsAbout,
 } from '../common/stored-documents.ts';
 import { periodOf } from '../common/time-range.ts';
 import { warnOfFailingRules } from './active.ts';
@@ -106,17 +107,17 @@ export async function check(values: Values, words: readonly string[]): Promise<n
 
 type StoredSection = Awaited<ReturnType<typeof readSection>>;
 
-async function store(ask: AskBrokers, stored: StoredSection, name: string, body: RuleJson): Promise<void> {
+async function store(ask: AskBrokers, stored: StoredSection, name: string, body: RuleJson): Promise<Done> {
   const before = stored.contents.get(name);
   const { outcome, warnings, answer } = await storeDocument(ask, KINDS[stored.section], stored, { name, body, before });
-  print(`${name} is ${outcome}\n`);
+  const hints: string[] = [];
   const matching = answer?.['matching'] as Json<'Matching'> | undefined;
-  if (matching !== undefined && matching.of > 0) hint(matchingText(name, matching));
+  if (matching !== undefined && matching.of > 0) hints.push(matchingText(name, matching));
   const watched = (rule: RuleJson) => rule['promql'] ?? rule['metric'];
   // The name alone decides what a rule in vedette's own form replaces.
   if (before !== undefined && body['prometheus'] === undefined && watched(before) !== watched(body))
-    hint(`warning: ${name}: it replaces a rule with this name that watched ${String(watched(before))}`);
-  warnAbout(name, warnings);
+    hints.push(`warning: ${name}: it replaces a rule with this name that watched ${String(watched(before))}`);
+  return { outcome, hints: [...hints, ...warningsAbout(name, warnings)] };
 }
 
 export async function apply(values: Values, words: readonly string[]): Promise<number> {
@@ -132,16 +133,27 @@ export async function apply(values: Values, words: readonly string[]): Promise<n
   };
   // The rules of Prometheus get their names from these lists. With an old one, they could replace other rules.
   if (file.sources.size > 0) for (const { answer } of Object.values(stored)) checkCurrent(answer, 'nothing is stored');
-  for (const [name, body] of file.receivers) await store(ask, stored.receivers, name, body);
-  for (const kind of ['recording', 'rules'] as const) {
-    const { named, leftOver, warnings } = planFor(file, kind, stored[kind].contents);
-    await forEachConcurrently([...named], STORED_AT_ONCE, ([name, body]) => store(ask, stored[kind], name, body));
-    for (const warning of warnings) hint(`warning: ${warning}`);
-    for (const name of leftOver)
-      if (values.switch('prune'))
-        await askAbout(ask, KINDS[kind], 'DELETE', name).then(() => print(`${name} is deleted\n`));
-      else hint(`warning: ${name} is no longer in its file, but is still evaluated; --prune deletes it`);
+  const stores = (section: Section, named: Stored): Step[] =>
+    [...named].map(([name, body]) => ({ section, name, run: () => store(ask, stored[section], name, body) }));
+  const stages = [{ steps: stores('receivers', file.receivers), atOnce: 1 }];
+  const remarks: string[] = [];
+  for (const section of ['recording', 'rules'] as const) {
+    const { named, leftOver, warnings } = planFor(file, section, stored[section].contents);
+    const deletion = (name: string): Step => ({
+      section,
+      name,
+      isDeletion: true,
+      run: () => askAbout(ask, KINDS[section], 'DELETE', name).then(() => ({ outcome: 'deleted' })),
+    });
+    stages.push({ steps: stores(section, named), atOnce: STORED_AT_ONCE });
+    remarks.push(...warnings);
+    if (values.switch('prune')) stages.push({ steps: [...leftOver].map(deletion), atOnce: 1 });
+    else
+      for (const name of leftOver)
+        remarks.push(`${name} is no longer in its file, but is still evaluated; --prune deletes it`);
   }
+  await runSteps(values, { sections: Object.keys(stored), stages });
+  for (const remark of remarks) hint(`warning: ${remark}`);
   if (file.imported.length > 1) hint(`Applied: ${countsText(file)}.`);
   return 0;
 }

@@ -2,6 +2,7 @@
 import { contentOf, type Fields, type ServedKind } from '../../core/control/document-kind.ts';
 import { invalidArgument } from '../../core/errors.ts';
 import { print } from '../alerts/output.ts';
+import { runSteps } from './apply-steps.ts';
 import { type AskBrokers, findBrokers } from './ask-brokers.ts';
 import type { Values } from './flags.ts';
 import { type EntryFormat, validEntries } from './named-entries.ts';
@@ -14,7 +15,7 @@ import {
   printExport,
   readList,
   storeDocument,
-  warnAbout,
+  warningsAbout,
 } from './stored-documents.ts';
 
 type Words = readonly string[];
@@ -51,20 +52,21 @@ export function documentActions<Item>(format: EntryFormat, { show, isSummary }: 
     throw invalidArgument('words', `that is not the name of a ${kind.name}; ${command} list shows them`);
   }
 
-  /** Prints each outcome as soon as it is known, or all of them as JSON at the end. Stops at the first error. */
+  /** Stops at the first error. */
   async function forEach(
     values: Values,
     entries: ReadonlyMap<string, unknown>,
     act: (name: string, body: unknown) => Promise<{ readonly outcome: string; readonly warnings: Words }>,
   ): Promise<number> {
-    const outcomes: { name: string; outcome: string }[] = [];
-    for (const [name, body] of entries) {
-      const { outcome, warnings } = await act(name, body);
-      outcomes.push({ name, outcome });
-      if (!values.switch('json')) print(`${printable(name)} is ${outcome}\n`);
-      warnAbout(name, warnings);
-    }
-    if (values.switch('json')) print(jsonLine({ [kind.plural]: outcomes }));
+    const steps = [...entries].map(([name, body]) => ({
+      section: kind.plural,
+      name,
+      async run() {
+        const { outcome, warnings } = await act(name, body);
+        return { outcome, hints: warningsAbout(name, warnings) };
+      },
+    }));
+    await runSteps(values, { sections: [kind.plural], stages: [{ steps }] });
     return 0;
   }
 

@@ -83,11 +83,6 @@ export const basePathFlag: Flag = {
   help: 'path under which a proxy serves the dashboard, such as /vedette',
 };
 
-export const remoteWriteFlag: Flag = {
-  value: 'URL',
-  help: "also send all rows to another system by Prometheus's remote write, such as http://victoria:8428/api/v1/write",
-};
-
 export const quicFlag: Flag = {
   value: 'PORT',
   default: '8443',

@@ -6,6 +6,7 @@ import { isObject } from '../../core/is-object.ts';
 import { finish } from '../../core/work.ts';
 import { type Path, readDocuments, type YamlDocument } from '../../actors/stores/yaml-documents.ts';
 import { findFiles } from './find-files.ts';
+import { skipWarning } from './neighbours.ts';
 import { hint } from './process.ts';
 import { readTextFile } from './read-file.ts';
 
@@ -75,6 +76,8 @@ export function readEntries(
       }
     }
     attempt([], '', () => {
+      const skipped = skipWarning(content, format.kind.plural, paths.length === 1 && paths[0] === file);
+      if (skipped !== '') return warn(`${file}: ${skipped}`);
       for (const [path, name, written] of format.entriesIn(content))
         attempt(path, `${name}: `, () => {
           if (entries.has(name))

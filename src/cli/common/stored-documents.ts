@@ -51,6 +51,10 @@ export interface Outcome {
   readonly answer?: Fields;
 }
 
+/** After such an error, the brokers may still make the change. */
+export const leavesOutcomeOpen = ({ code }: VedetteError): boolean =>
+  ['UNAVAILABLE', 'DEADLINE_EXCEEDED', 'INTERNAL'].includes(code);
+
 /** @param before the stored document, as a file has it. It counts only if the list is known to be current. */
 export async function storeDocument(
   ask: AskBrokers,
@@ -62,7 +66,8 @@ export async function storeDocument(
     return { outcome: 'stored already', warnings: [] };
   const answer = await askAbout(ask, kind, 'PUT', name, body).catch((error: unknown) => {
     if (!(error instanceof VedetteError)) throw error;
-    throw new VedetteError(error.code, `${name} is not stored: ${error.message}`, { cause: error });
+    const verdict = leavesOutcomeOpen(error) ? 'may not be stored' : 'is not stored';
+    throw new VedetteError(error.code, `${name} ${verdict}: ${error.message}`, { cause: error });
   });
   const { version, warnings = [] } = answer;
   // Answers hide secrets, so only the brokers can tell that those have not changed. Some kinds keep their version then.
@@ -70,8 +75,11 @@ export async function storeDocument(
   return { outcome: isSame ? 'stored already' : 'stored', warnings: warnings as readonly string[], answer };
 }
 
+export const warningsAbout = (name: string, warnings: readonly string[]): string[] =>
+  warnings.map((warning) => `warning: ${name}: ${warning}`);
+
 export function warnAbout(name: string, warnings: readonly string[]): void {
-  for (const warning of warnings) hint(`warning: ${name}: ${warning}`);
+  for (const warning of warningsAbout(name, warnings)) hint(warning);
 }
 
 /** Prints a file for `apply`, with a section for each kind. */

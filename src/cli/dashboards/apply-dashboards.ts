@@ -4,10 +4,9 @@ import { dashboardKind } from '../../core/dashboards/dashboard.ts';
 import type { Translation } from '../../core/dashboards/grafana/translate.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { countText } from '../../core/units.ts';
-import { print } from '../alerts/output.ts';
+import { runSteps } from '../common/apply-steps.ts';
 import { findBrokers } from '../common/ask-brokers.ts';
 import type { Values } from '../common/flags.ts';
-import { jsonLine, printable } from '../common/printable.ts';
 import { hint } from '../common/process.ts';
 import { askAbout, readList, storeDocument } from '../common/stored-documents.ts';
 import { type DashboardFiles, readDashboards } from './dashboard-files.ts';
@@ -25,29 +24,26 @@ function read(action: string, paths: readonly string[]): DashboardFiles {
   return files;
 }
 
-/** Prints each outcome as soon as it is known, or all of them as JSON at the end. Returns the exit code. */
+/** Returns the exit code. */
 async function forEach(
   values: Values,
   files: DashboardFiles,
   act: (one: Translation) => Promise<string>,
 ): Promise<number> {
-  const outcomes: object[] = [];
-  for (const one of files.dashboards) {
-    const { name, panels, drawn, notes } = one;
-    const outcome = await act(one).catch((error: unknown) => {
-      if (!(error instanceof VedetteError && REFUSALS.includes(error.code))) throw error;
-      hint(error.message);
-      return undefined;
-    });
-    if (outcome === undefined) continue;
-    outcomes.push({ name, outcome, panels, drawn, notes });
-    if (values.switch('json')) continue;
-    const share = files.hasGrafana || drawn < panels ? `: vedette draws ${drawn} of ${countText(panels, 'panel')}` : '';
-    const lines = notes.map(({ panel, text }) => `  ${panel === '' ? '' : `${panel}: `}${text}`);
-    print(`${[`${name} is ${outcome}${share}`, ...new Set(lines)].map(printable).join('\n')}\n`);
-  }
-  if (values.switch('json')) print(jsonLine({ dashboards: outcomes }));
-  return files.problems.length === 0 && outcomes.length === files.dashboards.length ? 0 : 1;
+  const steps = files.dashboards.map((one) => ({
+    section: 'dashboards',
+    name: one.name,
+    async run() {
+      const { panels, drawn, notes } = one;
+      const rest =
+        files.hasGrafana || drawn < panels ? `: vedette draws ${drawn} of ${countText(panels, 'panel')}` : '';
+      const lines = new Set(notes.map(({ panel, text }) => `  ${panel === '' ? '' : `${panel}: `}${text}`));
+      return { outcome: await act(one), fields: { panels, drawn, notes }, rest, lines: [...lines] };
+    },
+  }));
+  const goesOn = (error: unknown) => error instanceof VedetteError && REFUSALS.includes(error.code);
+  const isDone = await runSteps(values, { sections: ['dashboards'], stages: [{ steps }], goesOn });
+  return isDone && files.problems.length === 0 ? 0 : 1;
 }
 
 export const check = (values: Values, paths: readonly string[]): Promise<number> =>

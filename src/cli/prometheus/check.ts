@@ -6,6 +6,7 @@ import { findPaths, loadConfig, md5 } from '../../actors/agent/scrape/load-confi
 import { foundInGroup } from '../../actors/agent/scrape/sources.ts';
 import { fileReader } from '../../actors/agent/scrape/target-files.ts';
 import { describeError, invalidArgument } from '../../core/errors.ts';
+import { ACCOUNT_DIRECTORY } from '../../core/kubernetes/kubeconfig.ts';
 import { type Finding, findingText } from '../../core/scrape-targets/config-fields.ts';
 import type { Config } from '../../core/scrape-targets/config.ts';
 import { targetsOfJob } from '../../core/scrape-targets/job-targets.ts';
@@ -103,20 +104,28 @@ async function examine(file: ConfigFile) {
   const { config, findings, named } = await loadConfig(file);
   const remarks: Remark[] = findings.map(({ isInJob: _, ...rest }) => rest);
   const [jobs, ruleFiles]: [JobReport[], string[]] = [[], []];
+  const unread = new Set<string>();
   if (config === null || findings.some(({ kind }) => kind === 'error'))
-    return { jobs, ruleFiles, remarks, commands: [] };
+    return { jobs, ruleFiles, remarks, unread: [], commands: [] };
   for (const job of config.jobs) jobs.push(await checkJob(job, file, remarks));
   for (const { path, ...place } of named) {
     const paths = await findPaths(path, file.files).catch(describeError);
     const problem =
       typeof paths === 'string' ? paths : paths.length === 0 ? `no file on this host matches ${path}` : '';
-    if (problem !== '') remarks.push({ kind: 'note', ...place, message: problem });
-    else if (Array.isArray(paths) && config.ruleFiles.includes(path)) ruleFiles.push(...paths);
+    if (problem === '') {
+      if (Array.isArray(paths) && config.ruleFiles.includes(path)) ruleFiles.push(...paths);
+      continue;
+    }
+    // Kubernetes gives these files to each pod.
+    const isOfPod = path.startsWith(`${ACCOUNT_DIRECTORY}/`);
+    remarks.push({ kind: isOfPod ? 'note' : 'unsupported', ...place, message: problem });
+    if (!isOfPod) unread.add(path);
   }
   const rules = readRuleFiles(ruleFiles);
   remarks.push(...rules.problems.map((text) => ruleRemark('unsupported', text, file.path)));
   remarks.push(...rules.warnings.map((text) => ruleRemark('unsupported', text, file.path)));
-  return { jobs, ruleFiles, remarks, commands: nextCommands(file, config, ruleFiles) };
+  remarks.push(...rules.ignored.map((text) => ruleRemark('note', text, file.path)));
+  return { jobs, ruleFiles, remarks, unread: [...unread], commands: nextCommands(file, config, ruleFiles) };
 }
 
 function jobTable(jobs: readonly JobReport[]): string {
@@ -132,6 +141,8 @@ function jobTable(jobs: readonly JobReport[]): string {
   return table(['JOB', 'EVERY', 'TARGETS', 'ON LOOPBACK', 'DROPPED', 'SOURCES'], rows);
 }
 
+const UNREAD = 'These files were not read. If Prometheus runs in a container, write their paths on this host:';
+
 async function runCheck(values: Values): Promise<number> {
   const [, path, other] = values.words;
   if (path === undefined || other !== undefined)
@@ -140,7 +151,7 @@ async function runCheck(values: Values): Promise<number> {
   await file.files
     .read(file.path)
     .catch((error: unknown) => Promise.reject(invalidArgument('words', describeError(error))));
-  const { jobs, ruleFiles, remarks, commands } = await examine(file);
+  const { jobs, ruleFiles, remarks, unread, commands } = await examine(file);
   const ofKind = (kind: Remark['kind']) =>
     remarks.filter((one) => one.kind === kind).map(({ kind: _, ...rest }) => rest);
   const [errors, unsupported, notes] = [ofKind('error'), ofKind('unsupported'), ofKind('note')];
@@ -159,10 +170,12 @@ async function runCheck(values: Values): Promise<number> {
     ...section('Will not work:', unsupported.map(findingText)),
     ...section('Notes:', notes.map(findingText)),
     ...section('Next, as in docs/from-prometheus.md, with your own addresses:', commands),
-    `${verdict}\n`,
+    [`${verdict}\n`, ...section(UNREAD, unread)].join(''),
   ];
   process.stdout.write(
-    values.switch('json') ? jsonLine({ ok, jobs, errors, unsupported, notes, ruleFiles, commands }) : text.join('\n'),
+    values.switch('json')
+      ? jsonLine({ ok, jobs, errors, unsupported, notes, ruleFiles, unread, commands })
+      : text.join('\n'),
   );
   return ok ? 0 : 1;
 }

@@ -11,7 +11,6 @@ import { parseBasePath } from '../../actors/transports/base-path.ts';
 import { createChildProcesses } from '../../actors/transports/child-processes.ts';
 import { invalidArgument } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
-import { openRemoteWriteTarget } from '../../actors/transports/remote-write-target.ts';
 import { parseStorageUrl } from '../../core/storage-url.ts';
 import { parseAddress, parseCount, parseHostNames, parsePowerOfTwo } from '../../core/units.ts';
 import { createInspector } from '../../streams/inspector.ts';
@@ -25,16 +24,16 @@ import {
   parseQuicPort,
   publicHostFlag,
   quicFlag,
-  remoteWriteFlag,
   storageFlag,
   type Values,
 } from '../common/flags.ts';
-import { passHttpFlags, remoteWriteHttpFlags, scrapeHttpFlags } from '../common/http-flags.ts';
+import { passHttpFlags, scrapeHttpFlags } from '../common/http-flags.ts';
 import { logFormatFlag } from '../common/log.ts';
 import { passScrapeConfig, scrapeConfigFlags } from '../common/scrape-config.ts';
 import { passServices, serviceFlags } from '../common/services.ts';
 import { journalFlag, programsFlag, reportsPrograms, scrapeFlag, scrapeTargets } from '../agent.ts';
 import { announce, fail, hint, randomName, stopSignal } from '../common/process.ts';
+import { passRemoteWrite, remoteWriteFlags } from '../common/remote-write.ts';
 import { ask, watchTrouble } from './up-figures.ts';
 import { departedFounders } from './up-members.ts';
 import { openScreen } from './up-screen.ts';
@@ -57,8 +56,7 @@ export const upCommand: Command = {
     zones: { value: 'NAME,…', help: 'zone of each broker, in order; replicas are spread over the zones' },
     data: { value: 'DIR', default: './.vedette', help: 'data directory' },
     storage: storageFlag,
-    'remote-write': remoteWriteFlag,
-    ...remoteWriteHttpFlags,
+    ...remoteWriteFlags,
     ...serviceFlags,
     scrape: scrapeFlag,
     ...scrapeHttpFlags,
@@ -104,11 +102,6 @@ const WITHOUT_CERTIFICATES =
 
 /** These URLs may contain passwords, so they are passed in the environment. */
 function passOtherSystems(values: Values): void {
-  const remoteWrite = values.optional('remote-write');
-  if (remoteWrite !== undefined) {
-    openRemoteWriteTarget(remoteWrite);
-    process.env['VEDETTE_REMOTE_WRITE'] = remoteWrite;
-  }
   const scrape = values.optional('scrape');
   if (scrape !== undefined) {
     scrapeTargets(values);
@@ -241,6 +234,7 @@ async function runUp(values: Values): Promise<number> {
   const disk = createNodeDisk();
   const plan = planOf(values, data, disk);
   await passScrapeConfig(values);
+  await passRemoteWrite(values);
   checkDistinct(plan);
   // A new data directory is created only if the ports are free. In an existing one, the lock is checked first: if another `vedette up` is
   // running, that is the better error.

@@ -4,6 +4,7 @@
 //
 // The labels are encoded once for each definition of a series. Hosts with the same series differ only in `instance`.
 import { cached } from '../cached.ts';
+import { describeError } from '../errors.ts';
 import type { SeriesDefinition } from '../frame.ts';
 import type { HostId, Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
@@ -47,6 +48,41 @@ export interface HostSeries {
   readonly definition: SeriesDefinition;
 }
 
+/** Changes the labels of a series. Returns false if it must not be sent. */
+export type WriteFilter = (labels: Map<string, string>) => boolean;
+
+/** Returns the encoded labels of a series, or null if it is not sent. */
+export type FilteredLabels = (series: HostSeries) => Uint8Array | null;
+
+/** Applies the filter once for each series. One for which the filter fails is not sent. @param failed gets the reason. */
+export function filteredLabels(filter: WriteFilter, failed: (problem: string) => void): FilteredLabels {
+  const known = new WeakMap<HostSeries, { readonly definition: SeriesDefinition; readonly bytes: Uint8Array | null }>();
+
+  function encode({ host, definition }: HostSeries): Uint8Array | null {
+    const all = { ...toPromqlLabels('', definition), instance: '', ...instanceOf(host) };
+    const labels = new Map(Object.entries(all).filter(([, value]) => value !== ''));
+    const name = JSON.stringify(labels.get('__name__'));
+    try {
+      if (!filter(labels) || labels.size === 0) return null;
+      // The receiver would refuse the whole request.
+      if (!labels.has('__name__')) throw new Error('the filter has removed its name');
+    } catch (error) {
+      failed(`a series of ${name} is not sent: ${describeError(error)}`);
+      return null;
+    }
+    const sorted = [...labels].sort(([a], [b]) => (a < b ? -1 : 1));
+    return TimeSeries.encode({ labels: sorted.map(([label, value]) => ({ name: label, value })) }).finish();
+  }
+
+  return (series) => {
+    const before = known.get(series);
+    if (before?.definition === series.definition) return before.bytes;
+    const bytes = encode(series);
+    known.set(series, { definition: series.definition, bytes });
+    return bytes;
+  };
+}
+
 export interface WriteRequest {
   readonly body: Uint8Array;
   /** The rows (hosts and times) that begin in this request. */
@@ -66,18 +102,25 @@ export class WriteRequestDraft {
   }
 
   /** Encodes each request when it is needed. A series is in one of them, in order: Prometheus refuses a whole request if one goes back in time. */
-  *requests(): Generator<WriteRequest, void> {
+  *requests(filtered?: FilteredLabels): Generator<WriteRequest, void> {
     const hosts = new Map<HostId, { readonly instance: Uint8Array; readonly times: Set<Millis> }>();
     let writer = new ByteWriter();
     let rows = 0;
-    for (const [{ host, definition }, samples] of this.#series) {
+    for (const [series, samples] of this.#series) {
+      const { host, definition } = series;
+      const own = filtered?.(series);
+      if (own === null) continue;
       const { instance, times } = cached(hosts, host, () => ({
         instance: encodeInstance(host),
         times: new Set<Millis>(),
       }));
       const { before, after } = cached(encoded, definition, encodeLabels);
-      writer.tag(1, before.length + instance.length + after.length + samples.size * SAMPLE_BYTES);
-      for (const part of [before, instance, after]) writer.bytes(part);
+      const parts = own === undefined ? [before, instance, after] : [own];
+      writer.tag(
+        1,
+        parts.reduce((sum, { length }) => sum + length, samples.size * SAMPLE_BYTES),
+      );
+      for (const part of parts) writer.bytes(part);
       rows -= times.size;
       for (const [time, value] of [...samples].sort(([a], [b]) => a - b)) {
         writer.sample(time, value);

@@ -1,4 +1,5 @@
 // Reads prometheus.yml, and the files of its `scrape_config_files`. The agent uses the jobs; `vedette prometheus check` also the rest.
+import { listOf, objectsOf } from '../loose-json.ts';
 import { type ConfigDocument, type Fields, type Finding, readFields } from './config-fields.ts';
 import { readHttpSettings } from './http-settings.ts';
 import { type Job, readJob, readShared, type Shared } from './job.ts';
@@ -71,31 +72,45 @@ function readAlertmanagers(alerting: Fields): string[] {
   });
 }
 
+export function readExternalLabels(
+  global: Fields,
+  { version, environment }: Pick<SourceContext, 'version' | 'environment'>,
+): TargetLabels {
+  const fill = (text: string) =>
+    text.replace(/\$(?:\$|(\w+)|\{(\w+)\})/g, (all, bare?: string, braced?: string) =>
+      version === 2 ? all : all === '$$' ? '$' : (environment[bare ?? braced ?? ''] ?? ''),
+    );
+  return global.entries('external_labels', (map, name) => fill(map.text(name)));
+}
+
+function remoteWriteAdvice(file: string, written: unknown): string {
+  const items = objectsOf(written);
+  const hasFilter = items.some((item) => listOf(item['write_relabel_configs']).length > 0);
+  return [
+    `is not used by the agent: start the brokers with --remote-write URL${hasFilter ? ` --remote-write-filter ${file}` : ''}`,
+    ...(hasFilter ? ['Without that filter, the receiver gets all series'] : []),
+    ...(items.length > 1 ? ['The brokers send to only one receiver'] : []),
+    'If it leads to vedette, remove it as docs/from-prometheus.md says',
+  ].join('. ');
+}
+
 export function readConfig(file: string, document: ConfigDocument, context: ConfigContext): Config {
   return readFields(file, document, context.findings, (top) => {
     const fields = top.map('global');
     const global = readShared(fields, null, context);
     fields.mention('note', ['query_log_file'], 'is not written');
     fields.mention('unsupported', ['rule_query_offset'], 'is not supported: set query_offset in each group of rules');
-    top.mention(
-      'unsupported',
-      ['remote_write'],
-      'is not read from this file: start the brokers with --remote-write URL, or, if it leads to vedette, remove it as docs/from-prometheus.md says',
-    );
+    top.mention('unsupported', ['remote_write'], remoteWriteAdvice(file, top.values['remote_write']));
     top.mention('unsupported', ['remote_read'], 'is not supported: copy the data with "vedette prometheus import"');
     top.mention(
       'note',
       ['storage', 'tracing', 'otlp', 'runtime'],
       'has settings of Prometheus itself, which vedette does not use',
     );
-    const fill = (text: string) =>
-      text.replace(/\$(?:\$|(\w+)|\{(\w+)\})/g, (all, bare?: string, braced?: string) =>
-        context.version === 2 ? all : all === '$$' ? '$' : (context.environment[bare ?? braced ?? ''] ?? ''),
-      );
     const paths = (name: string) => top.texts(name).map((path) => context.locate(path, top.placeOf(name)));
     return {
       global,
-      externalLabels: fields.entries('external_labels', (map, name) => fill(map.text(name))),
+      externalLabels: readExternalLabels(fields, context),
       jobs: readJobs(top, global, [], context),
       jobFiles: paths('scrape_config_files'),
       ruleFiles: paths('rule_files'),

@@ -24,6 +24,7 @@ broker:
   - hold-formats
   - storage
   - remote-write
+  - remote-write-filter
   - remote-write-ca
   - remote-write-proxy
   - remote-write-cert

@@ -100,7 +100,7 @@ async function addOtherDuties(all: ReadonlyMap<string, Findings>, config: Record
     all
       .get('series')
       ?.notes.push(
-        'Prometheus sends samples on by remote write. For other systems than vedette, give the brokers --remote-write.',
+        'Prometheus sends samples on by remote write. For other systems than vedette, give the brokers --remote-write, and --remote-write-filter if it has write_relabel_configs.',
       );
   if (!isObject(alerting) || !has(alerting['alertmanagers'])) return;
   const { receivers } = await (await findBrokers(values))('GET /api/v1/alerts/receivers');
