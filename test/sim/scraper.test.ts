@@ -7,6 +7,7 @@ import * as assert from 'uvu/assert';
 import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
 import { type ScraperPorts, startScraper } from '../../src/actors/agent/scrape/scraper.ts';
+import { withTargetSync } from '../../src/actors/agent/scrape/target-sync.ts';
 import { textfilePage } from '../../src/actors/agent/scrape/textfiles.ts';
 import { openQueue } from '../../src/actors/stores/queue.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
@@ -29,21 +30,26 @@ function hostOf(cluster: World, page: string) {
   const warnings: string[] = [];
   const warn = (message: string) => void warnings.push(message);
   const service = { page };
+  const identity = { hostId: 'web-1' as HostId, agentId: 'agent-web-1-1' as AgentId };
   const start = (more: Partial<ScraperPorts> = {}) =>
     startAgent(cluster, 'web-1', 1, 1_000, {
       warn,
       startScraper: (broker) =>
-        startScraper({
-          ...{ clock, warn, broker, clients: cluster.client, random: createRandom('scraper') },
-          ...{ hostId: 'web-1' as HostId, agentId: 'agent-web-1-1' as AgentId, version: 'test', intervalMs: 5_000 },
-          targets: [{ job: 'shop', url: 'http://me:secret@shop/metrics' }],
-          async *fetchPage() {
-            if (service.page === '') throw new Error('connection refused');
-            yield await Promise.resolve(service.page);
-          },
-          queue: openQueue({ disk, directory: '/scrapes', clock, crc32c, warn, limits: limits.agent }),
-          ...more,
-        }),
+        withTargetSync(
+          { ...identity, clock, warn, broker, clients: cluster.client, brokers: cluster.addresses, group: '' },
+          () =>
+            startScraper({
+              ...{ clock, warn, broker, clients: cluster.client, random: createRandom('scraper') },
+              ...{ ...identity, version: 'test', intervalMs: 5_000 },
+              targets: [{ job: 'shop', url: 'http://me:secret@shop/metrics' }],
+              async *fetchPage() {
+                if (service.page === '') throw new Error('connection refused');
+                yield await Promise.resolve(service.page);
+              },
+              queue: openQueue({ disk, directory: '/scrapes', clock, crc32c, warn, limits: limits.agent }),
+              ...more,
+            }),
+        ),
     }).agent;
   const failingWith = (error: Error): Partial<ScraperPorts> => ({
     clients: (address) => ({ ...cluster.client(address), write: () => Promise.reject(error) }),
@@ -224,6 +230,33 @@ test('a queue that overflows in an outage raises an alert afterwards, and one th
   await cluster.advance(330_000);
   assert.equal(firing(cluster), []);
   for (const agent of agents) agent.stop();
+});
+
+test('a queue that was damaged while the agent was stopped raises an alert, even if the rows are full', async () => {
+  const cluster = await started(7, 1, 1);
+  const { clock } = cluster;
+  const disk = createMemoryDisk(clock);
+  const open = () => openQueue({ disk, directory: '/q', clock, crc32c, warn() {}, limits: limits.agent });
+  const earlier = open();
+  earlier.append(new Uint8Array(10_000).fill(1), 1, clock.now());
+  earlier.close();
+  const name = disk.list('/q').find((one) => /^\d/.test(one));
+  const file = disk.open(`/q/${name}`, 'readWrite');
+  file.writeSync(Uint8Array.of(2), 100);
+  file.close();
+  const series = Array.from({ length: limits.frames.seriesPerHostMax }, (_, n) => ({
+    metric: `m${n}`,
+    labels: {},
+    unit: '',
+    kind: 'gauge' as const,
+  }));
+  const collector = {
+    collect: (timestamp: number) => ({ timestamp, series, values: new Float64Array(series.length) }),
+  };
+  const { agent } = startAgent(cluster, 'full', 1, 5_000, { queue: open(), collector });
+  await cluster.advance(55_000);
+  assert.equal(firing(cluster), [`The agent of full drops samples: unsent rows are lost: /q/${name} is damaged`]);
+  agent.stop();
 });
 
 test('a *.prom file is left out if the earlier ones leave no room for it', async () => {

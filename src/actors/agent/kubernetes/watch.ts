@@ -48,6 +48,8 @@ const { pageObjects, objectsMax, watchMs, graceMs, listMs, pauseMs, pauseMaxMs }
 const { configBytesMax } = limits.scrape;
 /** Units of work (core/work.ts) to reduce an object. */
 const OBJECT_UNITS = 10_000;
+/** A selector leaves some pages empty, so the number of objects does not end a list. */
+const PAGES_MAX = (10 * objectsMax) / pageObjects;
 const HTTP_GONE = 410;
 
 const pluralOf = (kind: Kind): string => (kind === 'endpoints' ? kind : kind === 'ingress' ? 'ingresses' : `${kind}s`);
@@ -145,7 +147,9 @@ export function watchObjects<T>(
     }
     const objects = new Map<string, T>();
     let [version, next] = ['', ''];
+    let pages = 0;
     do {
+      if (++pages > PAGES_MAX) throw new Error(`the list has more than ${PAGES_MAX} pages`);
       const page = objectOf(await readJson(ask({ limit: String(pageObjects), continue: next }, listMs, 'gzip')));
       const metadata = objectOf(page['metadata']);
       [version, next] = [textOf(metadata['resourceVersion']), textOf(metadata['continue'])];

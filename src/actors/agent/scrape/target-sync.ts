@@ -125,6 +125,8 @@ export function withTargetSync(
 
   syncAfter(0);
   return {
+    queueLoss: () => scraper.queueLoss?.(),
+    losses: () => scraper.losses?.() ?? [],
     get counts() {
       return scraper.counts;
     },
