@@ -512,6 +512,9 @@ export const networkParsers: readonly Parser[] = [
       throw new Error(`brokers would refuse this translation: ${cause}`, { cause });
     }
   }),
+  ofText('patterns of dashboards', ['^(?!a|b)(?<n>\\w+)-\\1[^\\]]{1,2}?(?<=\\x61)\\k<n>$'], (regex) =>
+    finish(checkDashboard('a', { panels: [{ queries: ['up'], columns: regex }] })),
+  ),
   ofValues('annotations', [{ text: 'deployed', hosts: ['web-*', 'db-1'], atMs: NOW }], (annotation) =>
     parseAnnotation(annotation, NOW),
   ),
