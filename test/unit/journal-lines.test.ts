@@ -117,6 +117,11 @@ test('a gap says how many lines it has', () => {
   assert.is(lines.length - 1 + missing, 101 + OF_SYSTEMD.length);
 });
 
+test("the exit status is kept if journald has stored it before the program's last lines", () => {
+  const killed = { MESSAGE: `${UNIT}: Main process exited, code=killed, status=11/SEGV`, _PID: '1' };
+  assert.ok(linesOf(...BEFORE, killed, ...AFTER).includes(killed.MESSAGE));
+});
+
 test('a trace in one entry keeps its end', () => {
   const entry = ['Traceback (most recent call last):', ...pythonFrames, ...pythonFrames, 'shop.OutOfStock: item 7'];
   assert.ok(linesOf(entry.join('\n')).includes('shop.OutOfStock: item 7'));

@@ -38,6 +38,7 @@ const FRAME = new RegExp(
 );
 const ERROR =
   /error|exception|fatal|panic|abort|assert|fail|fault\b|cannot|can't|could not|unable|denied|refused|^SIG[A-Z]/i;
+const EXIT = /: (?:Main process exited|Failed with result)/;
 const INNER_CAUSE = /Caused by:/;
 
 /** The places of the lines that may name the cause, the most likely first. */
@@ -97,7 +98,10 @@ export function chooseLines(lines: readonly JournalLine[]): Line[] {
   const places = [...lines.keys()];
   const end = lines.length - 1;
   const causes = findCauses(lines);
-  const ofSystemd = places.slice(-OWN_LINES_MAX).filter((at) => lines[at]?.isOfSystemd);
+  // If journald is behind with the program's output, the exit status is far from the end.
+  const ofSystemd = places
+    .filter((at) => lines[at]?.isOfSystemd && (end - at < OWN_LINES_MAX || EXIT.test(lines[at].text)))
+    .slice(-OWN_LINES_MAX);
   // The end gets twice as many neighbours, because it has them only on one side.
   const distances = places.map((at) => Math.min((end - at) / 2, ...causes.map((cause) => Math.abs(at - cause))));
   const nearest = places.toSorted((one, other) => (distances[one] ?? 0) - (distances[other] ?? 0) || other - one);
