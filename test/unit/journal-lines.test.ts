@@ -44,7 +44,7 @@ const TRACES: Record<string, string[]> = {
   ],
   'Java, with many causes': [
     '!shop.StartException: the context did not load',
-    ...[...'abcdefghijkl'].flatMap((bean) => [...javaFrames(20), `Caused by: shop.BeanException: ${bean}`]),
+    ...'abcdefghijkl'.split('').flatMap((bean) => [...javaFrames(20), `Caused by: shop.BeanException: ${bean}`]),
     ...javaFrames(20),
     '!Caused by: java.net.UnknownHostException: db',
     ...javaFrames(20),
