@@ -1,4 +1,4 @@
-// `npm run test:upgrade`: upgrades a cluster under load from each release to this version (upgrade-cluster.mjs). The last line is
+// `npm run test:upgrade`: upgrades a cluster under load from each of the last two releases to this version (upgrade-cluster.mjs). The last line is
 // `N passed, N failed`, and the exit code is 1 if any check has failed.
 //
 //   npm run test:upgrade -- 0.2.0       starts only from this release
@@ -14,9 +14,12 @@ import { killAll } from './upgrade-processes.mjs';
 
 /** Only a whole hash can be fetched. */
 const RELEASES = new Map([
+  ['0.3.0', '2328feaea5df2eb4e07794488e3723093b2e7282'],
   ['0.2.0', '1c277794b065d71e7eff833c630a32a6b5a0ca1e'],
-  ['0.1.0', '394a52f3408a3fae983c5a176e1e29e84dc4d7fe'],
 ]);
+/** Its brokers cannot be in one cluster with this version, but its agents keep reporting. */
+const FIRST = ['0.1.0', '394a52f3408a3fae983c5a176e1e29e84dc4d7fe'];
+const COMMITS = new Map([...RELEASES, FIRST]);
 
 const work = mkdtempSync(join(tmpdir(), 'vedette-upgrade-'));
 process.on('exit', () => {
@@ -31,13 +34,15 @@ async function programOf(name, directory) {
   const given = resolve(process.env.INIT_CWD ?? '.', name);
   if (existsSync(join(given, 'bin/vedette.mjs'))) return given;
   mkdirSync(directory);
-  await buildCommit(RELEASES.get(name) ?? name, directory);
+  await buildCommit(COMMITS.get(name) ?? name, directory);
   return directory;
 }
 
 const names = process.argv.length > 2 ? process.argv.slice(2) : [...RELEASES.keys()];
 // The builds run side by side. They end before the first cluster starts, because it needs a quiet machine.
-const programs = await Promise.allSettled(names.map((name, at) => programOf(name, join(work, `program-${at}`))));
+const [first, ...programs] = await Promise.allSettled(
+  [FIRST[0], ...names].map((name, at) => programOf(name, join(work, `program-${at}`))),
+);
 let [passed, failed] = [0, 0];
 for (const [at, name] of names.entries()) {
   const check = (what, isMet, evidence = '') => {
@@ -45,10 +50,10 @@ for (const [at, name] of names.entries()) {
     if (isMet) passed++;
     else failed++;
   };
-  const { status, value: old, reason } = programs[at];
-  if (status === 'rejected') check('the release is built', false, reason.message);
+  const unbuilt = [programs[at], first].find(({ status }) => status === 'rejected');
+  if (unbuilt !== undefined) check('the releases are built', false, unbuilt.reason.message);
   else
-    await upgradeCluster(old, join(work, `cluster-${at}`), check).catch((error) =>
+    await upgradeCluster(programs[at].value, first.value, join(work, `cluster-${at}`), check).catch((error) =>
       check('the upgrade runs to its end', false, error.stack),
     );
   await killAll();

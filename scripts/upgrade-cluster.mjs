@@ -2,7 +2,7 @@
 //
 //   b1 with --hold-formats ─▶ b2 ─▶ b3 ─▶ b2 goes back ─▶ b1 without the flag ─▶ b2 ─▶ the switch ─▶ the release is refused
 //
-// No row of an agent, no sample of remote write and no document may be missing afterwards.
+// No row of an agent, no sample of remote write and no document may be missing afterwards. An agent of release 0.1.0 reports all the time.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,9 +12,10 @@ import { INSTANCES, startSending } from './upgrade-samples.mjs';
 const HOSTS = 20;
 const BROKERS = ['b1', 'b2', 'b3'];
 /** The cluster runs under load for this time after each step. */
-const STEP_MS = 4_000;
+const STEP_MS = 3_000;
 /** The host of the agent. The others are synthetic, and their process is not upgraded. */
 const AGENT = 'upgraded';
+const FIRST_AGENT = 'first-release';
 
 const getJson = async (address, path) => (await fetch(`http://${address}${path}`)).json();
 
@@ -37,9 +38,12 @@ async function createCluster(work) {
     startFleet: (program) => startClient(program, 'fleet', '--hosts', String(HOSTS)),
     startDashboard: (program) => startClient(program, 'dashboard', '--listen', dashboard, '--quic', 'off'),
     startAgent: (program) => startClient(program, 'agent', '--host-id', AGENT, '--data', join(work, 'agent')),
+    startFirstAgent(program) {
+      const flags = ['--host-id', FIRST_AGENT, '--data', join(work, FIRST_AGENT)];
+      start(FIRST_AGENT, program, 'agent', '--brokers', BROKERS.map(grpcOf).join(), ...flags);
+    },
     ready: (id) => until(`${id} is not ready`, async () => (await getJson(httpOf(id), '/readyz')).ready),
-    /** Release 0.1.0 has no formats. */
-    formatsAt: async (id) => (await getJson(httpOf(id), '/api/v1/cluster/status')).formats ?? { enabled: [] },
+    formatsAt: async (id) => (await getJson(httpOf(id), '/api/v1/cluster/status')).formats,
   };
 }
 
@@ -55,7 +59,7 @@ async function put(address, path, body) {
   return answer.error?.message ?? '';
 }
 
-/** Stores a rule, which needs no format, and a dashboard, which needs `alerts`. Notes the paths of those that are stored. */
+/** Stores a rule and a dashboard. Notes the paths of those that are stored. */
 async function putDocuments(address, stored) {
   const name = `step-${stored.length}`;
   const refusals = [];
@@ -88,8 +92,7 @@ async function upgradeBrokers(cluster, old, check) {
     const { pending, obstacles } = all[0];
     const isExplained = obstacles.join() === (pending.length === 0 ? '' : obstacle);
     check(`while ${why}, the formats stay as they were`, isUnchanged && isExplained, JSON.stringify(all));
-    const isRight = before.includes('alerts') ? refusals.length === 0 : /^a dashboard.*"alerts"/.test(refusals.join());
-    check(`while ${why}, only what the release cannot read is refused`, isRight, refusals.join('\n'));
+    check(`while ${why}, the documents of the release are stored`, refusals.length === 0, refusals.join('\n'));
   }
 
   await putDocuments(cluster.httpOf('b1'), stored);
@@ -133,11 +136,16 @@ async function upgradeClients(cluster) {
 async function checkWhole(cluster, written, stored, check) {
   const { hosts } = await getJson(cluster.dashboard, '/api/v1/hosts');
   // One of the synthetic hosts fails now and then.
-  const steady = hosts.filter(({ hostId }) => hostId !== 'web-2' && hostId !== AGENT && !INSTANCES.includes(hostId));
+  const steady = hosts.filter(({ hostId }) => !['web-2', AGENT, FIRST_AGENT, ...INSTANCES].includes(hostId));
   const results = await Promise.all(steady.map(({ hostId }) => rowsOf(cluster, hostId)));
   const sum = (field) => results.reduce((total, result) => total + result[field], 0);
   const hasRows = steady.length === HOSTS - 1 && sum('missing') === 0;
   check(`${steady.length} hosts have ${sum('rows')} rows, and ${sum('missing')} are missing`, hasRows);
+
+  const since = Date.now();
+  const isReporting = await becomes(async () => (await rowsOf(cluster, FIRST_AGENT)).last > since);
+  const { rows, missing: skipped } = await rowsOf(cluster, FIRST_AGENT);
+  check(`an agent of 0.1.0 still reports; it has ${rows} rows, and skipped ${skipped} s`, isReporting);
 
   const { sent, missing, surplus, refusals } = written;
   const hasSamples = sent > 0 && missing + surplus + refusals.length === 0;
@@ -168,14 +176,23 @@ async function checkRefused(cluster, old, check) {
   check('the cluster refuses the release, and says what to do', isRefused, second());
 }
 
-/** Leaves processes running. @param check gets a claim, whether it is true, and evidence for the case that it is not. */
-export async function upgradeCluster(old, work, check) {
+async function checkFirstRefused(cluster, first, check) {
+  await stop('b3');
+  rmSync(join(cluster.work, 'b3'), { recursive: true });
+  const output = cluster.startBroker('b3', first);
+  const isRefused = await becomes(() => /b3 runs vedette 0\.1\.0, .* Stop all brokers of 0\.1\.0/.test(output()));
+  check('the cluster refuses a broker of 0.1.0, and says what to do', isRefused, output());
+}
+
+/** Leaves processes running. @param first the program of release 0.1.0. @param check gets a claim, whether it is true, and evidence for the case that it is not. */
+export async function upgradeCluster(old, first, work, check) {
   const cluster = await createCluster(work);
   for (const id of BROKERS) cluster.startBroker(id, old);
   await Promise.all(BROKERS.map(cluster.ready));
   cluster.startFleet(old);
   cluster.startDashboard(old);
   cluster.startAgent(old);
+  cluster.startFirstAgent(first);
   await until('the agent of the release has not reported', () => rowsOf(cluster, AGENT));
   const samples = startSending([...BROKERS.map(cluster.httpOf), cluster.dashboard]);
   try {
@@ -186,6 +203,7 @@ export async function upgradeCluster(old, work, check) {
     await checkWhole(cluster, await samples.check(cluster.dashboard), stored, check);
     if (hasNewFormats) await checkRefused(cluster, old, check);
     else console.log('  the release can read all formats, so nobody refuses it');
+    await checkFirstRefused(cluster, first, check);
   } finally {
     samples.stop();
   }

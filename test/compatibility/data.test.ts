@@ -10,6 +10,7 @@ import { report } from './report.ts';
 import { framesFrom } from './stored/rows.ts';
 import { pointsOf } from './stored/series.ts';
 import * as stage from './stored/stage.ts';
+import { teamDocumentsOf } from './stored/team.ts';
 import { fieldsOf, Names } from './survey/names.ts';
 
 const { MINUTE, NOW } = stage;
@@ -33,12 +34,16 @@ for (const release of RELEASES) {
   /** Scrapes that have their own queue may arrive after the rows, so they have their own test. */
   const rowsIn = (samples: object) =>
     Object.entries(samples)
-      .filter(([name]) => contents.scraped === undefined || !name.includes('["job","app"]'))
+      .filter(([name]) => contents.scraped === undefined || !name.includes('["job",'))
       .sort();
 
   async function assertWhole(broker: stage.Broker): Promise<void> {
     const documents = await stage.documentsOf(broker, contents.token);
     assertHas(documents, contents.documents);
+    if (contents.team !== undefined) {
+      assertHas(await teamDocumentsOf(broker), contents.team);
+      await stage.awaitImport(broker);
+    }
     assert.match(await (await fetch(new URL('/metrics', broker.api))).text(), /^vedette_history_complete 1$/m);
     assert.deepEqual(hostsIn(documents), hostsIn(contents.documents));
     assert.equal(await stage.pathOfReceiver(broker), new URL(stage.RECEIVER).pathname);
@@ -90,7 +95,7 @@ for (const release of RELEASES) {
     }
   });
 
-  const { scraped, checked } = contents;
+  const { scraped, checked, agent } = contents;
   if (scraped !== undefined && checked !== undefined)
     test(`an agent sends the scrapes that ${release} has queued, and another runs its checks with their secrets`, async () => {
       const program = stage.at(THIS_CHECKOUT, NOW);
@@ -101,6 +106,18 @@ for (const release of RELEASES) {
       } finally {
         await broker.stop();
       }
+    });
+
+  if (agent !== undefined)
+    test(`an agent continues the counters of ${release}, and misses the service that it has read`, async () => {
+      const program = stage.at(THIS_CHECKOUT, NOW);
+      const data = stage.unpack(file('agent.tar.gz'));
+      assert.equal(stage.countersIn(data), agent.counters);
+      const broker = await stage.startBroker(program, stage.unpack(file('broker.tar.gz')));
+      assert.deepEqual(
+        await stage.rememberedServices(program, broker, data).finally(() => broker.stop()),
+        agent.services,
+      );
     });
 
   test(`a recording of ${release} opens`, async () => {

@@ -1,5 +1,5 @@
 // A program that was written against a release keeps working: every name in the release's list still exists (docs/compatibility.md).
-// needs: redis-server
+// needs: redis-server prometheus
 // level: full
 // watchdog: 300s
 import { strict as assert } from 'node:assert';

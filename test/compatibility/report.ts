@@ -1,4 +1,4 @@
-// Reports rows over gRPC, as a program with only the published proto file does.
+// Reports rows and makes other calls over gRPC, as a program with only the proto files does.
 import { join } from 'node:path';
 import { credentials, makeGenericClientConstructor, type ServiceDefinition } from '@grpc/grpc-js';
 import { loadSync } from '@grpc/proto-loader';
@@ -16,14 +16,45 @@ export interface Frame {
   }[];
 }
 
-/** Sends one batch, and no heartbeat. Resolves when all of it is acknowledged. */
-export function report(address: string, frames: readonly Frame[], labels?: Record<string, string>): Promise<void> {
-  const definition = loadSync(join(THIS_CHECKOUT, 'proto/vedette/v1/monitor.proto'), { longs: Number });
-  const service = definition['vedette.v1.MonitorService'] as ServiceDefinition;
-  const { path, requestSerialize, responseDeserialize } = service['ReportMetrics'] as ServiceDefinition[string];
+const METHODS = {
+  ReportMetrics: ['monitor.proto', 'MonitorService'],
+  Import: ['monitor.proto', 'MonitorService'],
+  SendLogLines: ['log-lines.proto', 'LogLineService'],
+} as const;
+
+function open(address: string, method: keyof typeof METHODS) {
+  const [file, name] = METHODS[method];
+  const definition = loadSync(join(THIS_CHECKOUT, 'proto/vedette/v1', file), { longs: Number });
+  const service = definition[`vedette.v1.${name}`] as ServiceDefinition;
   const client = new (makeGenericClientConstructor(service, ''))(address, credentials.createInsecure());
+  return { client, ...(service[method] as ServiceDefinition[string]) };
+}
+
+export function callOnce<Answer>(address: string, method: 'Import' | 'SendLogLines', message: object): Promise<Answer> {
+  const { client, path, requestSerialize, responseDeserialize } = open(address, method);
+  return new Promise<Answer>((resolve, reject) => {
+    client.makeUnaryRequest(path, requestSerialize, responseDeserialize, message, (error, answer) =>
+      error ? reject(error) : resolve(answer as Answer),
+    );
+  }).finally(() => client.close());
+}
+
+interface AboutHosts {
+  readonly labels?: Readonly<Record<string, string>>;
+  /** Those of the first host. */
+  readonly services?: readonly object[];
+}
+
+/** Sends one batch, and a heartbeat only for `services`. Resolves when all of the batch is acknowledged. */
+export function report(
+  address: string,
+  frames: readonly Frame[],
+  { labels, services }: AboutHosts = {},
+): Promise<void> {
+  const { client, path, requestSerialize, responseDeserialize } = open(address, 'ReportMetrics');
   const stream = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
-  stream.write({ hello: { agentId: 'compatibility' } });
+  stream.write({ hello: { agentId: 'compatibility', ...(services && { hostId: frames[0]?.hostId }) } });
+  if (services) stream.write({ heartbeat: { services: { services } } });
   const hosts = labels === undefined ? [] : frames.map(({ hostId }) => ({ hostId, labels }));
   stream.write({ batch: { sequence: 1, frames, hosts } });
   return new Promise<void>((resolve, reject) => {

@@ -29,3 +29,18 @@ export function framesFrom(startMs: number, count: number): Frame[] {
     })),
   }));
 }
+
+export const CHANGING = 'changing';
+
+/** Returns two rows of a host, one of whose series is new in each. So its schemas are stored as changes. */
+export function changingFrom(startMs: number): Frame[] {
+  return [startMs, startMs + 20_000].map((ms) => ({
+    hostId: CHANGING,
+    timestampsMs: [ms],
+    columns: ['a', 'b', 'c', 'd', `until ${ms}`, 'e', 'f', 'g', 'h'].map((program, column) => ({
+      metric: 'program.threads',
+      labels: { program },
+      values: [column + 1],
+    })),
+  }));
+}

@@ -3,6 +3,7 @@ import { strict as assert } from 'node:assert';
 import { compress } from 'snappyjs';
 import { prometheus } from '../../../src/core/proto.ts';
 import { json, request } from '../program.ts';
+import { callOnce } from '../report.ts';
 
 export const STEP_MS = 20_000;
 const COUNT = 6;
@@ -40,7 +41,13 @@ export function replacementAt(startMs: number): Sent[] {
   return [{ labels, samples: [{ timestamp: startMs, value: -1 }] }];
 }
 
-export async function remoteWrite(origin: string, series: readonly Sent[]): Promise<void> {
+/** The series of the first instance of `seriesFrom`, for another job. */
+export const importedFrom = (startMs: number, instance: string): Sent[] =>
+  seriesFrom(startMs)
+    .filter(({ labels }) => labels['instance'] === 'app-1:9100')
+    .map(({ labels, samples }) => ({ labels: { ...labels, instance, job: 'imported' }, samples }));
+
+function bodyOf(series: readonly Sent[]): Uint8Array {
   const timeseries = series.map(({ labels, samples }) => ({
     labels: Object.entries(labels).map(([name, value]) => ({ name, value })),
     samples: [...samples],
@@ -48,8 +55,17 @@ export async function remoteWrite(origin: string, series: readonly Sent[]): Prom
   const bytes = Buffer.from(prometheus.WriteRequest.encode({ timeseries }).finish());
   const place = Buffer.from(Float64Array.of(STALE).buffer);
   for (let at = bytes.indexOf(place); at >= 0; at = bytes.indexOf(place)) STALE_BYTES.copy(bytes, at);
-  const response = await request(`${origin}/prometheus/api/v1/write`, 'POST', compress(bytes));
+  return compress(bytes);
+}
+
+export async function remoteWrite(origin: string, series: readonly Sent[]): Promise<void> {
+  const response = await request(`${origin}/prometheus/api/v1/write`, 'POST', bodyOf(series));
   assert.ok(response.ok, await response.text());
+}
+
+export async function importSeries(grpc: string, series: readonly Sent[]): Promise<void> {
+  const { reason } = await callOnce<{ reason?: string }>(grpc, 'Import', { body: bodyOf(series) });
+  assert.ok(!reason, reason);
 }
 
 /** For each series, its `time value` pairs. The times count from `zeroMs`. */
@@ -74,5 +90,13 @@ export function expectedPoints(sent: readonly Sent[], sinceMs: number, zeroMs: n
       if (timestamp > sinceMs && value !== STALE)
         all.set(nameOf(labels), (all.get(nameOf(labels)) ?? new Map<number, number>()).set(timestamp, value));
   const text = ([ms, value]: [number, number]) => `${ms - zeroMs} ${String(value).replace('Infinity', '+Inf')}`;
-  return Object.fromEntries([...all].map(([name, values]) => [name, [...values].map(text).join()]));
+  return Object.fromEntries(
+    [...all].map(([name, values]) => [
+      name,
+      [...values]
+        .sort(([a], [b]) => a - b)
+        .map(text)
+        .join(),
+    ]),
+  );
 }

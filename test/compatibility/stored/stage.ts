@@ -5,8 +5,11 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { pathToFileURL } from 'node:url';
 import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
+import { counterFileAt } from '../../../src/actors/agent/host/counter-file.ts';
+import { SteadyCounters } from '../../../src/core/linux/steady-counters.ts';
 import { tempDirectory } from '../../support/temp.ts';
 import { HERE, json, type Program, request, run, type Server, start } from '../program.ts';
 import { type Points, pointsOf } from './series.ts';
@@ -22,14 +25,26 @@ export const RECEIVER = 'http://receiver.invalid/hooks/not-a-secret';
 /** Checks ask name servers themselves, so they get an address. surroundings.mjs replaces the port. */
 export const CHECK = 'http://127.0.0.1:1/checks/not-a-secret';
 
+/** An import makes its shard write a file. This host is not in the shard of the other series, so those stay in the log. */
+export const IMPORTED_HOST = 'dev-units';
+/** Stands in the agent's files for the id of this machine's boot. */
+export const BOOT = 'a-boot';
+
 /** The paths that the receiver was sent messages at. */
 const received: string[] = [];
-/** The path and the secret header of each request of a check. */
+/** The path, the secret header and the body of each request of a check. */
 const checked = new Set<string>();
-const webhook = createServer(({ url = '', headers }, response) => {
-  if (url.startsWith('/checks/')) checked.add(`${url} ${String(headers['x-key'])}`);
-  else received.push(url);
-  response.writeHead(200, { Connection: 'close' }).end();
+const webhook = createServer((request, response) => {
+  const { url = '', method, headers } = request;
+  void text(request).then(
+    (body) => {
+      const probe = method === 'GET' ? '' : ` ${method} ${body}`;
+      if (url.startsWith('/checks/')) checked.add(`${url} ${String(headers['x-key'])}${probe}`);
+      else received.push(url);
+      response.writeHead(200, { Connection: 'close' }).end();
+    },
+    () => {},
+  );
 });
 await once(webhook.listen(0, '127.0.0.1').unref(), 'listening');
 
@@ -79,6 +94,15 @@ async function listen(program: Program, base: number, ...flags: string[]): Promi
   return { ...server, grpc, origin: `http://${http}`, api };
 }
 
+/** The last import is only in the log. Its samples are found once the broker has written them to a file. */
+export function awaitImport(broker: Broker): Promise<void> {
+  const path = `query?query={job="imported",instance="${IMPORTED_HOST}"}[1d]&time=${NOW / 1000}`;
+  return broker.until(
+    'the import is in a file',
+    async () => Object.keys(await pointsOf(broker.origin, path, NOW)).length > 0,
+  );
+}
+
 export interface Rows {
   readonly timestamps: number[];
   readonly columns: { metric: string; labels: Record<string, string>; values: (number | null)[] }[];
@@ -102,8 +126,8 @@ export function nameOf(series: { metric: string; labels?: object; unit?: string;
   return `${metric} ${JSON.stringify(Object.entries(labels).sort())} ${kind.toLowerCase()} ${unit}`.trim();
 }
 
-type Item = Record<string, unknown>;
-const pick = (item: unknown, ...keys: string[]): Item =>
+export type Item = Record<string, unknown>;
+export const pick = (item: unknown, ...keys: string[]): Item =>
   Object.fromEntries(keys.map((key) => [key, (item as Item)[key]]));
 
 const ALERT_FIELDS = ['id', 'rule', 'hostId', 'beganMs', 'firedMs', 'endedMs', 'notified', 'severity', 'acknowledged'];
@@ -196,6 +220,10 @@ export interface Contents {
   readonly series?: Record<string, Points>;
   readonly scraped?: Points;
   readonly checked?: string[];
+  /** Releases before 0.3.0 lack this and the next. */
+  readonly team?: Item;
+  /** The state of the agent's counters, and the series that tell of the service that it remembers. */
+  readonly agent?: { readonly counters: string; readonly services: Record<string, string> };
   readonly recording: Item;
   /** The fields of `vedette scenario run --json`. */
   readonly verdict: string[];
@@ -228,6 +256,24 @@ export async function sendScrapes(program: Program, { grpc, origin }: Broker, da
   await agent.until('it sends a new scrape', hasNewScrape).finally(() => agent.stop());
   return hourUntil(NOW - 1);
 }
+
+/** Starts an agent that finds no service, and returns the first value of each series that says whether a remembered one is up. */
+export async function rememberedServices(program: Program, { grpc, origin }: Broker, data: string) {
+  const blind = { ...program, env: { ...program.env, FIXTURE_PROC: '1' } };
+  const flags = ['--services', 'auto', '--scrape-interval', '1s', '--programs', 'off'];
+  const agent = start(blind, 'agent', '--host-id', 'queued', '--data', data, '--brokers', grpc, ...flags);
+  const read = () => pointsOf(origin, `query?query=nginx_up[1h]&time=${(NOW + HOUR) / 1000}`, NOW);
+  await agent
+    .until('it reports the service', async () => Object.keys(await read()).length > 0)
+    .finally(() => agent.stop());
+  return Object.fromEntries(
+    Object.entries(await read()).map(([name, points]) => [name, points.split(/[ ,]/)[1] ?? '']),
+  );
+}
+
+/** The state that an agent takes from its directory, if its host has not been restarted. */
+export const countersIn = (data: string): string =>
+  new SteadyCounters(counterFileAt(join(data, 'counters')).load(BOOT)).text;
 
 const RECORDED_FIELDS = {
   machines: ['id', 'kind', 'machine'],

@@ -2,7 +2,7 @@
 //
 //   FIXTURE_OFFSET_MS   is added to the clock
 //   FIXTURE_WEBHOOK     the port on the loopback that stands for receiver.invalid, and for the port of the checks
-//   FIXTURE_PROC        hides mounts, devices, sensors and containers from an agent, so that their names get into no fixture
+//   FIXTURE_PROC        hides mounts, devices, sensors, containers and listeners from an agent, so that their names get into no fixture
 import dns from 'node:dns/promises';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
@@ -30,6 +30,7 @@ if (process.env.FIXTURE_PROC !== undefined) {
   const isHidden = (path) => /^\/(?:sys|run)\/|^\/proc\/.*(?:mount|diskstats|net\/)/.test(String(path));
   for (const [owner, name] of [
     [fs, 'readFileSync'],
+    [fs, 'openSync'],
     [fs, 'readdirSync'],
     [fs, 'existsSync'],
     [fs.promises, 'readdir'],

@@ -13,7 +13,11 @@ export async function surveyCommands(program: Program, names: Names): Promise<vo
   if (version?.code === 0) names.add('vedette', ['--version']);
   const commands = matches(overview?.stdout ?? '', /^ {2}([a-z-]+) /gm);
   names.add('vedette', commands);
-  const all = [...commands, 'install agent', 'install broker', 'install dashboard', 'install server'];
+  const all = [
+    ...commands,
+    ...['agent', 'broker', 'dashboard', 'server'].map((word) => `install ${word}`),
+    ...['check', 'import', 'compare'].map((word) => `prometheus ${word}`),
+  ];
   const helps = await runAll(
     program,
     all.map((command) => [...command.split(' '), '--help']),

@@ -4,6 +4,11 @@
 const BY_CHANCE: readonly (readonly [RegExp, RegExp])[] = [
   [/alerts|explain|why|webhook/, /^((?:.*\.)?(?:changes|explanation))[.:[]/],
   [/availability/, /^(checks\[\]\.(?:up|steps))[:[]/],
+  [/hosts|request\(\)/, /^((?:.*\.)?services)[:[]/],
+  [/receivers|silence/, /^(matching\.alerts)[:[]/],
+  [/alerts[ /]end/, /^(notified|notifiedOfEnd)[:[]/],
+  [/alerts list/, /^(alerts\[\]\.notifiedOfEnd)[:[]/],
+  [/status\.json/, /^(checks\[\]\.(?:days\[\]\.)?up):/],
   [/webhook/, /^(.*\.acknowledged)[.:]/],
 ];
 
@@ -52,6 +57,8 @@ export class Names {
 
   /** Keeps only the paths of the fields whose contents depend on what the host happens to do. The OpenAPI document has their types. */
   forgetChance(): void {
+    // Only a busy machine gives this field.
+    this.#subjects.get('websocket topk')?.delete('incompleteReason: string');
     for (const [subject, names] of this.#subjects)
       for (const [, field] of BY_CHANCE.filter(
         ([subjects]) => subjects.test(subject) && !subject.startsWith('declared'),

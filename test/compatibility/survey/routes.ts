@@ -19,7 +19,7 @@ const RANGE = 'start=-5m&end=-0s';
 const SELECTION = `metric=${METRIC}&fn=max&${RANGE}&hosts=web-*&labels=region=eu`;
 
 /** `{name=value}` in a path is the parameter `name`. `#` adds a word that tells two calls of one route apart. */
-type Call = (route: string, body?: unknown) => Promise<Record<string, unknown>>;
+export type Call = (route: string, body?: unknown) => Promise<Record<string, unknown>>;
 
 export function caller(server: string, url: string, names: Names): Call {
   return async (route, body) => {
@@ -28,7 +28,7 @@ export function caller(server: string, url: string, names: Names): Call {
       .replace(/=[^}]*\}(?=[/?#]|$)/g, '}')
       .replace(/\?[^#]*/, '')
       .replace('#', ' #')}`;
-    const response = await request(url + target.replace(/\{\w+=([^}]*)\}/, '$1'), method, body);
+    const response = await request(url + target.replace(/\{\w+=([^}]*)\}/g, '$1'), method, body);
     const text = await response.text();
     const isAbsent = response.status === 405 || text.includes('there is nothing at');
     if (isAbsent || (response.status >= 400 && !route.endsWith('#error'))) {
@@ -98,7 +98,7 @@ export async function surveyQueries(call: Call): Promise<void> {
     await call(`POST /prometheus/api/v1/${path}`, new URLSearchParams(query));
   }
   const others = ['label/{name=instance}/values', `metadata?metric=${name}`, 'status/buildinfo', 'rules', 'alerts'];
-  for (const path of [...others, 'status/tsdb?limit=3', 'query?query=(#error'])
+  for (const path of [...others, 'status/tsdb?limit=3', 'targets?state=active&scrapePool=app', 'query?query=(#error'])
     await call(`GET /prometheus/api/v1/${path}`);
 }
 
@@ -185,7 +185,16 @@ export async function surveyDocuments(call: Call, own: string, webhook: string):
 export async function surveyPages(call: Call): Promise<void> {
   for (const page of ['', 'hosts', `hosts/{id=${HOST}}`, 'top', 'alerts', 'cluster', 'inspector', 'login'])
     await call(`GET /${page}`);
-  for (const page of ['compare', 'explore', 'checks', 'dashboards', 'dashboards/{name=filed}'])
+  for (const page of [
+    'compare',
+    'explore',
+    'checks',
+    'dashboards',
+    'dashboards/{name=filed}',
+    'targets',
+    'settings',
+    'login-link',
+  ])
     await call(`GET /${page}`);
   await call('POST /logout', new URLSearchParams());
   await call('GET /download/{processor=none}#error');

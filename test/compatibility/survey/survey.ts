@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
 import { startRedis } from '../../../scenarios/engine/live/redis-server.ts';
+import { GRAFANA_DASHBOARD } from '../../support/grafana-dashboards.ts';
 import { tempDirectory } from '../../support/temp.ts';
 import { json, type Program, runAll, type Server, start } from '../program.ts';
 import { report } from '../report.ts';
@@ -17,13 +18,24 @@ import {
   surveyProtos,
   surveyScenarioFields,
 } from './declared.ts';
+import { withPrometheus } from './moving.ts';
 import { fieldsOf, Names } from './names.ts';
 import * as routes from './routes.ts';
+import * as team from './team-routes.ts';
 import { surveyWebSocket } from './websocket.ts';
 
 const { FIRING, HOST, METRIC } = routes;
 /** Every Linux host has these metrics. */
 const EVERYWHERE = 'system.cpu.*,system.memory.*,system.process.*,system.uptime';
+
+const CHANGES = [
+  routes.surveyChanges,
+  routes.surveyDocuments,
+  team.surveyRouting,
+  team.surveyJobs,
+  team.surveyStatusPages,
+  team.surveyPeople,
+];
 
 export async function survey(checkout: string): Promise<Names> {
   const names = new Names();
@@ -33,17 +45,18 @@ export async function survey(checkout: string): Promise<Names> {
   const address = (offset: number) => `127.0.0.1:${base + offset}`;
   const [agent = '', broker = '', dashboard = '', webhook = ''] = [8, 9, 20, 21].map((at) => `http://${address(at)}`);
 
-  // Stands for a receiver of alerts, and for the target of remote write.
+  // Stands for a receiver of alerts, for the target of remote write, and for an exporter.
   const receiver = createServer((request, response) => {
     void text(request).then((body) => {
       if (request.url === '/alerts') names.add('webhook', fieldsOf(JSON.parse(body)));
-      response.end('{}');
+      response.end(request.url === '/metrics' ? 'orders_total 1\n' : '{}');
     });
   }).listen(base + 21, '127.0.0.1');
   await once(receiver, 'listening');
   const redis = await startRedis();
+  const scrape = { VEDETTE_SCRAPE: `app=${webhook}/metrics`, VEDETTE_SCRAPE_INTERVAL: '1s' };
   const up = start(
-    { checkout, env: { VEDETTE_HOST_ID: HOST, VEDETTE_LABEL: 'region=eu' } },
+    { checkout, env: { VEDETTE_HOST_ID: HOST, VEDETTE_LABEL: 'region=eu', ...scrape } },
     ...['up', '--brokers', '2', '--replicas', '2', '--shards', '1', '--zones', 'a,b', '--data', join(work, 'data')],
     ...['--grpc-base', `${base}`, '--http-base', `${base + 8}`, '--dashboard', address(20), '--quic', `${base + 22}`],
     ...['--storage', redis.url, '--remote-write', `${webhook}/write`, '--allow-faults'],
@@ -71,8 +84,8 @@ export async function survey(checkout: string): Promise<Names> {
       address(1),
       ['old-broker', 'old-dashboard', 'old'].map((hostId) => ({ hostId, ...row })),
     );
-    for (const [server, call] of Object.entries(calls)) await routes.surveyChanges(call, server, webhook);
-    for (const [server, call] of Object.entries(calls)) await routes.surveyDocuments(call, server, webhook);
+    for (const [server, call] of Object.entries(calls))
+      for (const surveySome of CHANGES) await surveySome(call, server, webhook);
     const alertId = await awaitResults(up, broker);
     for (const call of Object.values(calls)) await call('POST /api/v1/alerts/acknowledge', { id: alertId, by: 'ops' });
 
@@ -83,6 +96,7 @@ export async function survey(checkout: string): Promise<Names> {
     for (const url of [broker, dashboard]) await surveyOpenApi(url, names);
     await surveyClient(checkout, dashboard, names);
     await routes.surveyPages(calls.dashboard);
+    await team.surveyMcp(calls.dashboard, dashboard, names);
     for (const path of ['/metrics', '/healthz']) await routes.caller('agent', agent, names)(`GET ${path}`);
     names.add('series of an agent', await routes.seriesNames(broker, HOST, EVERYWHERE));
     await up.until('the broker reports itself', async () => {
@@ -90,6 +104,10 @@ export async function survey(checkout: string): Promise<Names> {
       return true;
     });
     await surveyJsonOutput(client, names, await documentCommands(broker, alertId));
+    await surveyJsonOutput(client, names, await teamCommands(work, broker, webhook));
+    await withPrometheus(work, address(23), address(21), (commands) => surveyJsonOutput(client, names, commands));
+    for (const call of Object.values(calls)) await call('POST /api/v1/alerts/end', { id: await firedId(up, broker) });
+    await surveyJsonOutput(client, names, { 'alerts end': [await firedId(up, broker)] });
     await surveyJsonOutput(client, names, await clientCommands(work, broker));
     endWebSocket();
 
@@ -140,7 +158,7 @@ async function awaitResults(up: Server, broker: string): Promise<string> {
 }
 
 /** The arguments of each command. `#` adds a word that tells two uses of one command apart. */
-type Commands = Record<string, string[]>;
+export type Commands = Record<string, string[]>;
 
 async function documentCommands(broker: string, alertId: string): Promise<Commands> {
   await json(`${broker}/api/v1/dashboards/filed`, 'PUT', routes.DASHBOARD);
@@ -160,6 +178,60 @@ async function documentCommands(broker: string, alertId: string): Promise<Comman
     'top #programs': ['memory', '--programs'],
     'query #promql': ['system_memory_utilization_ratio'],
     'query #range': ['system_memory_utilization_ratio', '--since', '1m', '--step', '1s'],
+  };
+}
+
+/** Adds a rule of its own for an alert, because the caller ends that one. */
+async function firedId(up: Server, broker: string): Promise<string> {
+  const name = `ended-${Date.now()}`;
+  await json(`${broker}/api/v1/alerts/rules/${name}`, 'PUT', FIRING);
+  let id: string | undefined;
+  await up.until(`${name} fires`, async () => {
+    const { alerts } = await json<{ alerts: { id: string; rule: string; state: string }[] }>(`${broker}/api/v1/alerts`);
+    id = alerts.find(({ rule, state }) => rule === name && state === 'firing')?.id;
+    return id !== undefined;
+  });
+  return id ?? '';
+}
+
+async function teamCommands(work: string, broker: string, webhook: string): Promise<Commands> {
+  const grafana = join(work, 'grafana.json');
+  const secret = join(work, 'secret');
+  writeFileSync(secret, 'not-a-secret');
+  writeFileSync(grafana, JSON.stringify(GRAFANA_DASHBOARD));
+  await json(`${broker}/api/v1/status-pages/filed`, 'PUT', { checks: { Site: 'site' } });
+  const note = await json<{ id: string }>(`${broker}/api/v1/status-pages/filed/notes`, 'POST', { text: 'slow' });
+  return {
+    'checks add #cron': ['nightly', '--cron', '@daily'],
+    'checks pause': ['nightly'],
+    'checks resume': ['nightly'],
+    'checks url': ['nightly'],
+    'checks replace-url': ['nightly'],
+    'checks export': [],
+    'alerts export': [],
+    'dashboards check': [grafana],
+    'status-pages add': ['shop', 'Site=site', '--title', 'Shop'],
+    'status-pages note': ['shop', 'new disks', '--maintenance'],
+    'status-pages end-note': ['filed', note.id],
+    'status-pages list': [],
+    'status-pages export': [],
+    'status-pages delete-note': ['filed', note.id],
+    'status-pages delete': ['filed'],
+    'sign-on provider': [
+      '--issuer',
+      webhook,
+      '--client-id',
+      'vedette',
+      '--client-secret-file',
+      secret,
+      '--group',
+      'ops=operator',
+    ],
+    'sign-on proxy': ['--group', 'ops=operator'],
+    'sign-on list': [],
+    'sign-on delete': ['provider'],
+    'tokens create #expires': ['--role', 'operator', '--expires', '1d'],
+    'cluster accept-loss': ['broker-1'],
   };
 }
 
