@@ -12,6 +12,7 @@ import type { Random } from '../../../src/streams/random.ts';
 import { repeat } from '../../../src/streams/repeat.ts';
 import { sleep } from '../../../src/streams/sleep.ts';
 import { pick } from '../draw.ts';
+import type { Scenario } from '../format/scenario.ts';
 import { encodeWrite } from '../run/exporters.ts';
 import { type Finding, inWords, met, missed } from '../run/facts.ts';
 import type { Stage } from '../run/stage.ts';
@@ -107,7 +108,7 @@ async function askAlerts({ brokers, fetchJson }: Stage) {
 }
 
 /** Resolves when the alerts fire. @throws VedetteError if the cluster refuses a rule. */
-export async function startLastingProblem(stage: Stage, random: Random): Promise<LastingProblem> {
+export async function startLastingProblem(stage: Stage, { steps }: Scenario, random: Random): Promise<LastingProblem> {
   const { target, clock } = startTarget(stage);
   const documents = [
     [`/api/v1/recording-rules/${RECORDED.name}`, RECORDED.rule] as const,
@@ -157,12 +158,18 @@ export async function startLastingProblem(stage: Stage, random: Random): Promise
     async finish() {
       await outage;
       await sleep(clock, RANGE_MS);
-      await expectFiring(Object.keys(RULES).length + 1, 'missing alert');
-      target.isTroubled = false;
-      await expectFiring(1, 'lasting alert');
+      // A clock that has jumped stays wrong. Then its broker finds no current samples, and no alert can change.
+      if (steps.some((step) => step.fault === 'clock' && Math.abs(step.jumpMs) >= RANGE_MS)) await look();
+      else {
+        await expectFiring(Object.keys(RULES).length + 1, 'missing alert');
+        target.isTroubled = false;
+        await expectFiring(1, 'lasting alert');
+      }
       clock.revoke();
       for (const [path] of documents) await change('DELETE', path).catch(() => null);
-      return wrong === null ? met('the alerts of a lasting problem fired once, and ended with it') : missed(wrong);
+      return wrong === null
+        ? met('the alerts of a lasting problem fired once, and none ended before it')
+        : missed(wrong);
     },
     stop: () => clock.revoke(),
   };

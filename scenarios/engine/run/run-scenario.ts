@@ -100,7 +100,9 @@ async function startObservers(
   { stops }: Running,
 ) {
   const expects = (name: ExpectationName) => isExpected(scenario, name);
-  const problem = expects('alerts-match-model') ? await startLastingProblem(stage, random.fork('problem')) : null;
+  const problem = expects('alerts-match-model')
+    ? await startLastingProblem(stage, scenario, random.fork('problem'))
+    : null;
   const reader = expects('linearizable') ? startReader(stage, hosts, random.fork('reader')) : null;
   const rowWatcher = expects('no-gap') ? startRowWatcher(stage, 'every') : null;
   const cluster = NEED_CLUSTER_WATCH.some(expects) ? watchCluster(stage, scenario.cluster.replicas) : null;

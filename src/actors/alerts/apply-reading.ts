@@ -68,7 +68,7 @@ function* apply(ports: ApplyPorts, rule: Rule, reading: Reading, confirmed: Read
   const alertOf = (subject: string) => ports.alertOf(alertKey({ rule: rule.name, subject }));
   const claims: Claims = { ends: [], firing: [], refused: 0 };
   const found = new Set<string>();
-  const observe = (alert: WatchedAlert) => noteObserved(alert, at, () => ports.intervalOf(rule));
+  const observe = (alert: WatchedAlert) => noteObserved(alert, at, ports.intervalOf(rule));
 
   function sendOver(watched: WatchedAlert, type: 'normal' | 'gone', finding?: Finding): void {
     observe(watched);

@@ -26,6 +26,7 @@ import { limits } from '../../core/limits.ts';
 import { sameLabels } from '../../core/names.ts';
 import { createSpareRoom, type TokenHosts, withSpare } from '../../core/spare-room.ts';
 import { each } from '../../core/work.ts';
+import type { AlertPhase } from '../../machines/alert.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { forEachConcurrently } from '../../streams/concurrency.ts';
 import type { Inspector } from '../../streams/inspector.ts';
@@ -60,6 +61,8 @@ export interface EvaluatorPorts {
 }
 
 const { readConcurrency, everyMs, activeMax, entryLengthMax, prometheus } = limits.alerts;
+
+const stateOf = (phase: AlertPhase): Alert['state'] => (phase === 'inactive' ? 'ended' : phase);
 
 const differs = (before: Alert, now: Alert): boolean =>
   before.state !== now.state ||
@@ -200,13 +203,13 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
       const at = clock.monotonic();
       if (watched.get(alertKey(alert.facts)) !== alert) return;
       const before = recorded().get(alertKey(alert.facts));
-      if (rules.get(alert.facts.rule)?.off !== false || isEndedByPerson(alert, before))
-        machine.send({ type: 'gone', at });
+      const rule = rules.get(alert.facts.rule);
+      if (rule?.off !== false || isEndedByPerson(alert, before)) machine.send({ type: 'gone', at });
+      else settleTimes(alert, clock, schedule.intervalOf(rule));
       machine.send({ type: router.isSilenced(alert.facts, before) ? 'silenced' : 'unsilenced', at });
-      const facts = settleTimes(alert, clock);
+      const { facts } = alert;
       if (before?.acknowledged && before.beganMs === facts.beganMs) machine.send({ type: 'acknowledged', at });
-      const phase = phaseOfAlert(alert);
-      const state = phase === 'inactive' ? 'ended' : phase;
+      const state = stateOf(phaseOfAlert(alert));
       if (state === 'ended' && before === undefined) return forget(alert);
       isAnyWaiting ||= isWaiting(state);
       const change: Alert = {

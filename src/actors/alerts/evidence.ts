@@ -136,7 +136,7 @@ async function findSources(ports: EvidencePorts, batch: Batch<EndClaim>): Promis
       instances: instancesOf({ ...batch, claims }),
       endMs: Math.floor(seenMs - input.offsetMs),
       stepMs: 0,
-      spanMs: input.rangeMs + input.lookbackMs + rowsLateMs,
+      spanMs: input.rangeMs + input.lookbackMs + input.staleMs + rowsLateMs,
     };
     const { sources, complete } = await sourcesOf(ports, batch, scope);
     const found = tieTo(batch, sources, ({ labels }) => labels);

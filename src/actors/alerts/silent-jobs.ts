@@ -29,11 +29,23 @@ export interface Jobs {
   readonly silent: ReadonlyMap<string, SilentJob>;
 }
 
-const { silentMs, togetherMs, beginsWithinMs } = limits.jobs;
+const { quietMs, silentMs, togetherMs, beginsWithinMs } = limits.jobs;
 const NAMED_MAX = 10;
 
 export const hasAgent = ({ labels }: HostAnswer): boolean => Object.keys(labels).length > 0;
 export const isReporting = ({ state }: HostJob): boolean => state === 'reporting';
+
+/**
+ * For each job that goes on, the time at which its youngest instance was first seen. The very young do not count: after a long outage, all
+ * instances return as new ones, one after the other.
+ */
+export function goingOn(hosts: Iterable<HostAnswer>, now: Millis): Map<string, Millis> {
+  const youngest = new Map<string, Millis>();
+  for (const { jobs, firstSeen } of hosts)
+    for (const name of now - firstSeen < quietMs ? [] : jobs.filter(isReporting).map(jobName))
+      youngest.set(name, Math.max(firstSeen, youngest.get(name) ?? 0));
+  return youngest;
+}
 
 /** An agent that is away has its own alert, and one that is back needs a moment. So does a single machine that is silent altogether. */
 function isHostToBlame(members: readonly Member[], now: Millis): boolean {

@@ -8,7 +8,7 @@ import { limits } from '../../core/limits.ts';
 import type { Labels } from '../../core/promql/samples.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import type { HostList } from './host-list.ts';
-import { hasAgent, isReporting } from './silent-jobs.ts';
+import { goingOn, hasAgent, isReporting } from './silent-jobs.ts';
 import { jobTracksOf, type Scope, type Source, type TrackPorts, upTracksOf } from './source-tracks.ts';
 
 export interface SourceStates {
@@ -35,15 +35,6 @@ function byInstance(tracks: readonly Track[]): Map<string, Track[]> {
   return found;
 }
 
-/** For each job that reports, the time at which its youngest instance was first seen. */
-function youngestOf(hosts: Iterable<HostAnswer>): Map<string, Millis> {
-  const youngest = new Map<string, Millis>();
-  for (const { jobs, firstSeen } of hosts)
-    for (const name of jobs.filter(isReporting).map(jobName))
-      youngest.set(name, Math.max(firstSeen, youngest.get(name) ?? 0));
-  return youngest;
-}
-
 /** The figures that are derived for a host without an agent have no job. They may come from any. */
 function ofSource(source: Labels, host: HostAnswer | undefined, tracks: readonly Track[] = []): Track[] {
   const isAnyJob = source['job'] === undefined && host !== undefined && !hasAgent(host);
@@ -65,7 +56,7 @@ export function createSourceStates(
   const instances = [...new Set(sources.map(({ labels }) => instanceOf(labels)))].filter((name) => name !== '');
   const scope = scopeOf(instances, rhythmMs + 2 * slowestMs);
   const deleted = once(() => list.deletedOf(instances.map(hostIdFrom).filter((id) => !list.hosts().has(id))));
-  const youngest = once(() => youngestOf(list.hosts().values()));
+  const youngest = once(() => goingOn(list.hosts().values(), ports.clock.now()));
   const ups = once(() => upTracksOf(ports, scope).then(byInstance));
   const parts = new Map<number, Promise<Map<string, Track[]>>>();
 

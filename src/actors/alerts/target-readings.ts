@@ -16,7 +16,7 @@ import type { Clock } from '../../streams/clock.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import type { HostList } from './host-list.ts';
 import type { Reading } from './readings.ts';
-import { hasAgent, isReporting, type Jobs, jobsOf, silentReading } from './silent-jobs.ts';
+import { goingOn, hasAgent, isReporting, type Jobs, jobsOf, silentReading } from './silent-jobs.ts';
 
 export interface TargetReadingsPorts {
   readonly clock: Clock;
@@ -54,11 +54,11 @@ const awaitsSecondReport = (host: HostAnswer, now: Millis): boolean =>
 async function goneTargets(
   ports: TargetReadingsPorts,
   list: HostList,
-  { reporting }: Jobs,
   { name }: Rule,
   unlisted: readonly string[],
 ): Promise<ReadonlySet<string>> {
   if (unlisted.length === 0 || !list.isComplete()) return new Set();
+  const reporting = goingOn(list.hosts().values(), ports.clock.now());
   const isJobSilent = (alert: Alert) => alert.rule === name && jobsOfAlert(alert).some((job) => !reporting.has(job));
   const silent = new Set([...ports.alerts().active.values()].filter(isJobSilent).map(({ host }) => host));
   const deleted = await list.deletedOf(unlisted.filter((id) => silent.has(id)));
@@ -151,7 +151,7 @@ export function createTargetReadings(ports: TargetReadingsPorts, list: HostList)
       );
     }
     const unlisted = [...alerted].filter((id) => !hosts.has(id));
-    const gone = await goneTargets(ports, list, jobs(), rule, unlisted);
+    const gone = await goneTargets(ports, list, rule, unlisted);
     return { values, series, labels, isGone: (id) => (hosts.has(id) ? !undecided.has(id) : gone.has(id)) };
   }
 

@@ -54,22 +54,28 @@ export const isWaiting = (state: string | undefined): boolean => state === 'pend
 /** The observed time in such a state. */
 export const heldMs = ({ machine }: WatchedAlert, at: Millis): Millis => at - machine.snapshot.context.since;
 
-/** Call this when the rule has an answer about the alert. The time since the last one counts only if no evaluation is missing in it. */
-export function noteObserved(alert: WatchedAlert, at: Millis, intervalMs: () => Millis): void {
-  const sinceLastMs = at - alert.observedAt;
-  alert.observedAt = at;
-  if (!isWaiting(phaseOfAlert(alert))) return;
-  const lateMs = sinceLastMs - intervalMs();
-  if (lateMs > (alert.isMissed ? 0 : limits.alerts.rowsLateMs))
-    alert.machine.send({ type: 'unobserved', at, ms: lateMs });
+/** The time since the rule's last answer about the alert counts only if no evaluation is missing in it. */
+function unobservedMs({ observedAt, isMissed }: WatchedAlert, at: Millis, intervalMs: Millis): Millis {
+  const lateMs = at - observedAt - intervalMs;
+  return lateMs > (isMissed ? 0 : limits.alerts.rowsLateMs) ? lateMs : 0;
 }
 
-/** Returns the facts to record. A new leader reads the observed time from `sinceMs`, so that moves after a gap, or with the clock. */
-export function settleTimes(alert: WatchedAlert, clock: Clock): Facts {
-  const sinceMs = Math.round(clock.now() - heldMs(alert, clock.monotonic()));
-  if (isWaiting(phaseOfAlert(alert)) && Math.abs(sinceMs - alert.facts.sinceMs) > limits.alerts.everyMs / 2)
-    alert.facts = { ...alert.facts, sinceMs };
-  return alert.facts;
+/** Call this when the rule has an answer about the alert. @param intervalMs that of the rule. */
+export function noteObserved(alert: WatchedAlert, at: Millis, intervalMs: Millis): void {
+  const ms = isWaiting(phaseOfAlert(alert)) ? unobservedMs(alert, at, intervalMs) : 0;
+  alert.observedAt = at;
+  if (ms > 0) alert.machine.send({ type: 'unobserved', at, ms });
+}
+
+/** Call this before the alert is recorded. A new leader reads the observed time from `sinceMs`, so that moves in a gap, or with the clock. */
+export function settleTimes(alert: WatchedAlert, clock: Clock, intervalMs: Millis): void {
+  if (!isWaiting(phaseOfAlert(alert))) return;
+  const at = clock.monotonic();
+  const gapMs = unobservedMs(alert, at, intervalMs);
+  // Otherwise it would be recorded again and again for as long as its host is away.
+  if (gapMs > limits.alerts.unobservedMaxMs) return alert.machine.send({ type: 'near', at });
+  const sinceMs = Math.round(clock.now() - heldMs(alert, at) + gapMs);
+  if (Math.abs(sinceMs - alert.facts.sinceMs) > limits.alerts.everyMs) alert.facts = { ...alert.facts, sinceMs };
 }
 
 const NEW = { firedMs: 0, value: 0, text: '', labels: {}, host: '', severity: DEFAULT_SEVERITY, annotations: {} };
@@ -82,8 +88,8 @@ export function watchAlert(
 ): WatchedAlert {
   const now = clock.now();
   const { beganMs, sinceMs: enteredMs } = before ?? { beganMs: now, sinceMs: now };
-  const unobservedMs = isWaiting(before?.state) ? Math.max(0, now - Math.max(enteredMs, recordedMs())) : 0;
-  const sinceMs = enteredMs + unobservedMs;
+  const lostMs = isWaiting(before?.state) ? Math.max(0, now - Math.max(enteredMs, recordedMs())) : 0;
+  const sinceMs = enteredMs + lostMs;
   const { firedMs, value, text, labels, host, severity, annotations } = before ?? NEW;
   let phase: AlertPhase = before === null || before.state === 'ended' ? 'inactive' : before.state;
   const alert: WatchedAlert = {

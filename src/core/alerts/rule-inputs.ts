@@ -16,6 +16,8 @@ interface Reach {
   /** The result depends on the samples of this much time. */
   readonly rangeMs: Millis;
   readonly offsetMs: Millis;
+  /** If recording rules stop, their last results count for this much longer. */
+  readonly staleMs: Millis;
   /** True if a series affects only the results that have its value of this label. */
   readonly isTied: (label: string) => boolean;
   /** The recording rules whose results lie between the series and the alert rule. */
@@ -34,7 +36,7 @@ export interface RuleInput extends Reach {
 }
 
 const { inputsMax } = limits.alerts.evidence;
-const DIRECT: Reach = { rangeMs: 0, offsetMs: 0, isTied: () => true, through: [], needsAllSamples: false };
+const DIRECT: Reach = { rangeMs: 0, offsetMs: 0, staleMs: 0, isTied: () => true, through: [], needsAllSamples: false };
 const parsed = new WeakMap<object, { readonly expr: Expr | null }>();
 
 /** The age that the latest result of a recording rule may have. */
@@ -100,6 +102,7 @@ export function inputsOf(rule: Rule, recordersOf: (metric: string) => readonly R
         ...tiedOnlyBy(reach, (label) => !Object.hasOwn(recorder.labels, label)),
         rangeMs: reach.rangeMs + lagOf(recorder),
         offsetMs: reach.offsetMs + (recorder.prometheus?.queryOffsetMs ?? 0),
+        staleMs: reach.staleMs + lookbackMs,
         through: [...reach.through, recorder],
       });
   }

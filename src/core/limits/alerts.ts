@@ -41,6 +41,8 @@ export const alerts = {
   rowsLateMs: 15_000,
   /** Lasting trouble of the brokers puts off an alert about missing rows by at most this time (actors/alerts/excuses.ts). */
   excusedMaxMs: 5 * 60 * 1000,
+  /** If a rule has no answer about an alert for this time, the wait for its `for` begins anew. */
+  unobservedMaxMs: 10 * 60 * 1000,
   /** The search for gaps in the samples of a rule, before an alert fires or ends (actors/alerts/evidence.ts). */
   evidence: {
     /** The selectors of a rule and of its recording rules. Further ones are not searched. */
