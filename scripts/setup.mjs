@@ -180,6 +180,23 @@ function compile(config) {
   return outcome(run(process.execPath, [join(root, 'node_modules/typescript/bin/tsc'), '-p', config]));
 }
 
+/** The tests get their own copy of the sources, because they also import files of the pages. Links lead to what is not compiled. */
+function tests() {
+  fs.mkdirSync(join(root, 'dist/tests'), { recursive: true });
+  for (const name of ['gen', 'bundle']) {
+    fs.rmSync(join(root, 'dist/tests', name), { force: true });
+    fs.symlinkSync('../' + name, join(root, 'dist/tests', name));
+  }
+  return compile('tsconfig.test.json');
+}
+
+/** Only `npm test` needs this step. */
+export function compileTests() {
+  const sources = ['src', 'scenarios', 'bench', 'test', 'web/src', 'lab', 'scripts', 'package-lock.json'];
+  const settings = ['tsconfig.json', 'tsconfig.build.json', 'tsconfig.test.json'];
+  withLock(() => step('tests', 'compiling the tests', sources.concat(settings), ['dist/tests/test'], tests));
+}
+
 function pages() {
   const vite = join(root, 'node_modules/vite/bin/vite.js');
   return outcome(run(process.execPath, [vite, 'build', '--config', 'web/vite.config.ts', '--logLevel', 'warn']));

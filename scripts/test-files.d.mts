@@ -3,8 +3,10 @@ export interface TestFile {
   readonly level: 'quick' | 'full' | 'slow';
   readonly needs: readonly string[];
   readonly watchdogSeconds: number;
+  readonly isCompiled: boolean;
   readonly mayRetry: boolean;
 }
 
 export function optionOf(args: readonly string[], name: string): string | undefined;
 export function chooseTests(root: string, directory: string, args: readonly string[]): TestFile[];
+export function leftOutTests(root: string, directory: string, args: readonly string[]): TestFile[];

@@ -8,9 +8,14 @@ import { join, relative } from 'path';
 const LEVELS = ['quick', 'full', 'slow'];
 const DEFAULT_LEVELS = ['quick', 'full'];
 const WATCHDOG_SECONDS = 60;
-/** A simulation gives the same result in each run, so a failure by chance is a bug. The same goes for the data of a release. */
-const NEVER_RETRIED = /^test\/(?:sim\/|compatibility\/|unit\/raft-)/;
-const IMPORTS_SIMULATOR = /scenarios\/engine\/(?:sim|world)\//;
+/** The programs in `needs` that are neither a browser nor a server. */
+const PLAIN_COMMANDS = ['curl', 'fish', 'ip', 'ping', 'promtool', 'zsh'];
+
+/** Only a browser or somebody else's server may fail by chance. Elsewhere, a second run would hide a race of ours. */
+function dependsOnOthers(file, needs) {
+  const usesRegistry = file.startsWith('test/install/');
+  return usesRegistry || needs.some((name) => !PLAIN_COMMANDS.includes(name));
+}
 
 function readTestFile(root, path) {
   const text = readFileSync(path, 'utf8');
@@ -21,15 +26,19 @@ function readTestFile(root, path) {
     if (!form.test(found[1])) throw new Error(file + ': "' + found[0] + '" is no mark; write ' + right);
     return found[1];
   };
-  const needs = mark('needs', /\S/, 'the names of programs');
+  const needs = (mark('needs', /\S/, 'the names of programs') || '').split(/\s+/).filter(Boolean);
+  const level = mark('level', /^(?:full|slow)$/, 'full or slow') || 'quick';
+  if (needs.length > 0 && level !== 'slow')
+    throw new Error(file + ' needs ' + needs.join(', ') + ', but `npm test` installs nothing; write "// level: slow"');
   const watchdog = mark('watchdog', /^\d+s$/, 'seconds, such as 180s');
   const isNeverRetried = mark('retry', /^never$/, 'never') !== undefined;
   return {
     path,
-    level: mark('level', /^(?:full|slow)$/, 'full or slow') || 'quick',
-    needs: needs === undefined ? [] : needs.trim().split(/\s+/),
+    level,
+    needs,
     watchdogSeconds: watchdog === undefined ? WATCHDOG_SECONDS : parseInt(watchdog, 10),
-    mayRetry: !isNeverRetried && !NEVER_RETRIED.test(file) && !IMPORTS_SIMULATOR.test(text),
+    isCompiled: mark('compile', /^never$/, 'never') === undefined,
+    mayRetry: !isNeverRetried && dependsOnOthers(file, needs),
   };
 }
 
@@ -40,14 +49,14 @@ export function optionOf(args, name) {
 }
 
 /**
- * Words select the files whose path contains one of them. `--level=quick,slow` selects levels. Without it, slow files are left out, unless a
+ * Words select the files whose path contains one of them. `--level=quick,slow` or `--level=all` selects levels. Without it, slow files are left out, unless a
  * word matches only such files.
  */
 export function chooseTests(root, directory, args) {
   const asked = optionOf(args, 'level');
-  const levels = asked === undefined ? DEFAULT_LEVELS : asked.split(',');
+  const levels = asked === undefined ? DEFAULT_LEVELS : asked === 'all' ? LEVELS : asked.split(',');
   if (levels.some((level) => !LEVELS.includes(level)))
-    throw new Error('--level=' + asked + ': the levels are ' + LEVELS.join(', '));
+    throw new Error('--level=' + asked + ': the levels are ' + LEVELS.join(', ') + ', or all');
   const files = readdirSync(directory, { recursive: true })
     .filter((name) => name.endsWith('.test.ts'))
     .map((name) => readTestFile(root, join(directory, name)));
@@ -59,4 +68,11 @@ export function chooseTests(root, directory, args) {
     return asked === undefined && !matches.some(isInLevels) ? matches : matches.filter(isInLevels);
   });
   return Array.from(new Set(chosen));
+}
+
+/** Returns the files that match the words, but that `chooseTests` leaves out because of their level. */
+export function leftOutTests(root, directory, args) {
+  const chosen = new Set(chooseTests(root, directory, args).map((file) => file.path));
+  const words = args.filter((arg) => !arg.startsWith('--'));
+  return chooseTests(root, directory, words.concat('--level=all')).filter((file) => !chosen.has(file.path));
 }

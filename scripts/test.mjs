@@ -1,13 +1,13 @@
 // `npm test`: sets up what is missing, and runs the tests with test/run.ts, which explains the arguments. Must run on old versions of
 // Node, like setup.mjs.
 //
-// A test file lists the programs that it needs in a comment: `// needs: chromium redis-server`. They are installed if they are missing.
-import './setup.mjs';
+// A slow test file lists the programs that it needs in a comment: `// needs: chromium redis-server`. They are installed if they are missing.
 import { spawn, spawnSync } from 'child_process';
 import { accessSync, constants } from 'fs';
 import { delimiter, dirname, join } from 'path';
 import { fileURLToPath } from 'url';
 import { provideKubernetes } from './kubernetes-programs.mjs';
+import { compileTests } from './setup.mjs';
 import { chooseTests } from './test-files.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -121,6 +121,7 @@ if (needed.delete('kubernetes')) process.env.VEDETTE_KUBERNETES = provideKuberne
 const missing = Array.from(needed).filter((name) => !locate(name));
 if (missing.length > 0) install(missing);
 
+compileTests();
 const runner = spawn(process.execPath, ['--import', 'tsx', join(root, 'test/run.ts')].concat(words), {
   cwd: root,
   stdio: ['ignore', 'inherit', 'inherit'],

@@ -1,4 +1,4 @@
-// Runs the test files, two at a time. Each has its own process, so a file that hangs, leaks or crashes does not affect the others.
+// Runs the test files, one on each core. Each has its own process, so a file that hangs, leaks or crashes does not affect the others.
 //
 //   - A file fails if it has no tests, skips tests, or runs only some of them.
 //   - The timeout of a file is 60 s, unless it has a line such as `// watchdog: 180s`. After the timeout, it prints what keeps it open, and is
@@ -7,18 +7,26 @@
 //
 // Words and `--level` select the files (scripts/test-files.mjs). `--in=DIR` takes them from DIR instead of test/. With `--retry`, a file that
 // has failed runs once more at the end, alone, unless its marks forbid it. If it passes then, it counts as passed, and is named as flaky.
+// `--jobs=N` runs N files at a time. The files are compiled (`compileTests` in scripts/setup.mjs), unless a mark, `--in` or coverage forbids it.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { availableParallelism, totalmem } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { chooseTests, optionOf, type TestFile } from '../scripts/test-files.mjs';
+import { chooseTests, leftOutTests, optionOf, type TestFile } from '../scripts/test-files.mjs';
+import { mapStackToSources } from '../src/actors/stores/source-maps.ts';
+import { describeLeftOut } from './runner/left-out.ts';
+import { longestFirst, saveSeconds } from './runner/seconds.ts';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const args = process.argv.slice(2);
 const directory = resolve(optionOf(args, 'in') ?? join(root, 'test'));
-const AT_ONCE = 2;
+const hasCoverage = process.env['NODE_V8_COVERAGE'] !== undefined;
+const mayCompile = optionOf(args, 'in') === undefined && !hasCoverage;
+/** A file may start a whole cluster. */
+const BYTES_PER_JOB = 2 ** 30;
 /** With coverage, everything takes longer. */
-const SLOWDOWN = process.env['NODE_V8_COVERAGE'] === undefined ? 1 : 3;
+const SLOWDOWN = hasCoverage ? 3 : 1;
 /** The time to print what is open, before the process is killed. */
 const KILL_DELAY_MS = 1_000;
 /** Children of a process may keep its output open after it has exited. The runner does not wait for them. */
@@ -64,18 +72,29 @@ function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals): void {
   }
 }
 
-function runProcess(file: TestFile): Promise<End> {
+function countJobs(): number {
+  const asked = optionOf(args, 'jobs');
+  if (asked === undefined) return Math.min(availableParallelism(), Math.ceil(totalmem() / BYTES_PER_JOB));
+  if (!/^[1-9]\d*$/.test(asked)) throw new Error(`--jobs=${asked}: write a number of files, such as --jobs=2`);
+  return Number(asked);
+}
+
+/** Node.js would read the source map of every module at the start. `report` reads those of a failure. */
+function nodeArguments(file: TestFile): string[] {
   const openHandles = join(root, 'test/support/open-handles.ts');
-  const child = spawn(
-    process.execPath,
-    ['--enable-source-maps', '--import', 'tsx', '--import', openHandles, file.path],
-    {
-      cwd: root,
-      stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, FORCE_COLOR: '0' },
-      detached: true,
-    },
-  );
+  if (!mayCompile || !file.isCompiled)
+    return ['--enable-source-maps', '--import', 'tsx', '--import', openHandles, file.path];
+  const compiled = (source: string) => join(root, 'dist/tests', relative(root, source).replace(/\.ts$/, '.js'));
+  return ['--import', compiled(openHandles), compiled(file.path)];
+}
+
+function runProcess(file: TestFile): Promise<End> {
+  const child = spawn(process.execPath, nodeArguments(file), {
+    cwd: root,
+    stdio: ['ignore', 'pipe', 'pipe'],
+    env: { ...process.env, FORCE_COLOR: '0' },
+    detached: true,
+  });
   running.add(child);
   let output = '';
   let hung = false;
@@ -153,13 +172,10 @@ function report(file: TestFile, { passed, failed, seconds, output }: Result): vo
   process.stdout.write(`${mark} ${name} ${String(passed).padStart(4)} passed${failures}  ${seconds.toFixed(1)} s\n`);
   // Also show other output of the tests, such as seeds and rates.
   for (const line of output.split('\n')) if (/^(seed|# )/.test(line)) process.stdout.write(`    ${line}\n`);
-  if (failed > 0) process.stdout.write(`${output}\n`);
+  if (failed > 0) process.stdout.write(`${mapStackToSources(output)}\n`);
 }
 
-// Long files start first, so that none runs alone at the end.
-const files = chooseTests(root, directory, args).sort(
-  (a, b) => b.watchdogSeconds - a.watchdogSeconds || (a.path < b.path ? -1 : 1),
-);
+const files = longestFirst(chooseTests(root, directory, args));
 const results = new Map<TestFile, Result>();
 const hasFailed = (file: TestFile): boolean => results.get(file)?.failed !== 0;
 
@@ -180,11 +196,13 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     process.exit(130);
   });
 }
-await runAll([...files], AT_ONCE);
+await runAll([...files], countJobs());
 const retried = args.includes('--retry') ? files.filter((file) => hasFailed(file) && file.mayRetry) : [];
 if (retried.length > 0) process.stdout.write(`once more, alone: ${retried.map(nameOf).join(' ')}\n`);
 await runAll([...retried], 1);
+if (mayCompile) saveSeconds([...results].map(([file, { seconds }]) => [file.path, seconds]));
 
+process.stdout.write(describeLeftOut(leftOutTests(root, directory, args).map(nameOf), args));
 for (const file of retried) if (!hasFailed(file)) process.stdout.write(`flaky: ${nameOf(file)}\n`);
 for (const file of files.filter(hasFailed)) process.stdout.write(`failed: ${nameOf(file)}\n`);
 if (files.length === 0) process.stdout.write(`no test file matches ${args.join(' ')}\n`);

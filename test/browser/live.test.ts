@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // retry: never
 // watchdog: 240s
 // needs: chromium
@@ -14,6 +14,7 @@ import * as assert from 'uvu/assert';
 import { suite } from 'uvu';
 import type { Browser, Page } from 'playwright-core';
 import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
+import { packageRoot } from '../../src/actors/stores/package-root.ts';
 import { openQueue } from '../../src/actors/stores/queue.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
 import { limits } from '../../src/core/limits.ts';
@@ -132,7 +133,7 @@ async function assertNoRowIsMissing(cluster: ClusterProcess, host: string): Prom
 }
 
 test.before(async (context) => {
-  const recorder = fileURLToPath(new URL('../support/record-queue.cjs', import.meta.url));
+  const recorder = fileURLToPath(new URL('test/support/record-queue.cjs', packageRoot));
   context.cluster = await startCluster(
     [],
     ['env', `NODE_OPTIONS=--require ${JSON.stringify(recorder)}`, process.execPath, program],

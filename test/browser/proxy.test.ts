@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 180s
 // needs: chromium nginx
 /// <reference lib="dom" />

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 240s
 // needs: chromium
 /// <reference lib="dom" />

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 360s
 // needs: chromium nginx
 // People log in at oidc-provider, and by the headers of nginx. There are three brokers, and two dashboards under /vedette.

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // needs: chromium
 // watchdog: 180s
 // Chromium and a check ask the same sloppy servers. The check is up if Chromium loads the page and shows its text.

@@ -1,5 +1,6 @@
 // Upgrades a broker while its alerts fire. Each release wrote its files (record-alerts.ts).
 // level: full
+// compile: never
 // watchdog: 120s
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

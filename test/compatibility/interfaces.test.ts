@@ -1,6 +1,7 @@
 // A program that was written against a release keeps working: every name in the release's list still exists (docs/compatibility.md).
 // needs: redis-server prometheus
-// level: full
+// level: slow
+// retry: never
 // watchdog: 300s
 import { strict as assert } from 'node:assert';
 import { readFileSync } from 'node:fs';

@@ -4,9 +4,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { packageRoot } from '../../src/actors/stores/package-root.ts';
 import { until } from '../support/until.ts';
 
-export const HERE = fileURLToPath(new URL('.', import.meta.url));
+export const HERE = fileURLToPath(new URL('test/compatibility/', packageRoot));
 export const THIS_CHECKOUT = join(HERE, '../..');
 /** Each release has a folder that is named after its version. */
 export const RELEASES = readdirSync(HERE).filter((name) => /^\d+\.\d+\.\d+$/.test(name));

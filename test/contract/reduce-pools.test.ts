@@ -1,4 +1,5 @@
 // level: full
+import { extname } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createInlinePool } from '../../src/actors/compute/reduce-pool.ts';
@@ -11,7 +12,7 @@ import { until } from '../support/until.ts';
 import obeying, { EXITS, WAITS } from '../support/reduce-worker.ts';
 import { emptyJob, reducePoolContract } from './reduce-pool-contract.ts';
 
-const worker = new URL('../support/reduce-worker.ts', import.meta.url);
+const worker = new URL(`../support/reduce-worker${extname(import.meta.url)}`, import.meta.url);
 
 reducePoolContract(
   'inline',

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // needs: redis-server
 import { createRealClock } from '../../src/streams/real-clock.ts';
 import { createMemoryRowStore } from '../../scenarios/engine/world/memory-row-store.ts';

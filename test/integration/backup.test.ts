@@ -1,5 +1,4 @@
 // level: full
-// retry: never
 // watchdog: 150s
 // Running brokers are saved, and restored at another address.
 import { createHash } from 'node:crypto';

@@ -1,4 +1,3 @@
-// retry: never
 // level: slow
 // watchdog: 240s
 // An agent and a single broker start on a real disk that is full, has no inodes, or is read-only. The disk is a tmpfs in a mount namespace

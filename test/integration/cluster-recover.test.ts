@@ -1,4 +1,3 @@
-// retry: never
 // level: slow
 // watchdog: 150s
 // `vedette cluster recover` after two of three brokers and their disks are lost permanently.

@@ -1,4 +1,3 @@
-// retry: never
 // level: slow
 // History files on a real disk: crashes at any moment, retention, SQL.
 // watchdog: 180s

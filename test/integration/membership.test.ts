@@ -1,4 +1,3 @@
-// retry: never
 // level: slow
 // watchdog: 150s
 // Changes of the members, with real processes: a fourth broker joins, and one of the first three is removed. Rows can be read all the time.

@@ -1,4 +1,3 @@
-// retry: never
 // level: full
 // watchdog: 180s
 // A real broker loses its newest history files, and an admin accepts the loss.

@@ -1,4 +1,3 @@
-// retry: never
 // level: slow
 // watchdog: 300s
 // The recipe of docs/install.md: one server grows to three. The services are real processes, started by this test instead of systemd.

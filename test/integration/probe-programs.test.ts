@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // needs: ping gnutls-serv
 // Checks that involve other programs: the host's ping, and a server with another library for TLS.
 import { strict as assert } from 'node:assert';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // The user and the database of a real Redis.
 // needs: redis-server
 import { suite } from 'uvu';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 180s
 // needs: prometheus
 // Two real agents share the targets of one prometheus.yml, beside a real Prometheus with the same file. A proxy plays the targets.

@@ -1,6 +1,6 @@
 // Checks, scrapes, remote write, webhooks and mail trust the same servers as curl.
 // needs: curl
-// level: full
+// level: slow
 import { strict as assert } from 'node:assert';
 import { execFile } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';

@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { packageRoot } from '../../src/actors/stores/package-root.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
@@ -20,7 +21,7 @@ import { QUERIES } from './queries.ts';
 import { LAST_MS, RULES, startPrometheus, store } from './reference.ts';
 
 const test = suite('the same answers as Prometheus');
-const program = fileURLToPath(new URL('../../bin/vedette.mjs', import.meta.url));
+const program = fileURLToPath(new URL('bin/vedette.mjs', packageRoot));
 
 let cluster: ClusterProcess;
 let reference: Awaited<ReturnType<typeof startPrometheus>>;

@@ -6,8 +6,9 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { replay } from '../../scenarios/engine/sim/replay.ts';
 import { parseScenario } from '../../scenarios/engine/sim/scenario-file.ts';
+import { packageRoot } from '../../src/actors/stores/package-root.ts';
 
-const directory = new URL('found/', import.meta.url);
+const directory = new URL('test/sim/found/', packageRoot);
 
 for (const name of readdirSync(directory)) {
   test(name, () => {

@@ -212,7 +212,7 @@ test('nothing keeps a target that is gone: no subscription, no writer of Redis, 
   await runPods(world, ['pod-1']);
   await world.advance(3_000);
   for (const file of ['conflation', 'local-feed', 'selection', 'shard-writer'])
-    assert.match((await keptBy()).join(), `/${file}.ts`);
+    assert.match((await keptBy()).join(), `/${file}.`);
   await passHours(world, 12, 8);
   await runPods(world, ['pod-2']);
   await world.advance(3_000);

@@ -7,10 +7,12 @@ import {
   findContradiction,
   type Operation,
 } from '../../scenarios/engine/sim/checks/linearizable.ts';
+import { packageRoot } from '../../src/actors/stores/package-root.ts';
 import { readHistories } from '../support/histories.ts';
 import { fc } from '../support/fast-check.ts';
 
-const readCorpus = (file: string) => readHistories(readFileSync(new URL(`histories/${file}`, import.meta.url), 'utf8'));
+const readCorpus = (file: string) =>
+  readHistories(readFileSync(new URL(`test/sim/histories/${file}`, packageRoot), 'utf8'));
 const [bad, good] = [readCorpus('bad.txt'), readCorpus('good.txt')];
 
 for (const { name, operations } of bad)

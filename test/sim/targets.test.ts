@@ -5,6 +5,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { World } from '../../scenarios/engine/world/world.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
+import { packageRoot } from '../../src/actors/stores/package-root.ts';
 import { collect, door, get, type Page, promql, promqlAnswer, STALE, write } from '../support/exporters.ts';
 import { answerOf, listHosts, startAgent, started } from '../support/scenes.ts';
 
@@ -152,9 +153,7 @@ test('the built-in rules and the dashboard for Grafana work for a Collector that
     ['Interface eth0 of col has receive errors', 'Requests are piling up at disk sda of col'],
   );
 
-  const { panels } = JSON.parse(
-    readFileSync(new URL('../../docs/grafana/vedette-hosts.json', import.meta.url), 'utf8'),
-  ) as {
+  const { panels } = JSON.parse(readFileSync(new URL('docs/grafana/vedette-hosts.json', packageRoot), 'utf8')) as {
     panels: { title: string; targets: { expr: string }[] }[];
   };
   const empty = [];

@@ -3,10 +3,11 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
+import { packageRoot } from '../../src/actors/stores/package-root.ts';
 import { tempDirectory } from './temp.ts';
 import { until } from './until.ts';
 
-export const program = fileURLToPath(new URL('../../bin/vedette.mjs', import.meta.url));
+export const program = fileURLToPath(new URL('bin/vedette.mjs', packageRoot));
 
 export interface ClusterProcess {
   readonly url: string;

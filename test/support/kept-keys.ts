@@ -13,7 +13,7 @@ export function watchKey(watched: string): () => Promise<string[]> {
   const maps: { readonly map: WeakRef<Map<unknown, unknown>>; readonly file: string }[] = [];
   Reflect.set(Map.prototype, 'set', function (this: Map<unknown, unknown>, key: unknown, value: unknown) {
     if (isWatched(key) && !this.has(key)) {
-      const caller = new Error().stack?.split('\n').find((line, at) => at > 1 && !line.includes('/cached.ts'));
+      const caller = new Error().stack?.split('\n').find((line, at) => at > 1 && !line.includes('/cached.'));
       const file = /\/src\/[^:]+/.exec(caller ?? '')?.[0];
       if (file !== undefined) maps.push({ map: new WeakRef(this), file });
     }

@@ -1,4 +1,5 @@
 // level: full
+// compile: never
 // Charts are drawn from the definitions of the machines. UPDATE=1 writes the pictures in docs/machines.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -10,6 +11,7 @@ import { describeChart } from '../../src/actors/inspector/describe-chart.ts';
 import { drawChart } from '../../src/actors/inspector/draw-chart.ts';
 import { layOutChart } from '../../src/actors/inspector/lay-out-chart.ts';
 import { answerMachines } from '../../src/actors/inspector/machine-questions.ts';
+import { packageRoot } from '../../src/actors/stores/package-root.ts';
 import { raftMachine } from '../../src/machines/raft/raft-machine.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { runMachine } from '../../src/streams/run-machine.ts';
@@ -18,7 +20,7 @@ import { arrowsTaken } from '../../web/src/pages/inspector/arrows-taken.ts';
 import { findCharts } from '../mutation/charts.ts';
 
 const test = suite('machine charts');
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const root = fileURLToPath(packageRoot);
 
 const kettle = setup({
   types: { events: {} as { type: 'switchedOn' | 'boils' | 'lifted'; at: number } },

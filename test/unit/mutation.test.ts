@@ -1,3 +1,4 @@
+// compile: never
 // The mutation of charts (`npm run mutate`), with a small chart.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

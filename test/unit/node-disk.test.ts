@@ -7,12 +7,13 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { isNoSpace } from '../../src/actors/stores/disk.ts';
 import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
+import { packageRoot } from '../../src/actors/stores/package-root.ts';
 import { describeError } from '../../src/core/errors.ts';
 import { tempDirectory } from '../support/temp.ts';
 
 const test = suite('node disk');
 const disk = createNodeDisk();
-const LOCK = new URL('../../src/actors/stores/node-lock.ts', import.meta.url).pathname;
+const LOCK = new URL('src/actors/stores/node-lock.ts', packageRoot).pathname;
 
 /** Runs `act`, and returns the paths that it synced. */
 function syncedBy(act: () => void): string[] {

@@ -13,6 +13,7 @@ import { createReader } from '../../src/actors/reader/create-reader.ts';
 import type { Files } from '../../src/actors/reader/sources.ts';
 import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
 import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
+import { packageRoot } from '../../src/actors/stores/package-root.ts';
 import { reduce } from '../../src/core/compute/reduce.ts';
 import { parseRule } from '../../src/core/alerts/rule.ts';
 import type { HostId } from '../../src/core/ids.ts';
@@ -29,7 +30,7 @@ import { createPromqlStore } from '../support/promql-store.ts';
 import { emptyStore, hostRows } from '../support/rows.ts';
 
 const test = suite('PromQL');
-const OWN = fileURLToPath(new URL('../promql/', import.meta.url));
+const OWN = fileURLToPath(new URL('test/promql/', packageRoot));
 const PROMETHEUS = process.env['PROMQL_TESTDATA'];
 
 /** The parts of Prometheus's tests that are left out, in addition to native histograms. */
@@ -208,7 +209,7 @@ test('while the files cannot be read, the metric `up` comes from memory, and the
 });
 
 test('the dashboard for Grafana asks only for metrics that agents report', () => {
-  const dashboard = readFileSync(new URL('../../docs/grafana/vedette-hosts.json', import.meta.url), 'utf8');
+  const dashboard = readFileSync(new URL('docs/grafana/vedette-hosts.json', packageRoot), 'utf8');
   const reportedNames = Object.entries(hostMetrics).map(([metric, definition]) =>
     promqlName({ metric, ...definition }),
   );

@@ -4,11 +4,12 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { packageRoot } from '../../src/actors/stores/package-root.ts';
 import { raftMachine } from '../../src/machines/raft/raft-machine.ts';
 import { situations } from '../support/raft-chart-situations.ts';
 import { tableOf } from '../support/raft-chart-table.ts';
 
-const directory = new URL('../raft-chart/', import.meta.url);
+const directory = new URL('test/raft-chart/', packageRoot);
 
 for (const situation of situations) {
   test(situation.what, () => {

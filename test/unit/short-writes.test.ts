@@ -6,10 +6,11 @@ import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { nativeWriteDurably } from '../../src/actors/stores/native-functions.ts';
+import { packageRoot } from '../../src/actors/stores/package-root.ts';
 import { tempDirectory } from '../support/temp.ts';
 
 const test = suite('short writes');
-const DISK = new URL('../../src/actors/stores/node-disk.ts', import.meta.url).pathname;
+const DISK = new URL('src/actors/stores/node-disk.ts', packageRoot).pathname;
 const LIBRARY = `
 #define _GNU_SOURCE
 #include <dlfcn.h>

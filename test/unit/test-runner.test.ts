@@ -108,6 +108,35 @@ test('a misspelt mark stops the run, so that no file is left out by it', () => {
   assert.match(stderr, 'typo.test.ts: "// level: long" is no mark; write full or slow');
 });
 
+test('the last lines name what was left out, and how to run it', () => {
+  const files = { one: `${HEAD}${ONE}`, 'one-slow': `// level: slow\n${HEAD}${ONE}` };
+  assert.match(
+    run(files).stdout,
+    /Left out 1 file\.[\s\S]*npm test -- --level=all[\s\S]*\.ci\/run\n\n1 passed, 0 failed\n$/,
+  );
+  assert.match(run(files, 'one').stdout, 'Left out 1 file. To run all: npm test -- --level=all one\n');
+  const all = run(files, '--level=all');
+  assert.not.match(all.stdout, 'Left out');
+  assert.is(all.last, '2 passed, 0 failed');
+});
+
+test('a file that needs a program must be slow, so that `npm test` installs nothing', () => {
+  const { status, stderr } = run({ page: `// needs: chromium\n${HEAD}${ONE}` });
+  assert.is(status, 1);
+  assert.match(stderr, 'page.test.ts needs chromium, but `npm test` installs nothing; write "// level: slow"');
+});
+
+test('the file that may take longest starts first', () => {
+  const files = {
+    a: `${HEAD}${ONE}`,
+    b: `// level: full\n${HEAD}${ONE}`,
+    c: `// level: full\n// watchdog: 90s\n${HEAD}${ONE}`,
+  };
+  const order = [...run(files, '--jobs=1').stdout.matchAll(/✔ (\w)/g)].map(([, name]) => name);
+  assert.equal(order, ['c', 'b', 'a']);
+});
+
+const WITH_BROWSER = '// level: slow\n// needs: chromium\n';
 const FAILS_ONCE = `${HEAD}import { existsSync, writeFileSync } from 'node:fs';
 test('b', () => {
   const note = new URL(\`\${import.meta.url}.ran\`);
@@ -117,25 +146,28 @@ test('b', () => {
 });
 ${ONE}`;
 
-test('with --retry, a file that passes its second run is named as flaky, and the run passes', () => {
-  const { status, stdout } = run({ chance: FAILS_ONCE, steady: `${HEAD}${ONE}` }, '--retry');
+test('with --retry, a file with a browser that passes its second run is named as flaky, and the run passes', () => {
+  const chance = `${WITH_BROWSER}${FAILS_ONCE}`;
+  const { status, stdout } = run({ chance, steady: `${HEAD}${ONE}` }, '--retry', '--level=all');
   assert.match(stdout, /\nflaky: chance\.test\.ts\n3 passed, 0 failed\n$/);
   assert.is(status, 0);
-  assert.is(run({ chance: FAILS_ONCE }).last, '1 passed, 1 failed');
+  assert.is(run({ chance }, '--level=all').last, '1 passed, 1 failed');
 });
 
-test('simulations and marked files get no second run, and a file that fails twice has failed', () => {
+test('files with only our own code and marked files get no second run, and a file that fails twice has failed', () => {
   const { status, stdout, last } = run(
     {
-      crashes: `// retry: never\n${FAILS_ONCE}`,
-      simulation: `import '../../scenarios/engine/sim/report.ts';\n${FAILS_ONCE}`,
-      broken: `${HEAD}test('b', () => assert.is(1, 2));\n${ONE}`,
+      crashes: `${WITH_BROWSER}// retry: never\n${FAILS_ONCE}`,
+      ours: FAILS_ONCE,
+      command: `// level: slow\n// needs: curl\n${FAILS_ONCE}`,
+      broken: `${WITH_BROWSER}${HEAD}test('b', () => assert.is(1, 2));\n${ONE}`,
     },
     '--retry',
+    '--level=all',
   );
   assert.match(stdout, '\nonce more, alone: broken.test.ts\n');
   assert.not.match(stdout, 'flaky: ');
-  assert.is(last, '3 passed, 3 failed');
+  assert.is(last, '4 passed, 4 failed');
   assert.is(status, 1);
 });
 

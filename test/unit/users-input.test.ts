@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 120s
 // needs: zsh fish
 // Files as people save them, commands as people type them, and the completion in real shells.
