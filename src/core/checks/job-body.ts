@@ -27,7 +27,7 @@ function fieldsInJson(text: string): Field[] {
   const json = parsed(text);
   if (isObject(json))
     return Object.entries(json).flatMap(([name, value]): Field[] =>
-      typeof value === 'object' ? [] : [[name, String(value)]],
+      typeof value === 'object' ? [] : [[name, typeof value === 'string' ? value : JSON.stringify(value)]],
     );
   const isLog = parsed(text.split('\n', 1)[0] ?? '') !== undefined;
   // A script that puts an error message between quotes breaks its JSON, just when it reports a failure.
