@@ -95,7 +95,7 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
       if (rules().has(name)) continue;
       lastResults.delete(name);
       // If this fails, the series of the deleted rule end after five minutes.
-      runWork(markersFor(series, [], clock.now()), clock)
+      runWork(markersFor(series, [], Math.floor(clock.now())), clock)
         .then((markers) => samples.storeComputed(markers))
         .catch((error: unknown) => report(describeError(error)));
     }
