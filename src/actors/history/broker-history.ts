@@ -83,13 +83,19 @@ export interface BrokerHistoryPorts {
   readonly warn: (message: string) => void;
 }
 
-const { retryBaseMs: baseMs, retryMaxMs: maxMs, partValuesMax, partValuesMin, removedEarlyMs } = limits.history;
+const { retryBaseMs: baseMs, retryMaxMs: maxMs, removedEarlyMs } = limits.history;
+
+/** Tests and benchmarks lower these limits after this file is loaded. */
+function partValuesOf(shardCount: number): number {
+  const { partValuesMax, partValuesMin } = limits.history;
+  return Math.max(partValuesMin, Math.floor(partValuesMax / shardCount));
+}
 
 export function createBrokerHistory({ directory, readers, store, ...ports }: BrokerHistoryPorts): BrokerHistory {
   const { isPlanned } = ports;
   const histories = new Map<ShardId, ShardHistory>();
   const room = createHistoryRoom({ directory, store, clock: ports.clock }, histories);
-  const valuesMax = Math.max(partValuesMin, Math.floor(partValuesMax / directory.shardCount));
+  const valuesMax = partValuesOf(directory.shardCount);
   const exchange = createFileExchange(
     {
       self: directory.self,
