@@ -402,6 +402,8 @@ export interface Scenario {
     readonly heartbeat?: Duration;
     /** Of the history; default: for ever */
     readonly retention?: Duration;
+    /** The size limit of the history of each broker */
+    readonly 'retention-bytes'?: number;
     /** The free space on the disk of each broker */
     readonly 'free-bytes'?: number;
     /** History files of shard 0 that every broker has lost */

@@ -5,6 +5,7 @@ import { isReply } from '../../../src/actors/api/http-route.ts';
 import type { FetchJson } from '../../../src/actors/dashboard/cluster-routes.ts';
 import { faultyClient } from '../../../src/actors/faults/faulty-client.ts';
 import { createLinkFaults } from '../../../src/actors/faults/link-faults.ts';
+import type { HistoryStore } from '../../../src/actors/history/history-store.ts';
 import { unavailable, VedetteError } from '../../../src/core/errors.ts';
 import type { BrokerId, ClusterId, Millis } from '../../../src/core/ids.ts';
 import { createClockView } from '../../../src/streams/clock-view.ts';
@@ -13,7 +14,7 @@ import { createVirtualClock } from '../../../src/streams/virtual-clock.ts';
 import { breakConnections, createMachine, type Machine, runBroker, type RunningBroker } from './machine.ts';
 import { createMemoryClient } from './memory-client.ts';
 import { createMemoryDisk } from './memory-disk.ts';
-import { createMemoryHistory } from './memory-history.ts';
+import { createMemoryHistory, withSizeLimit } from './memory-history.ts';
 import { createMemoryRowStore } from './memory-row-store.ts';
 import { memoryRedis } from './memory-redis.ts';
 import { createCables } from './cables.ts';
@@ -35,6 +36,12 @@ const UNSYNCED_KEPT_MAX = 300;
 const SECTOR_BYTES = 512;
 const MEMORY_BYTES = 64 * 1024 * 1024;
 
+function historyOf(node: Machine, { retentionMs, retentionBytes, aroundHistory }: WorldOptions): HistoryStore {
+  const unlimited = createMemoryHistory(node.parts, retentionMs, () => node.disk.freeBytes);
+  const store = withSizeLimit(unlimited, node.parts, retentionBytes);
+  return aroundHistory?.(store) ?? store;
+}
+
 export function createWorld(options: WorldOptions): World {
   const clock = createVirtualClock({ startMs: options.startMs ?? 1_700_000_000_000 });
   const random = createRandom(options.seed);
@@ -47,7 +54,6 @@ export function createWorld(options: WorldOptions): World {
   const failures: VedetteError[] = [];
   const left: BrokerId[] = [];
   const { networkMs, syncMs } = options.latency ?? { networkMs: 0, syncMs: 0 };
-  const { retentionMs, aroundHistory = (store) => store } = options;
   const newDisk = () => createMemoryDisk(clock, syncMs, options.freeBytes);
   const machines = new Map(all.map((id, at) => [id, createMachine(id, options.zones?.[at] ?? '', newDisk())]));
   const members = Object.fromEntries(ids.map((id) => [id, `mem-${id}:1`]));
@@ -97,9 +103,7 @@ export function createWorld(options: WorldOptions): World {
       random: life,
       memoryBytes: options.memoryBytes ?? MEMORY_BYTES,
       sendMessage: options.sendMessage ?? (() => Promise.resolve()),
-      ...(options.history === true
-        ? { history: aroundHistory(createMemoryHistory(node.parts, retentionMs, () => node.disk.freeBytes)) }
-        : {}),
+      ...(options.history === true ? { history: historyOf(node, options) } : {}),
       heartbeatMs: options.heartbeatMs ?? 50,
       skewMs: change.skewMs ?? 0,
       formats: { holdsFormats: change.holdsFormats === true, readsFormats: change.readsFormats },

@@ -43,7 +43,7 @@ import { isMeasured, timeAt } from '../../../src/core/series/sample-record.ts';
 import { pack } from '../../../src/core/series-codec.ts';
 import { timeUntilFull } from '../../../src/core/history/growth.ts';
 import type { SizedFile } from '../../../src/core/history/merge-plan.ts';
-import type { Usage } from '../../../src/core/history/retention.ts';
+import { expiredFiles, type Usage } from '../../../src/core/history/retention.ts';
 import type { HostId, LogIndex, Millis, ShardId } from '../../../src/core/ids.ts';
 import { limits } from '../../../src/core/limits.ts';
 import { matchSeries } from '../../../src/core/names.ts';
@@ -270,6 +270,25 @@ export function createMemoryHistory(
       }
     },
     stop: () => {},
+  };
+}
+
+/** Removes the oldest parts while all have more than `bytesMax`, as --retention-bytes does. */
+export function withSizeLimit(store: HistoryStore, parts: StoredPart[], bytesMax: number | undefined): HistoryStore {
+  if (bytesMax === undefined) return store;
+  const retention = { rawMs: Number.POSITIVE_INFINITY, minuteMs: Number.POSITIVE_INFINITY, bytesMax };
+  let removedEarlyAtMs = 0;
+  return {
+    ...store,
+    usage: () => ({ ...store.usage(), removedEarlyAtMs }),
+    async tidy(now) {
+      await store.tidy(now);
+      const raw = parts.flatMap((part, at) => sizedFileOf(part).map((file) => ({ ...file, part, at })));
+      for (const { part, at, toMs } of expiredFiles({ raw, minute: [] }, retention, now)) {
+        parts[at] = { ...part, rows: [], samples: [], expiredMs: toMs };
+        removedEarlyAtMs = now;
+      }
+    },
   };
 }
 

@@ -47,6 +47,7 @@ export async function simulate(
     heartbeatMs,
     ...(startMs === null ? {} : { startMs }),
     ...(retentionMs === null ? {} : { retentionMs }),
+    retentionBytes: scenario.simulation.retentionBytes ?? undefined,
     ...(freeBytes === null ? {} : { freeBytes }),
     ...(logBytes === null ? {} : { snapshots: { everyBytes: logBytes, tailBytesMin: 0, tailBytesMax: logBytes } }),
     redis: cluster.storage === 'redis',

@@ -49,6 +49,8 @@ export interface WorldOptions {
   readonly history?: boolean;
   /** The time for which the history keeps rows; default: for ever. */
   readonly retentionMs?: Millis;
+  /** The size limit of each broker's history; default: none. */
+  readonly retentionBytes?: number | undefined;
   /** The free space of each broker's disk. It does not change. */
   readonly freeBytes?: number;
   /** Changes the history of each process that starts. */
