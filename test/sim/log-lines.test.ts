@@ -233,6 +233,31 @@ test('a failure about which the journal has nothing gets one warning', async () 
   );
 });
 
+test('after a refusal, later lines go to the broker of the session again', async () => {
+  const { clock, advance } = await started();
+  const asked: string[] = [];
+  const lastWords = startLastWords({
+    hostId: 'db-1' as HostId,
+    broker: () => 'session',
+    brokers: ['seed'],
+    clients: (address) => ({
+      async sendLogLines() {
+        if (asked.push(address) === 1) throw new Error('no leader');
+        return vedette.v1.SendLogLinesResponse.create();
+      },
+    }),
+    clock,
+    random: createRandom(1),
+    warn() {},
+    journalctl: async () => JSON.stringify({ MESSAGE: 'failed', __REALTIME_TIMESTAMP: String(clock.now() * 1000) }),
+  });
+  for (const failed of [1, 0]) {
+    lastWords.observe({ timestamp: clock.now(), series: SERIES, values: Float64Array.of(failed, failed, 0) });
+    await advance(30_000);
+  }
+  assert.equal(asked, ['session', 'seed', 'session']);
+});
+
 test('a host that floods is cut and slowed, and costs no other host its lines', async () => {
   const cluster = await started();
   const send = (hostId: string, units: readonly string[], hosts = [hostId]) => {

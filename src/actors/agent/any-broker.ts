@@ -7,14 +7,18 @@ export interface AnyBrokerPorts<Client> {
   readonly clients: (address: string) => Client;
 }
 
-/** Returns a function that makes one attempt. After a failure, the next attempt goes to the next broker. */
-export function createAnyBroker<Client>(ports: AnyBrokerPorts<Client>) {
-  /** Counts all failures, so that the agent stays with a broker that works. */
+/**
+ * Returns a function that makes one attempt. After a failure, the next attempt goes to the next broker. Regular calls stay with a broker
+ * that works. Rare calls begin at the session's broker again, because the one that answered last may have hung since.
+ */
+export function createAnyBroker<Client>(ports: AnyBrokerPorts<Client>, { isRare = false } = {}) {
   let turn = 0;
   return async <T>(ask: (client: Client) => Promise<T>): Promise<T> => {
     const addresses = [...new Set([ports.broker() ?? [], ports.brokers].flat())];
     try {
-      return await ask(ports.clients(addresses[turn % addresses.length] ?? ''));
+      const answer = await ask(ports.clients(addresses[turn % addresses.length] ?? ''));
+      if (isRare) turn = 0;
+      return answer;
     } catch (error) {
       turn++;
       throw error;

@@ -79,7 +79,7 @@ function factsOf({ series, values }: Sample) {
 function createOutbox(ports: LastWordsPorts, signal: AbortSignal) {
   const { clock, hostId } = ports;
   const report = createProblemLog('sending log lines', ports, LASTING_MS);
-  const anyBroker = createAnyBroker(ports);
+  const anyBroker = createAnyBroker(ports, { isRare: true });
   const unsent = new Map<string, vedette.v1.IExcerpt>();
   let [sendAt, failures] = [0, 0];
 
