@@ -138,6 +138,21 @@ test('three agents from three zones run a check; they keep it when the leader di
   assert.deepEqual(hostsOf(await get()), [a, b === 'b1' ? 'b2' : 'b1', c]);
 });
 
+test('a leader that is elected again has forgotten the votes of its last term', async () => {
+  const { cluster, leader, put, agent } = await started(3);
+  const runner = agent('a');
+  await put('shop', SHOP);
+  await cluster.advance(8_000);
+  const first = leader();
+  const state = () => cluster.broker(first).checks.verdicts().get('shop')?.state;
+  assert.equal(state(), 'up');
+
+  runner.crash();
+  for (const to of [cluster.ids.find((id) => id !== first) as BrokerId, first])
+    await answerOf(cluster, `${to} leads`, cluster.broker(leader()).admin.transfer('control', to));
+  assert.deepEqual([leader(), state()], [first, 'unknown']);
+});
+
 test('a minority is named, a tie is up, a silent agent has no vote, and a majority is one alert with its reason', async () => {
   const { cluster, told, service, call, put, get, agent, statesWithin, receive } = await started();
   const [a, b, c] = [agent('a', { region: 'eu' }), agent('b'), agent('c')];
