@@ -5,6 +5,7 @@ import { createBroker } from '../actors/broker/create-broker.ts';
 import { createThreadPool } from '../actors/compute/thread-pool.ts';
 import { brokerMetrics, prometheusText } from '../actors/broker/broker-metrics.ts';
 import { reportOwnRows } from '../actors/broker/own-rows.ts';
+import { checkHold } from '../actors/control/feature-switch.ts';
 import { openSchemaTable } from '../actors/agent/schema-table.ts';
 import { openQueue } from '../actors/stores/queue.ts';
 import type { Route } from '../actors/api/http-route.ts';
@@ -20,7 +21,7 @@ import { holdsIdentity, type Identity, readIdentity } from '../actors/stores/ide
 import { openSnapshots } from '../actors/stores/snapshots.ts';
 import { createFreeMemory } from '../actors/stores/free-memory.ts';
 import { createNodeDisk } from '../actors/stores/node-disk.ts';
-import { isSystemError } from '../actors/stores/disk.ts';
+import { type Disk, isSystemError } from '../actors/stores/disk.ts';
 import { createWaitingDisk } from '../actors/stores/waiting-disk.ts';
 import { openClockFile } from '../actors/stores/clock-file.ts';
 import { engineProcesses } from '../actors/transports/engine-processes.ts';
@@ -115,10 +116,17 @@ export const brokerCommand: Command = {
   run: runBroker,
 };
 
+/** The hold is checked this early, so that `vedette install` refuses the flag before it replaces the older version. */
+function storedIdentity(values: Values, disk: Disk, directory: string): Identity | null {
+  const stored = readIdentity(disk, directory);
+  if (values.switch('hold-formats')) checkHold(directory, stored);
+  return stored;
+}
+
 async function runBroker(values: Values): Promise<number> {
   const directory = values.text('data');
   const realDisk = createNodeDisk();
-  const stored = readIdentity(realDisk, directory);
+  const stored = storedIdentity(values, realDisk, directory);
   const id = brokerIdOf(values, stored);
   const grpcAddress = parseAddress(values.text('grpc'), 'grpc');
   const httpAddress = parseAddress(values.text('http'), 'http');

@@ -40,7 +40,8 @@ async function upgradeFrom(release: string): Promise<void> {
     file.syncSync();
   }
   let dataUsed = 0.1;
-  world.start(id, { disk, holdsFormats: true });
+  // The formats of 0.1.0 cannot be held.
+  world.start(id, { disk, holdsFormats: release !== '0.1.0' });
   for (const host of ['db-1', 'db-2']) await startHost(join(HERE, '../..'), world, host, () => dataUsed);
   await world.until('the broker is ready', allReady(world));
   await world.advance(30_000);

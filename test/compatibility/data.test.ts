@@ -2,7 +2,7 @@
 // level: full
 // watchdog: 300s
 import { strict as assert } from 'node:assert';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import { HERE, RELEASES, run, THIS_CHECKOUT } from './program.ts';
@@ -133,5 +133,18 @@ for (const release of RELEASES) {
     assert.deepEqual(promised.missingIn(found), []);
   });
 }
+
+test('--hold-formats refuses the directory of 0.1.0, and changes no file', async () => {
+  const data = stage.unpack(join(HERE, '0.1.0/broker.tar.gz'));
+  const files = () =>
+    readdirSync(data, { recursive: true, encoding: 'utf8' }).map((name) => [name, statSync(join(data, name)).ctimeMs]);
+  const before = files();
+  const started = stage.startBroker(stage.at(THIS_CHECKOUT, NOW), data, '--hold-formats');
+  await assert.rejects(
+    started.then((broker) => broker.stop()),
+    /lacks the formats samples, alerts/,
+  );
+  assert.deepEqual(files(), before);
+});
 
 test.run();

@@ -106,6 +106,18 @@ test('a format is turned on when all members can read it, although one cannot re
   assert.equal(formatsAt(cluster, ONE)?.obstacles, ['broker-3 runs an older version']);
 });
 
+test('--hold-formats refuses a directory of release 0.1.0, and that release still opens it', async () => {
+  const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 10 });
+  cluster.start(ONE, { readsFormats: [] });
+  await cluster.until('it is ready', allReady(cluster));
+  cluster.crash(ONE);
+  const refusal = /\/data lacks the formats samples, alerts.*Make a backup and start without the flag.*0\.3\.0/;
+  assert.throws(() => cluster.start(ONE, { holdsFormats: true }), refusal);
+  assert.equal(storedAt(cluster, ONE), []);
+  cluster.start(ONE, { readsFormats: [] });
+  await cluster.until('it is ready again', allReady(cluster));
+});
+
 test('a cluster that holds all formats gets the required ones from its first upgraded broker, whoever leads', async () => {
   const asOld = { readsFormats: OLD, holdsFormats: true };
   const cluster = createWorld({ brokers: 3, shards: 1, replicas: 3, seed: 8 });
@@ -113,7 +125,7 @@ test('a cluster that holds all formats gets the required ones from its first upg
   await cluster.until('all brokers are ready', allReady(cluster));
   assert.equal(formatsAt(cluster, ONE)?.enabled, []);
 
-  await restart(cluster, ONE, { holdsFormats: true });
+  await restart(cluster, ONE);
   for (const id of cluster.ids) {
     assert.equal(storedAt(cluster, id), REQUIRED_FEATURES);
     assert.equal([...cluster.broker(id).documents.state.features], REQUIRED_FEATURES);

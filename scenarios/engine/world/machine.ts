@@ -5,6 +5,7 @@ import type { Broker, BrokerPorts } from '../../../src/actors/broker/broker.ts';
 import { brokerMetrics } from '../../../src/actors/broker/broker-metrics.ts';
 import { createBroker } from '../../../src/actors/broker/create-broker.ts';
 import { reportOwnRows } from '../../../src/actors/broker/own-rows.ts';
+import { checkHold } from '../../../src/actors/control/feature-switch.ts';
 import { openSchemaTable } from '../../../src/actors/agent/schema-table.ts';
 import { NO_FIGURES } from '../../../src/actors/api/metrics-text.ts';
 import type { AcceptedPeer } from '../../../src/actors/peers/peers.ts';
@@ -12,7 +13,7 @@ import { openQueue } from '../../../src/actors/stores/queue.ts';
 import { createDiskFaults, type DiskFaults } from '../../../src/actors/faults/disk-faults.ts';
 import { createMemoryFaults, type MemoryFaults } from '../../../src/actors/faults/memory-faults.ts';
 import { openBrokerDirectory } from '../../../src/actors/stores/broker-directory.ts';
-import type { StartMode } from '../../../src/actors/stores/identity.ts';
+import { readIdentity, type StartMode } from '../../../src/actors/stores/identity.ts';
 import { openSnapshots } from '../../../src/actors/stores/snapshots.ts';
 import { openClockFile } from '../../../src/actors/stores/clock-file.ts';
 import { reduce } from '../../../src/core/compute/reduce.ts';
@@ -116,6 +117,8 @@ function assembleProcess(
   startMode: StartMode,
   ports: MachinePorts,
 ): RunningBroker {
+  const { holdsFormats, readsFormats } = ports.formats;
+  if (holdsFormats === true && readsFormats === undefined) checkHold('/data', readIdentity(machine.disk, '/data'));
   clock.jump(ports.skewMs);
   const { random, warn, heartbeatMs } = ports;
   const inspector = createInspector({ clock });

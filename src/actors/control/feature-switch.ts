@@ -6,7 +6,7 @@
 // Each feature is switched by itself. Those that are on stay on, whatever keeps the others off.
 //
 // The required features wait for nobody: a broker turns them on when it starts. Peers of an older release that hold them learn this from its
-// hello, and their leader then adds the entry.
+// hello, and their leader then adds the entry. A broker with --hold-formats refuses to start instead (`checkHold`).
 //
 // Invariants
 //   1. The leader waits for every member, also for learners, and for those that are leaving or cannot be reached. A new cluster does not
@@ -22,9 +22,10 @@ import {
   REQUIRED_FEATURES,
   unreadable,
 } from '../../core/control/features.ts';
+import { VedetteError } from '../../core/errors.ts';
 import type { BrokerId } from '../../core/ids.ts';
 import type { Peers } from '../peers/peers.ts';
-import type { IdentityStore } from '../stores/identity.ts';
+import type { Identity, IdentityStore } from '../stores/identity.ts';
 
 export interface FeatureSwitch {
   readonly enabled: ReadonlySet<Feature>;
@@ -45,12 +46,27 @@ export interface FeatureSwitchPorts {
   readonly self: BrokerId;
   readonly identity: Pick<IdentityStore, 'identity' | 'setFeatures'>;
   readonly isHeld: boolean;
-  /** Is given to a broker that stands in for an older release, which requires no features. Default: all features. */
+  /** A simulation sets this for a broker that stands in for an older release, which requires no features. Default: all features. */
   readonly readable?: readonly Feature[] | undefined;
   readonly peers: () => Pick<Peers, 'views' | 'repeatHello'>;
   readonly say: (message: string) => void;
   /** Called if identity.json could not be written. A full or read-only disk only delays that (stores/identity.ts). */
   readonly fail: (error: unknown) => void;
+}
+
+/**
+ * Refuses --hold-formats if the start itself would close the way back. Call it before any file changes.
+ * @param stored null for a new directory.
+ */
+export function checkHold(directory: string, stored: Identity | null): void {
+  if (stored === null || stored.cluster === '') return;
+  const missing = REQUIRED_FEATURES.filter((feature) => !stored.features.includes(feature));
+  if (missing.length === 0) return;
+  throw new VedetteError(
+    'FAILED_PRECONDITION',
+    `--hold-formats cannot keep the way back open: ${directory} lacks the formats ${missing.join(', ')}. This version must turn them on, and release 0.1.0 cannot read them. Make a backup and start without the flag, or go through release 0.3.0 first and let it turn on its formats`,
+    { field: 'hold-formats' },
+  );
 }
 
 export function createFeatureSwitch(ports: FeatureSwitchPorts): FeatureSwitch {

@@ -43,7 +43,7 @@ export const FEATURES = [
 ] as const;
 export type Feature = (typeof FEATURES)[number];
 
-/** A broker turns these on when it starts, also with --hold-formats. Only release 0.1.0 lacks them, and it cannot be a peer. */
+/** A broker turns these on when it starts, so --hold-formats cannot hold them. Only release 0.1.0 cannot read them, and it cannot be a peer. */
 export const REQUIRED_FEATURES: readonly Feature[] = ['samples', 'alerts'];
 
 export const isFeature = (name: unknown): name is Feature => FEATURES.some((feature) => feature === name);
