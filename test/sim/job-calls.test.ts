@@ -62,6 +62,13 @@ test('a failure is down with its reason, in the words of other services, too', a
     [['', '{"msg": "cannot open "db"\nat all", "status": "down"}'], /reported a failure/],
     [['', '--b\r\nContent-Disposition: form-data; name="status"\r\n\r\ndown\r\n--b--\r\n'], /reported a failure/],
     [['', 'FAILED\n'], /reported a failure/],
+    [['?success=0'], /reported a failure/],
+    [['?ok=0'], /reported a failure/],
+    [['?error=1'], /reported a failure/],
+    [['?backup=failed'], /reported a failure/],
+    [['', '{"success": 0}'], /reported a failure/],
+    [['', '{"error": true}'], /reported a failure/],
+    [['?job=nightly', '{"status": "error", "result": 42}'], /reported a failure/],
   ];
   for (const url of [pingUrl, `${CHECK}/ping`])
     for (const [[end, body], reason] of failures) {
@@ -85,6 +92,19 @@ test('a success is up, whatever output the job sends with it', async () => {
     ['', '{"files": [{"status": "failed"}], "status": "ok", "error": null}'],
     ['', '{"code": "ENOENT", "status": 404}\n{"msg": "done"}\n'],
     ['/0', '{"status": "down"}'],
+    ['?success=1'],
+    ['?ok=yes&error=&failed=0'],
+    ['?job=nightly'],
+    ['?1767268800&cb=7&dry_run=false&step=dumped'],
+    ['', '{"ok": 1}'],
+    ['', '{"status": 200, "status_code": 201}'],
+    ['', '{"result": 42}'],
+    ['', '{"error": "none"}'],
+    ['', '{"status": "created"}'],
+    ['', '{"status": "dumped", "result": false, "success": 12, "exit_code": ""}'],
+    ['', '{"result": "failed: 0, passed: 12"}'],
+    ['', '{"copied": 3, "files": [{"status": "failed"}, {"sta'],
+    ['', 'state=run'],
   ];
   for (const [end, body] of successes) {
     await call(`${pingUrl}/fail`);
@@ -107,9 +127,8 @@ test('a call that is not understood is refused with its cause, and is not record
     [['/$EXIT_STATUS'], /has not been replaced/],
     [['/0/maybe'], /"maybe"; it must be fail, or an exit code/],
     [['?status=pending'], /status is "pending"/],
-    [['?broken=1'], /the parameter "broken" is unknown.*\/fail/],
-    [['', '{"status": "partial"}'], /status in the body is "partial"/],
-    [['', 'state=run'], /only the end of a job/],
+    [['?success=2'], /success is "2"; it must be true or false/],
+    [['?error=maybe'], /error is "maybe"; it must be true or false/],
   ];
   for (const url of [pingUrl, `${CHECK}/ping`])
     for (const [[end, body], message] of refusals) await assert.rejects(call(url + end, 'POST', body), message, end);

@@ -31,7 +31,8 @@ function fieldsInJson(text: string): Field[] {
     );
   const isLog = parsed(text.split('\n', 1)[0] ?? '') !== undefined;
   // A script that puts an error message between quotes breaks its JSON, just when it reports a failure.
-  return isLog ? [] : matchesOf(text, JSON_FIELD);
+  const [, beforeNested = ''] = text.split('{', 2);
+  return isLog ? [] : matchesOf(beforeNested, JSON_FIELD);
 }
 
 /** A single word is a field without a name. Other output has no fields. */

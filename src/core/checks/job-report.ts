@@ -2,8 +2,8 @@
 //
 // Invariants:
 //   1. A failure counts, whatever else the URL has.
-//   2. Otherwise a call with a word that is not understood is refused. It never counts as a success.
-//   3. The body counts only if the URL has no result, because scripts send the job's output in it.
+//   2. Otherwise a URL with a result that is not understood is refused. It never counts as a success.
+//   3. Scripts send the job's output in the body. So it is never refused, and counts only if it plainly states a failure, and the URL has no result.
 import { cutText } from '../alerts/text.ts';
 import { invalidArgument, type VedetteError } from '../errors.ts';
 import { limits } from '../limits.ts';
@@ -25,7 +25,10 @@ export interface JobFailure {
 const wordsOf = (text: string): ReadonlySet<string> => new Set(text.split(/\s+/));
 
 const SUCCESSES = wordsOf('ok up success successful succeeded complete completed done finished passed healthy true');
-const FAILURES = wordsOf('fail failed failure down error false');
+/** These mean a failure in any field. */
+const FAILURES = wordsOf('fail failed failure down error');
+const YES = wordsOf('true yes 1');
+const NO = wordsOf('false no none 0');
 const STARTS = wordsOf('start started run running log');
 /** The values of `$SERVICE_RESULT` and `$EXIT_CODE` that mean a failure. */
 const OF_SYSTEMD = wordsOf(
@@ -37,38 +40,52 @@ const SIGNAL =
 const EXIT_CODE = /^-?\d{1,10}$/;
 
 // Names are compared in lower case, and without `_` and `-`.
-const RESULTS = wordsOf('status state result statuscode exitcode exitstatus exit rc success ok');
+const STATES = wordsOf('status state result');
+const EXITS = wordsOf('exitcode exitstatus exit rc');
 /** In a body, these may mean anything. */
-const RESULTS_IN_URL = wordsOf('s code');
+const RESULTS_IN_URL = wordsOf('statuscode code s');
+/** These say yes or no, so their numbers are no exit codes. */
+const SUCCESS_FLAGS = wordsOf('success ok');
+const FAILURE_FLAGS = wordsOf('fail failed failure error');
+const RESULTS = new Set([...STATES, ...EXITS, ...RESULTS_IN_URL, ...SUCCESS_FLAGS, ...FAILURE_FLAGS]);
 const MESSAGES = wordsOf('msg message m');
-/** These say nothing about the result. The last ones keep caches away. */
-const IGNORED = wordsOf('ping rid create host env series metric duration stamp t ts time timestamp nocache');
 
 const plainName = (name: string): string => name.toLowerCase().replaceAll(/[_-]/g, '');
+const plainWord = (text: string): string => text.trim().toLowerCase();
+const isFlag = (name: string): boolean => SUCCESS_FLAGS.has(plainName(name)) || FAILURE_FLAGS.has(plainName(name));
 const quoted = (text: string): string => JSON.stringify(cutText(text, 40));
 
 export const isExitCode = (word: string): boolean => EXIT_CODE.test(word);
 
-/** The cause of the failure that a word reports; null for a success; undefined if it reports neither. */
-function causeIn(text: string): string | null | undefined {
-  const word = text.trim().toLowerCase();
+/** The cause of the failure that a field reports; null for a success; undefined if it reports neither. */
+function causeIn([name, text]: Field): string | null | undefined {
+  const word = plainWord(text);
+  if (FAILURES.has(word)) return 'fail';
+  if (SUCCESS_FLAGS.has(plainName(name))) {
+    if (YES.has(word) || SUCCESSES.has(word)) return null;
+    return NO.has(word) ? 'fail' : undefined;
+  }
+  if (FAILURE_FLAGS.has(plainName(name))) {
+    if (NO.has(word) || (word === '' && plainName(name) === 'error')) return null;
+    return YES.has(word) ? 'fail' : undefined;
+  }
   if (isExitCode(word)) return Number(word) === 0 ? null : String(Number(word));
   if (SUCCESSES.has(word)) return null;
-  if (FAILURES.has(word)) return 'fail';
+  if (word === 'false') return 'fail';
   return OF_SYSTEMD.has(word) ? word : SIGNAL.exec(word)?.[1]?.toUpperCase();
 }
 
-function refusalOf([field, text]: Field, place: string): VedetteError {
-  const word = text.trim().toLowerCase();
+function refusalOf([field, text]: Field): VedetteError {
+  const word = plainWord(text);
   const refuse = (message: string) => invalidArgument(field, message);
-  if (word === '' && field === 'result' && place === '')
+  if (word === '' && field === 'result')
     return refuse('the exit code is empty: check the variable at the end of the URL, or remove the last slash');
-  if (word === '') return refuse(`${field}${place} is empty: check the variable that should fill it`);
-  const is = `${field}${place} is ${quoted(text)}`;
+  if (word === '') return refuse(`${field} is empty: check the variable that should fill it`);
+  const is = `${field} is ${quoted(text)}`;
   if (STARTS.has(word)) return refuse(`${is}, but only the end of a job is recorded: remove this call`);
   if (word === 'exited') return refuse(`${is}, which does not tell how the job ended: send $EXIT_STATUS`);
   if (/^[$%]/.test(word)) return refuse(`${is}: the variable has not been replaced, so check the quotes around it`);
-  if (place !== '') return refuse(`${is}, which is no known result: end the URL with /0 for a success, or with /fail`);
+  if (isFlag(field)) return refuse(`${is}; it must be true or false`);
   return refuse(`${is}; it must be fail, or an exit code such as 0 or 1`);
 }
 
@@ -80,16 +97,14 @@ function resultsInPath(result: string | undefined): Field[] {
   return words.map((word) => ['result', word]);
 }
 
-function resultsInBody(fields: readonly Field[]): Field[] {
-  return fields.flatMap(([name, value]): Field[] => {
-    const plain = plainName(name);
-    if (name === '') return FAILURES.has(value.toLowerCase()) ? [['body', value]] : [];
-    if (plain === 'error') return ['', '0', 'false'].includes(value) ? [] : [[name, 'fail']];
-    if (!RESULTS.has(plain)) return [];
-    // A sentence is output, unless its first word is a result.
-    const [first = '', more] = value.trim().split(/[\s:,]+/, 2);
-    return more === undefined || (causeIn(first) !== undefined && !isExitCode(first)) ? [[name, first]] : [];
-  });
+const hasFailureWord = ([, value]: Field): boolean => FAILURES.has(plainWord(value));
+
+/** Output may have an HTTP status or a count under the name of a result. */
+function statesFailure(field: Field): boolean {
+  const name = plainName(field[0]);
+  if (field[0] === '' || STATES.has(name)) return hasFailureWord(field);
+  if (FAILURE_FLAGS.has(name)) return plainWord(field[1]) === 'true';
+  return (SUCCESS_FLAGS.has(name) || EXITS.has(name)) && typeof causeIn(field) === 'string';
 }
 
 /** An exit code or a signal says more than a word does. */
@@ -98,26 +113,20 @@ const isExact = (cause: string): boolean => isExitCode(cause) || SIGNAL.test(cau
 /** Returns undefined for a success. @throws VedetteError INVALID_ARGUMENT */
 export function failureIn({ result, query, body }: JobRequest): JobFailure | undefined {
   const parameters = [...query];
-  const isResult = ([name]: Field) => RESULTS.has(plainName(name)) || RESULTS_IN_URL.has(plainName(name));
+  const isResult = ([name]: Field) => RESULTS.has(plainName(name));
   const isMessage = ([name]: Field) => MESSAGES.has(plainName(name));
   const inUrl = [...resultsInPath(result), ...parameters.filter(isResult)];
   const fields = inUrl.length === 0 && typeof body === 'string' ? fieldsInBody(body) : [];
-  const results = [...inUrl, ...resultsInBody(fields)];
-  const causes = results.flatMap(([, word]) => causeIn(word) ?? []);
+  const inOthers = parameters.filter((each) => !isMessage(each) && hasFailureWord(each));
+  const causes = [...inUrl, ...inOthers, ...fields.filter(statesFailure)].flatMap((each) => causeIn(each) ?? []);
   const cause = causes.find(isExact) ?? causes.find((each) => each !== 'fail') ?? causes[0];
   if (cause !== undefined) {
     const [, text = ''] = [...parameters, ...fields].find(isMessage) ?? [];
     return { cause, message: cutText(text.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim(), limits.checks.reasonMax) };
   }
-  const unclear = results.find(([, word]) => causeIn(word) === undefined);
-  if (unclear !== undefined) throw refusalOf(unclear, inUrl.length === 0 ? ' in the body' : '');
-  const isIgnored = ([name]: Field) => name === '_' || IGNORED.has(plainName(name));
-  const [unknown] = parameters.find((each) => !isResult(each) && !isMessage(each) && !isIgnored(each)) ?? [];
-  if (unknown === undefined) return undefined;
-  throw invalidArgument(
-    'query',
-    `the parameter ${quoted(unknown)} is unknown: remove it. To report a failure, end the path with /fail or an exit code`,
-  );
+  const unclear = inUrl.find((each) => causeIn(each) === undefined);
+  if (unclear !== undefined) throw refusalOf(unclear);
+  return undefined;
 }
 
 function causeText(cause: string): string {

@@ -12,7 +12,7 @@ const ping = {
   whyOpen: "A job reports like an agent, and must not need an admin's token.",
   ...ofCheck,
   query: {
-    status: { about: '`up` or `down`, or anything that `result` takes. An unknown parameter is refused.' },
+    status: { about: '`up` or `down`, or anything that `result` takes. Another value is refused.' },
     msg: { about: 'Becomes part of the reason of a failure.' },
   },
   bodyKind: 'text',
