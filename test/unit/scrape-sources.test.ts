@@ -90,6 +90,17 @@ test('a large YAML file is read in parts, and a mistake keeps its line', async (
   assert.match(problem, /has a group of more than 1 MiB; write it as JSON/);
 });
 
+test('a large YAML file may have its list indented, and its dashes on lines of their own', async () => {
+  const comment = `# ${'x'.repeat(400_000)}\n`;
+  for (const [start, group] of [
+    ['# Targets\n---\n', (n: number) => `  - targets:\n    - t${n}:1\n${comment}`],
+    ['', (n: number) => ` -\r\n   targets:\r\n   - t${n}:1\r\n${comment}`],
+  ] as const) {
+    const { instances, problem } = await found(FILES, { '/etc/sd/1.yml': start + times(6, group).join('') });
+    assert.deepEqual(instances, addresses(6), problem);
+  }
+});
+
 test('a source with too many targets does not push out those of a later one', async () => {
   const flood = JSON.stringify([{ targets: addresses(limits.scrape.jobTargetsMax + 1) }]);
   const texts = {

@@ -20,9 +20,13 @@ const GROUP_UNITS = 500;
 
 /** Cuts a long text before items of its list. */
 function* partsOf(path: string, text: string): Generator<string> {
+  // The first item shows how far the list is indented. The lists inside its groups are indented further.
+  const [, indent = ''] = /^( *)-\s/m.exec(text) ?? [];
+  const itemStarts = [' ', '\n', '\r'].map((space) => `\n${indent}-${space}`);
   let from = 0;
   while (text.length - from > yamlPartSizeMax) {
-    const cut = text.lastIndexOf('\n- ', from + yamlPartSizeMax) + 1;
+    const end = from + yamlPartSizeMax;
+    const cut = Math.max(...itemStarts.map((start) => text.lastIndexOf(start, end))) + 1;
     if (cut <= from)
       throw new Error(
         `${path} is not JSON, and has a group of more than ${sizeText(yamlPartSizeMax)}; write it as JSON, or begin more groups with "- " at the start of a line`,
