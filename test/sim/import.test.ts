@@ -8,7 +8,7 @@ import type { StartChange, World, WorldOptions } from '../../scenarios/engine/wo
 import { FEATURES } from '../../src/core/control/features.ts';
 import { describeError, unavailable, type VedetteError } from '../../src/core/errors.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
-import { prometheus } from '../../src/core/proto.ts';
+import { prometheus, vedette } from '../../src/core/proto.ts';
 import { DAY_MS, HOUR_MS } from '../../src/core/units.ts';
 import { door, firing, promql, write } from '../support/exporters.ts';
 import { allReady, answerOf, listHosts } from '../support/scenes.ts';
@@ -189,6 +189,44 @@ test('it does not run ahead of a broker with a size limit that has gone down', a
     await world.advance(3_000);
   }
   assert.match(refusal, `${limited} does not answer`);
+});
+
+test('a backfill waits for a broker that has never answered, and the live samples beside it are stored', async () => {
+  const world = await startedWithLimit(MB);
+  const limited = world.ids[2] as BrokerId;
+  const { admin, service } = world.broker(door(world, 0));
+  await answerOf(world, 'the setting', admin.setConfig(0, { 'frames.pastMaxMs': 7 * DAY_MS }));
+  world.crash(limited);
+  await world.advance(5_000);
+  const body = bodyOf('web-1', [world.clock.now() - 3 * DAY_MS, world.clock.now()]);
+  const backfill = () => answerOf(world, 'the write', service.write({ body }, CALL));
+  assert.match(await backfill().then(() => 'stored', describeError), `${limited} does not answer`);
+  assert.equal(await count(world, 'web-1'), [1]);
+  world.start(limited);
+  await world.until('all are back', allReady(world));
+  await world.advance(5_000);
+  await backfill();
+  assert.equal(await count(world, 'web-1'), [2]);
+});
+
+test('a restarted broker tells its room only when that includes the old samples that it has missed', async () => {
+  const world = await startedWithLimit(MB);
+  const limited = world.ids[2] as BrokerId;
+  await importUp(world, 'web-1', [world.clock.now() - 10 * DAY_MS]);
+  world.crash(limited);
+  await world.advance(5_000);
+  await importUp(world, 'web-1', secondsFrom(world.clock.now() - 9 * DAY_MS, 5_000));
+  world.start(limited);
+  const { HistoryRequest, HistoryResponse } = vedette.v1;
+  const request = HistoryRequest.encode({ room: true }).finish();
+  let answer: Uint8Array | null = null;
+  for (let attempt = 0; attempt < 1_000 && answer === null; attempt++) {
+    const asked = world.broker(limited).service.readHistory(request, CALL);
+    answer = await answerOf(world, 'the room', asked).catch(() => null);
+    await world.advance(10);
+  }
+  const { room } = HistoryResponse.decode(answer ?? new Uint8Array());
+  assert.ok((room?.bytesUsed ?? 0) + (room?.bytesWaiting ?? 0) >= 8 * 5_000, JSON.stringify(room));
 });
 
 test('a backfill by remote write is refused when the history is nearly full, and live samples are not', async () => {

@@ -71,7 +71,16 @@ export interface BrokerHistory extends HistoryQueries {
 export interface BrokerHistoryPorts {
   readonly directory: Pick<
     Directory,
-    'self' | 'shards' | 'shardCount' | 'changes' | 'brokers' | 'client' | 'replicasOf' | 'leaderOf' | 'slackMs'
+    | 'self'
+    | 'shards'
+    | 'shardCount'
+    | 'changes'
+    | 'brokers'
+    | 'client'
+    | 'replicasOf'
+    | 'leaderOf'
+    | 'slackMs'
+    | 'isCurrent'
   >;
   readonly readers: ShardReaders;
   readonly store: HistoryStore;

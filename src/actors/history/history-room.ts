@@ -4,9 +4,12 @@
 //
 // Only the first is a real size. The others are upper bounds, so the sender may have to wait until they have become files.
 //
-// Invariant: a broker that stops answering keeps its last answer, and all that is admitted after it counts against it.
+// Invariants:
+//   1. A broker that stops answering keeps its last answer, and all that is admitted after it counts against it.
+//   2. Nothing is admitted until each broker with replicas has answered once.
+//   3. A broker with a limit answers only while it has caught up with its logs. Otherwise it would grant the same room twice.
 import { unavailable, VedetteError } from '../../core/errors.ts';
-import type { BrokerId, Millis } from '../../core/ids.ts';
+import type { BrokerId, Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { vedette } from '../../core/proto.ts';
 import { sizeText } from '../../core/units.ts';
@@ -18,15 +21,18 @@ import type { ShardHistory } from './shard-history.ts';
 export interface HistoryRoom {
   /**
    * Calls `store` if all brokers have room for so many more bytes. It does not matter which of them have the shards.
-   * @throws HistoryFull, or VedetteError UNAVAILABLE if there may be room soon.
+   * @throws HistoryFull, or HistoryBusy if there may be room soon.
    */
   admit<T>(bytes: number, store: () => Promise<T>): Promise<T>;
-  /** Answers another broker. Null if it asks for something else. */
+  /** Answers another broker. Null if it asks for something else. @throws VedetteError UNAVAILABLE while this one catches up. */
   answer(request: Uint8Array): Uint8Array | null;
 }
 
 export interface HistoryRoomPorts {
-  readonly directory: Pick<Directory, 'self' | 'brokers' | 'client' | 'slackMs'>;
+  readonly directory: Pick<
+    Directory,
+    'self' | 'brokers' | 'client' | 'slackMs' | 'shardCount' | 'replicasOf' | 'isCurrent'
+  >;
   readonly store: Pick<HistoryStore, 'retention' | 'usage'>;
   readonly clock: Clock;
 }
@@ -34,6 +40,13 @@ export interface HistoryRoomPorts {
 export class HistoryFull extends VedetteError {
   constructor(message: string) {
     super('FAILED_PRECONDITION', message, { field: 'retention-bytes' });
+  }
+}
+
+export class HistoryBusy extends VedetteError {
+  constructor(broker: BrokerId, cause: string) {
+    const message = `old samples have to wait: ${broker} ${cause}, and may be near its --retention-bytes`;
+    super('UNAVAILABLE', message, { retryAfterMs: limits.history.roomMs });
   }
 }
 
@@ -53,10 +66,31 @@ interface Report extends Room {
 const { HistoryRequest, HistoryResponse } = vedette.v1;
 const { oldSamplesShare, unwrittenShare, roomMs, roomLagMs } = limits.history;
 
-export function createHistoryRoom(
-  { directory, store, clock }: HistoryRoomPorts,
-  histories: ReadonlyMap<unknown, ShardHistory>,
-): HistoryRoom {
+const SILENT = 'does not answer or has not caught up';
+
+const shardsOf = (directory: HistoryRoomPorts['directory'], broker: BrokerId): ShardId[] =>
+  Array.from({ length: directory.shardCount }, (_, id) => id).filter((id) => directory.replicasOf(id).includes(broker));
+
+function ownRoom({ directory, store }: HistoryRoomPorts, histories: ReadonlyMap<unknown, ShardHistory>): Room {
+  const limit = store.retention?.bytesMax ?? 0;
+  const bytesMax = Number.isFinite(limit) ? limit : 0;
+  // A history knows its oldest unstored sample only when it has read all of its log.
+  const hasCaughtUp = (id: ShardId) =>
+    directory.isCurrent(id) &&
+    (histories.get(id)?.unstoredFromMs() ?? Number.NEGATIVE_INFINITY) > Number.NEGATIVE_INFINITY;
+  if (bytesMax > 0 && !shardsOf(directory, directory.self).every(hasCaughtUp))
+    throw unavailable(`${directory.self} has not caught up with its logs`);
+  let bytesWaiting = 0;
+  for (const history of histories.values()) {
+    // The sender may be waiting for the end of a part.
+    history.endHour();
+    bytesWaiting += history.waitingBytes();
+  }
+  return { bytesMax, bytesUsed: store.usage().bytes, bytesWaiting };
+}
+
+export function createHistoryRoom(ports: HistoryRoomPorts, histories: ReadonlyMap<unknown, ShardHistory>): HistoryRoom {
+  const { directory, clock } = ports;
   const reports = new Map<BrokerId, Report>();
   /** Requests that have ended, and that a follower may not have applied yet. Oldest first. */
   const ended: { readonly bytes: number; readonly at: Millis }[] = [];
@@ -65,19 +99,8 @@ export function createHistoryRoom(
   let askedAt = Number.NEGATIVE_INFINITY;
   let answers: Promise<unknown> = Promise.resolve();
 
-  function ownRoom(): Room {
-    let bytesWaiting = 0;
-    for (const history of histories.values()) {
-      // The sender may be waiting for the end of a part.
-      history.endHour();
-      bytesWaiting += history.waitingBytes();
-    }
-    const bytesMax = store.retention?.bytesMax ?? 0;
-    return { bytesMax: Number.isFinite(bytesMax) ? bytesMax : 0, bytesUsed: store.usage().bytes, bytesWaiting };
-  }
-
   async function roomOf(broker: BrokerId): Promise<Room | null> {
-    if (broker === directory.self) return ownRoom();
+    if (broker === directory.self) return ownRoom(ports, histories);
     const options = { forwarded: true, deadlineMs: roomMs + directory.slackMs() };
     const answer = await directory.client(broker)?.readHistory(HistoryRequest.encode({ room: true }).finish(), options);
     if (answer === undefined) return null;
@@ -107,15 +130,13 @@ export function createHistoryRoom(
     for (const { id, bytesMax, bytesUsed } of limited)
       if (bytesUsed >= oldSamplesShare * bytesMax || bytesUsed + bytes > unwrittenShare * bytesMax)
         throw new HistoryFull(fullText(id, bytesUsed, bytesMax));
+    for (const { id } of directory.brokers)
+      if (!reports.has(id) && shardsOf(directory, id).length > 0) throw new HistoryBusy(id, SILENT);
     for (const report of limited) {
       const unwritten = report.bytesWaiting + admittedBytes - report.countedBytes;
       if (report.bytesUsed + unwritten + bytes <= unwrittenShare * report.bytesMax) continue;
       const isSilent = report.askedAt < askedAt - 5 * roomMs - directory.slackMs();
-      const cause = isSilent ? 'does not answer' : 'has not written the earlier ones to files yet';
-      throw unavailable(
-        `old samples have to wait: ${report.id} ${cause}, and may be near its --retention-bytes`,
-        roomMs,
-      );
+      throw new HistoryBusy(report.id, isSilent ? SILENT : 'has not written the earlier ones to files yet');
     }
   }
 
@@ -128,7 +149,7 @@ export function createHistoryRoom(
       return storeSamples().finally(() => ended.push({ bytes, at: clock.monotonic() }));
     },
     answer: (request) =>
-      HistoryRequest.decode(request).room ? HistoryResponse.encode({ room: ownRoom() }).finish() : null,
+      HistoryRequest.decode(request).room ? HistoryResponse.encode({ room: ownRoom(ports, histories) }).finish() : null,
   };
 }
 

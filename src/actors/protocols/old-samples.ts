@@ -4,7 +4,7 @@ import { fileBytesAtMost, isBackfill } from '../../core/history/old-samples.ts';
 import { limits } from '../../core/limits.ts';
 import { type Clock, timeRange } from '../../streams/clock.ts';
 import type { ClusterConfig } from '../control/cluster-config.ts';
-import { HistoryFull, type HistoryRoom } from '../history/history-room.ts';
+import { HistoryBusy, HistoryFull, type HistoryRoom } from '../history/history-room.ts';
 import { acceptedTimes } from '../ingest/batch-check.ts';
 import type { SampleIntake } from './sample-intake.ts';
 
@@ -33,12 +33,14 @@ export function withRoom<T>(
   return isOld ? room.admit(fileBytesAtMost(records), store) : store();
 }
 
-/** If the history is full, only the old samples of a request are rejected. */
+/** If the history is full, only the old samples of a request are rejected. If they have to wait, the others are stored before the sender is told so. */
 export const refusingBackfill =
   (intake: SampleIntake, { config, clock }: OldSamplePorts): SampleIntake['write'] =>
   (request, caller) =>
     intake.write(request, caller).catch(async (error: unknown) => {
-      if (!(error instanceof HistoryFull)) throw error;
+      if (!(error instanceof HistoryFull || error instanceof HistoryBusy)) throw error;
       const times = acceptedTimes(clock, { ...config(), 'frames.pastMaxMs': pastMaxMs });
-      return { ...(await intake.write(request, caller, times)), reason: error.message };
+      const response = await intake.write(request, caller, times);
+      if (error instanceof HistoryBusy) throw error;
+      return { ...response, reason: error.message };
     });
