@@ -191,4 +191,74 @@ test('the last sample of a silent target does not fire an alert with `for`, but 
   assert.equal(await news(4.5 * MINUTE), ['Old api firing']);
 });
 
+test('an alert with `for` fires if its series ends while the target is up', async () => {
+  const { keepOnly, put, load, add, news } = await scrapedBroker();
+  await keepOnly();
+  await load('Max', { expr: 'max_over_time(oom[15m]) > 0', for: '5m' });
+  await load('Increase', { expr: 'increase(errors_total[5m]) > 0', for: '5m' });
+  await put('metric', { metric: 'oom', fn: 'max', window: '15m', threshold: 0.5, for: '5m' });
+  const { page } = add('node', 'pods', { oom: 1, errors_total: 1 }, { everyMs: 15_000 });
+  await news(2 * MINUTE);
+  delete page['oom'];
+  delete page['errors_total'];
+  assert.equal(await news(4 * MINUTE), ['Increase node firing', 'Max node firing', 'metric node firing']);
+});
+
+test('an alert with `for` fires if a series ends without a stale marker while its source reports', async () => {
+  const { keepOnly, load, add, news } = await scrapedBroker();
+  await keepOnly();
+  await load('Queue', { expr: 'queue > 100', for: '4m' });
+  add('api', 'shop', { version: 1 }, { everyMs: 15_000, hasUp: false });
+  const worker = add('api', 'shop', { queue: 500 }, { everyMs: 15_000, hasUp: false });
+  await news(2 * MINUTE);
+  worker.state = 'silent';
+  assert.equal(await news(3 * MINUTE), ['Queue api firing']);
+});
+
+test('an alert with `for` fires if a batch job reports a failure and exits', async () => {
+  const { keepOnly, put, load, add, news } = await scrapedBroker();
+  await keepOnly();
+  await load('Last', { expr: 'last_over_time(failed[1d]) > 0', for: '5m' });
+  await load('Max', { expr: 'max_over_time(failed[30m]) > 0', for: '5m' });
+  await put('metric', { metric: 'failed', fn: 'last', window: '1h', threshold: 0.5, for: '5m' });
+  const job = add('db', 'backup', { failed: 1 }, { everyMs: 15_000, hasUp: false });
+  await news(2 * MINUTE);
+  job.state = 'silent';
+  assert.equal(await news(4 * MINUTE), ['Last db firing', 'Max db firing', 'metric db firing']);
+});
+
+test('alerts end if their Pushgateway group is deleted, but not if a few scrapes fail', async () => {
+  const { news, api, ends } = await troubled({ hasUp: false });
+  api.state = 'fails';
+  assert.equal(await news(3 * MINUTE), []);
+  api.state = 'works';
+  assert.equal(await news(6 * MINUTE), []);
+  api.state = 'removed';
+  assert.equal(await news(11 * MINUTE), ends);
+});
+
+test('alerts end after a single push, a federated result of a rule, and a stale marker of long ago', async () => {
+  const { keepOnly, load, add, news } = await scrapedBroker();
+  await keepOnly();
+  await load('Once', { expr: 'crashed > 0' });
+  await load('Federated', { expr: 'instance:errors:rate > 0' });
+  await load('Last', { expr: 'last_over_time(failed[15m]) > 0' });
+  add('cron', 'report', { crashed: 1 }, { hasUp: false }).state = 'silent';
+  const federated = add('api', '', { 'instance:errors:rate': 1 }, { hasUp: false });
+  const group = add('db', 'backup', { failed: 1 }, { hasUp: false });
+  assert.is((await news(2 * MINUTE)).length, 3);
+  federated.state = group.state = 'removed';
+  assert.equal(await news(21 * MINUTE), ['Federated api ended', 'Last db ended', 'Once cron ended']);
+});
+
+test('an alert ends if its rule remembers a deleted group for longer than the list of hosts does', async () => {
+  const { keepOnly, load, add, news } = await scrapedBroker();
+  await keepOnly();
+  await load('Last', { expr: 'last_over_time(failed[130m]) > 0' });
+  const group = add('db', 'backup', { failed: 1 }, { hasUp: false });
+  assert.equal(await news(2 * MINUTE), ['Last db firing']);
+  group.state = 'removed';
+  assert.equal(await news(137 * MINUTE), ['Last db ended']);
+});
+
 test.run();

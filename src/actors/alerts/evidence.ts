@@ -4,9 +4,10 @@
 //   heard      its series cover the range of the rule
 //   changed    it has reported throughout that range, but without these series
 //   gone       it was removed, deleted or replaced
+//   stopped    it has no `up`, has sent stale markers or just one report, and has not returned for five minutes
 //
 // Invariants
-//   1. No alert ends while one of its sources is silent, or its scrape fails.
+//   1. No alert ends while one of its sources is silent, or its `up` is 0.
 //   2. A source that keeps having gaps puts off the end only for a limited time.
 //   3. The answers follow from stored samples, so a new leader gives the same ones.
 import type { Alert } from '../../core/alerts/alert-log.ts';
@@ -62,7 +63,10 @@ export interface Evidence {
   appliesTo(rule: Rule): boolean;
   /** Returns the claims that hold. Read the rule again afterwards: samples may have arrived meanwhile. @throws VedetteError */
   ofEnds<T extends EndClaim>(rule: Rule, claims: readonly T[]): Promise<T[]>;
-  /** Returns the pending alerts whose sources have reported for the rule's `for`. It never keeps an alert back for an error. */
+  /**
+   * Returns the pending alerts that may fire. It keeps back only those that rest on the last value of a silent source. A missed alert is worse
+   * than an early one, so it keeps none back for an error, or if the rule has a range.
+   */
   ofFiring<T extends { readonly alert: Subject }>(rule: Rule, claims: readonly T[], forMs: Millis): Promise<T[]>;
 }
 
@@ -155,7 +159,7 @@ const patienceFor = (coverage: Coverage, { rangeMs }: Demand): Millis =>
 async function patienceWithout(
   { recordingRules: { runs } }: EvidencePorts,
   states: SourceStates,
-  { recordedBy }: RuleInput,
+  { recordedBy, lookbackMs }: RuleInput,
   source: Labels,
   demand: Demand,
   own: Track | undefined,
@@ -169,8 +173,9 @@ async function patienceWithout(
   if (witnesses === 'gone') return null;
   const lastMs = own?.times.at(-1) ?? -NEVER;
   // If the last report had the series, it is not gone.
-  if (witnesses.every(({ times }) => (times.at(-1) ?? 0) - lastMs < rowsLateMs)) return NEVER;
-  return Math.max(...witnesses.map((track) => patienceFor(witnessOf(track, demand), demand)));
+  const wasInLast = witnesses.every(({ times }) => (times.at(-1) ?? 0) - lastMs < rowsLateMs);
+  const ms = wasInLast ? NEVER : Math.max(...witnesses.map((track) => patienceFor(witnessOf(track, demand), demand)));
+  return ms === NEVER && (await states.hasStopped(source, own, lookbackMs)) ? LOOKBACK_MS : ms;
 }
 
 /** Raises the patience of each claim to what this input needs. */
@@ -224,6 +229,33 @@ async function judge(
   }
 }
 
+/** Lowers the unobserved time of each claim to that in which the sources of this input were silent. */
+async function findSilence(
+  ports: EvidencePorts,
+  batch: Batch<Pick<EndClaim, 'alert'>>,
+  now: Millis,
+  unheard: Map<unknown, Millis>,
+): Promise<void> {
+  const { offsetMs } = batch.input;
+  const sinceMs = batch.claims.reduce((ms, { alert }) => Math.min(ms, alert.beganMs), now);
+  const spanMs = Math.ceil(Math.min(now - sinceMs, pendingMaxMs)) + LOOKBACK_MS;
+  const stepMs = Math.ceil(spanMs / (5 * perRange));
+  const scope: Scope = { instances: instancesOf(batch), endMs: Math.floor(now - offsetMs), spanMs, stepMs };
+  const tracks = await tracksOf(ports, batch, scope);
+  const sources = tracks.map(({ labels }) => ({ labels, intervalMaxMs: NEVER }));
+  const states = createSourceStates(ports, sources, (instances) => ({ ...scope, instances }));
+  const tracksOfAlert = tieTo(batch, tracks, ({ labels }) => labels);
+  for (const claim of batch.claims)
+    for (const track of tracksOfAlert(claim.alert)) {
+      const fromMs = claim.alert.beganMs - offsetMs;
+      let ms = unheardMs(track, fromMs, scope.endMs);
+      const witnesses = ms === 0 ? [] : await states.witnessesOf(track.labels);
+      for (const witness of witnesses === 'gone' ? [] : witnesses)
+        if (witness.failedMs < fromMs) ms = Math.min(ms, unheardMs(witness, fromMs, scope.endMs));
+      unheard.set(claim, Math.min(ms, unheard.get(claim) ?? ms));
+    }
+}
+
 /** A rule that looks for missing or old samples observes just that. */
 function watchesSilence(rule: Rule, inputs: readonly RuleInput[]): boolean {
   const promql = [rule, ...inputs.flatMap(({ recordedBy }) => recordedBy)].map((each) => each.promql).join(' ');
@@ -271,26 +303,15 @@ export function createEvidence(ports: EvidencePorts): Evidence {
     },
     async ofFiring(rule, claims, forMs) {
       const inputs = inputsOfRule(rule);
-      if (watchesSilence(rule, inputs)) return [...claims];
+      if (watchesSilence(rule, inputs) || inputs.some(({ hasRange }) => hasRange)) return [...claims];
       const now = clock.now();
-      const sinceMs = claims.reduce((ms, { alert }) => Math.min(ms, alert.beganMs), now);
       const unheard = new Map<unknown, Millis>();
       const reported = inputs.filter(({ recordedBy }) => recordedBy.length === 0);
-      for (const batch of batchesOf(rule, reported, claims)) {
-        const { offsetMs } = batch.input;
-        const spanMs = Math.ceil(Math.min(now - sinceMs, pendingMaxMs)) + LOOKBACK_MS;
-        const stepMs = Math.ceil(spanMs / (5 * perRange));
-        const scope: Scope = { instances: instancesOf(batch), endMs: Math.floor(now - offsetMs), spanMs, stepMs };
-        const tracks = await tracksOf(ports, batch, scope).catch((error: unknown) => {
-          report(`${rule.name}: ${describeError(error)}`);
-          return [];
-        });
-        const tracksOfAlert = tieTo(batch, tracks, ({ labels }) => labels);
-        for (const claim of batch.claims)
-          for (const track of tracksOfAlert(claim.alert)) {
-            const ms = unheardMs(track, claim.alert.beganMs - offsetMs, scope.endMs);
-            unheard.set(claim, Math.min(ms, unheard.get(claim) ?? ms));
-          }
+      try {
+        for (const batch of batchesOf(rule, reported, claims)) await findSilence(ports, batch, now, unheard);
+      } catch (error) {
+        report(`${rule.name}: ${describeError(error)}`);
+        return [...claims];
       }
       return claims.filter(
         (claim) => !unheard.get(claim) || now - claim.alert.beganMs - (unheard.get(claim) ?? 0) >= forMs,

@@ -18,9 +18,16 @@ export interface SourceStates {
   intervalOf(source: Source): Millis;
   /** The tracks that show whether the source reports. There are none if it is silent. @throws VedetteError */
   witnessesOf(source: Labels): Promise<readonly Track[] | 'gone'>;
+  /**
+   * True if a source without `up` seems to have stopped on purpose: with stale markers, or after a single report. A failed scrape of a
+   * Pushgateway leaves the same markers. @param own the track of the series that the rule reads. @throws VedetteError
+   */
+  hasStopped(source: Labels, own: Track | undefined, lookbackMs: Millis): Promise<boolean>;
 }
 
 const { instancesMax, rhythmMs, successorMs } = limits.alerts.evidence;
+/** A target stays in the list of hosts for at least this time after its last sample. */
+const LISTED_MS = 60 * 60_000;
 
 const instanceOf = (labels: Labels): string => labels['instance'] ?? '';
 
@@ -34,6 +41,10 @@ function byInstance(tracks: readonly Track[]): Map<string, Track[]> {
   for (const track of tracks) cached(found, instanceOf(track.labels), () => []).push(track);
   return found;
 }
+
+/** The `up` of an agent's host follows from its heartbeats, not from its rows. */
+const isOfAgent = (source: Labels, host: HostAnswer | undefined): boolean =>
+  source['job'] === undefined && (host === undefined || hasAgent(host));
 
 /** The figures that are derived for a host without an agent have no job. They may come from any. */
 function ofSource(source: Labels, host: HostAnswer | undefined, tracks: readonly Track[] = []): Track[] {
@@ -83,11 +94,19 @@ export function createSourceStates(
       const instance = instanceOf(source);
       const host = hostOf(source);
       if (isReplaced(source, host) || (await deleted()).has(hostIdFrom(instance))) return 'gone';
-      // The `up` of an agent's host follows from its heartbeats, not from its rows.
-      const isOfAgent = source['job'] === undefined && (host === undefined || hasAgent(host));
-      const own = isOfAgent ? [] : ofSource(source, host, (await ups()).get(instance));
+      const own = isOfAgent(source, host) ? [] : ofSource(source, host, (await ups()).get(instance));
       if (own.length > 0) return own.every(({ isEnded }) => isEnded) ? 'gone' : own.filter(({ isEnded }) => !isEnded);
       return host?.state === 'offline' ? [] : ofSource(source, host, await jobTracks(instance));
+    },
+    async hasStopped(source, own, lookbackMs) {
+      const host = hostOf(source);
+      if (isOfAgent(source, host) || ofSource(source, host, (await ups()).get(instanceOf(source))).length > 0)
+        return false;
+      if (own?.isEnded === true) return true;
+      // Such a rule remembers a sample for longer than the list remembers how its job has stopped.
+      if (host === undefined) return lookbackMs >= LISTED_MS && list.isComplete();
+      const jobs = source['job'] === undefined ? host.jobs : jobsOf(source);
+      return jobs.length > 0 && jobs.every(({ state, isDown }) => state === 'ended' && !isDown);
     },
   };
 }

@@ -9,7 +9,7 @@ import type { RecordingRule } from '../promql/recording-rule.ts';
 import type { Aggregation, Binary, Call, Expr, Matcher, Selector } from '../promql/syntax.ts';
 import { isBuiltInMetric } from './built-in.ts';
 import { isSetByRule } from './prometheus-templates.ts';
-import type { Rule } from './rule.ts';
+import { DEFAULT_WINDOW_MS, type Rule } from './rule.ts';
 
 /** How a part of a query affects its result. */
 interface Reach {
@@ -24,6 +24,8 @@ interface Reach {
   readonly through: readonly RecordingRule[];
   /** False if the result is right as long as the series has a value at all. */
   readonly needsAllSamples: boolean;
+  /** True if the rule itself says for how long a sample counts: with a range, or with a window above the default. */
+  readonly hasRange: boolean;
 }
 
 export interface RuleInput extends Reach {
@@ -36,7 +38,15 @@ export interface RuleInput extends Reach {
 }
 
 const { inputsMax } = limits.alerts.evidence;
-const DIRECT: Reach = { rangeMs: 0, offsetMs: 0, staleMs: 0, isTied: () => true, through: [], needsAllSamples: false };
+const DIRECT: Reach = {
+  rangeMs: 0,
+  offsetMs: 0,
+  staleMs: 0,
+  isTied: () => true,
+  through: [],
+  needsAllSamples: false,
+  hasRange: false,
+};
 const parsed = new WeakMap<object, { readonly expr: Expr | null }>();
 
 /** The age that the latest result of a recording rule may have. */
@@ -64,6 +74,7 @@ const over = (reach: Reach, rangeMs: Millis): Reach => ({
   ...reach,
   rangeMs: reach.rangeMs + rangeMs,
   needsAllSamples: true,
+  hasRange: true,
 });
 
 function intoCall({ fn, args: [, written] }: Call, reach: Reach): Reach {
@@ -86,7 +97,8 @@ function intoSide({ op, matching }: Binary, side: 'left' | 'right', reach: Reach
 export function inputsOf(rule: Rule, recordersOf: (metric: string) => readonly RecordingRule[]): RuleInput[] {
   if (rule.promql === '') {
     const reach = rule.fn === 'last' ? DIRECT : over(DIRECT, rule.windowMs);
-    const input = { ...reach, matchers: null, lookbackMs: rule.windowMs, recordedBy: [] };
+    const hasRange = rule.windowMs > DEFAULT_WINDOW_MS;
+    const input = { ...reach, hasRange, matchers: null, lookbackMs: rule.windowMs, recordedBy: [] };
     return isBuiltInMetric(rule.metric) ? [] : [input];
   }
   const inputs: RuleInput[] = [];
@@ -118,7 +130,8 @@ export function inputsOf(rule: Rule, recordersOf: (metric: string) => readonly R
       for (const side of ['left', 'right'] as const) visit(expr[side], intoSide(expr, side, reach));
     else if (expr?.type === 'call')
       for (const arg of expr.args)
-        if (expr.fn === 'last_over_time' && arg.type === 'range') add(arg.selector, reach, arg.rangeMs);
+        if (expr.fn === 'last_over_time' && arg.type === 'range')
+          add(arg.selector, { ...reach, hasRange: true }, arg.rangeMs);
         else visit(arg, intoCall(expr, reach));
   }
 

@@ -17,6 +17,8 @@ import { checkFields, labelsOf, listOf, spanOf, textOf } from './fields.ts';
 import { type PrometheusFields, parsePrometheusFields, prometheusJson } from './prometheus-fields.ts';
 import { checkTemplate } from './text.ts';
 
+export const DEFAULT_WINDOW_MS: Millis = 60_000;
+
 export interface Rule {
   readonly name: string;
   /** A PromQL query; '' if there is none. With a query, `metric` is PROMQL_METRIC, and the query selects and combines the series itself. */
@@ -173,7 +175,7 @@ export function parseStoredRule(name: string, written: unknown): Rule {
   if (each === 'series' && together && promql === '')
     throw invalidArgument('each', 'together gives one value for all hosts, so there is no alert for each series');
   const { windowMaxMs } = limits.alerts;
-  const windowMs = spanOf(json, 'window', 60_000);
+  const windowMs = spanOf(json, 'window', DEFAULT_WINDOW_MS);
   if (windowMs < 1_000 || windowMs > windowMaxMs)
     throw invalidArgument(
       'window',
