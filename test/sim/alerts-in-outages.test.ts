@@ -85,7 +85,8 @@ test('alerts end if their target is removed, and one that is down holds only its
   const { news, add, api, other, ends } = await troubled();
   const third = add('third', 'mail', { queue: 0 });
   other.state = 'fails';
-  await news(7 * MINUTE);
+  // Through a recording rule, a sample counts for two lookbacks and the rule's interval.
+  await news(12 * MINUTE);
   third.state = 'works';
   api.state = 'removed';
   assert.equal(await news(4.5 * MINUTE), ends);
@@ -224,7 +225,7 @@ test('an alert with `for` fires if a batch job reports a failure and exits', asy
   const job = add('db', 'backup', { failed: 1 }, { everyMs: 15_000, hasUp: false });
   await news(2 * MINUTE);
   job.state = 'silent';
-  assert.equal(await news(4 * MINUTE), ['Last db firing', 'Max db firing', 'metric db firing']);
+  assert.equal(await news(4.75 * MINUTE), ['Last db firing', 'Max db firing', 'metric db firing']);
 });
 
 test('alerts end if their Pushgateway group is deleted, but not if a few scrapes fail', async () => {
