@@ -42,6 +42,19 @@ function readTestFile(root, path) {
   };
 }
 
+const USAGE = 'usage: npm test -- [WORD…] [--level=quick,full,slow|all] [--jobs=N] [--retry]';
+const OPTION = /^--(?:level=(?:all|(?:(?:quick|full|slow),?)+)|jobs=[1-9]\d*|retry|in=.+)$/;
+
+/** Ends the process if an option is wrong, or a word matches no file. Otherwise a typo would look like a run that has passed. */
+export function checkArguments(root, directory, args) {
+  const matches = (word) => chooseTests(root, directory, [word, '--level=all']).length > 0;
+  const wrong = args.find((arg) => (arg.startsWith('-') ? !OPTION.test(arg) : !matches(arg)));
+  if (wrong === undefined) return;
+  const problem = wrong.startsWith('-') ? wrong + ' is not understood' : 'no test file matches ' + wrong;
+  process.stderr.write((wrong === '--help' ? '' : '✘ ' + problem + '\n') + USAGE + '\n');
+  process.exit(wrong === '--help' ? 0 : 2);
+}
+
 /** Returns the value of `--name=value`. */
 export function optionOf(args, name) {
   const found = args.find((arg) => arg.startsWith('--' + name + '='));
@@ -55,8 +68,6 @@ export function optionOf(args, name) {
 export function chooseTests(root, directory, args) {
   const asked = optionOf(args, 'level');
   const levels = asked === undefined ? DEFAULT_LEVELS : asked === 'all' ? LEVELS : asked.split(',');
-  if (levels.some((level) => !LEVELS.includes(level)))
-    throw new Error('--level=' + asked + ': the levels are ' + LEVELS.join(', ') + ', or all');
   const files = readdirSync(directory, { recursive: true })
     .filter((name) => name.endsWith('.test.ts'))
     .map((name) => readTestFile(root, join(directory, name)));

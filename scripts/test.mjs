@@ -3,12 +3,12 @@
 //
 // A slow test file lists the programs that it needs in a comment: `// needs: chromium redis-server`. They are installed if they are missing.
 import { spawn, spawnSync } from 'child_process';
-import { accessSync, constants } from 'fs';
+import { accessSync, constants, existsSync } from 'fs';
 import { delimiter, dirname, join } from 'path';
 import { fileURLToPath } from 'url';
 import { provideKubernetes } from './kubernetes-programs.mjs';
 import { compileTests } from './setup.mjs';
-import { chooseTests } from './test-files.mjs';
+import { checkArguments, chooseTests } from './test-files.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const words = process.argv.slice(2);
@@ -95,7 +95,12 @@ function locate(name) {
     process.stderr.write('✘ a test needs ' + name + ', which scripts/test.mjs does not know\n');
     process.exit(1);
   }
-  const path = process.env[need.variable] || findOnPath(need.programs);
+  const named = process.env[need.variable];
+  if (named && named.includes('/') && !existsSync(named)) {
+    process.stderr.write('✘ ' + need.variable + ' names ' + named + ', which does not exist\n');
+    process.exit(1);
+  }
+  const path = named || findOnPath(need.programs);
   if (path !== undefined) process.env[need.variable] = path;
   return path !== undefined;
 }
@@ -116,6 +121,7 @@ function install(names) {
   process.exit(1);
 }
 
+checkArguments(root, join(root, 'test'), words);
 const needed = new Set(chooseTests(root, join(root, 'test'), words).flatMap((file) => file.needs));
 if (needed.delete('kubernetes')) process.env.VEDETTE_KUBERNETES = provideKubernetes(root);
 const missing = Array.from(needed).filter((name) => !locate(name));

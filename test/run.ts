@@ -75,7 +75,6 @@ function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals): void {
 function countJobs(): number {
   const asked = optionOf(args, 'jobs');
   if (asked === undefined) return Math.min(availableParallelism(), Math.ceil(totalmem() / BYTES_PER_JOB));
-  if (!/^[1-9]\d*$/.test(asked)) throw new Error(`--jobs=${asked}: write a number of files, such as --jobs=2`);
   return Number(asked);
 }
 

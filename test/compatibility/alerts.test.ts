@@ -1,5 +1,5 @@
 // Upgrades a broker while its alerts fire. Each release wrote its files (record-alerts.ts).
-// level: full
+// level: slow
 // compile: never
 // watchdog: 120s
 import { readFileSync } from 'node:fs';

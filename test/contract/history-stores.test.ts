@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 120s
 import { createEngineClient } from '../../src/actors/history/engine-client.ts';
 import { createParquetStore } from '../../src/actors/history/parquet-store.ts';

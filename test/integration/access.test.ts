@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 90s
 // Brokers and dashboards restrict pages of other sites, and clients on other hosts.
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 150s
 // Running brokers are saved, and restored at another address.
 import { createHash } from 'node:crypto';

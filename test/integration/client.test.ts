@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 120s
 // The client in Node.js, with a cluster whose environment names a proxy, and a network that the test can cut.
 import { spawn } from 'node:child_process';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // `vedette dashboards`, `annotate` and `annotations`, with a real broker.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // Whatever a broker's log holds is written to files and read back, in any data directory.
 import { cpSync, mkdirSync } from 'node:fs';
 import { suite } from 'uvu';

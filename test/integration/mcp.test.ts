@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 120s
 // The official clients of both revisions of MCP ask a real dashboard.
 import { writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 180s
 // A real broker loses its newest history files, and an admin accepts the loss.
 import { readdirSync, rmSync, statfsSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 120s
 // A real broker and a real dashboard answer as the table of routes says, and describe themselves in OpenAPI.
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 150s
 // A broker and a dashboard with certificates and tokens: who may do what, and what happens when a token is revoked.
 import { X509Certificate } from 'node:crypto';

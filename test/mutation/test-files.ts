@@ -9,7 +9,7 @@ const FOLDERS = ['test/unit', 'test/contract', 'test/sim', 'test/integration'];
 const IMPORTS =
   /^(?:import|export)\s+(?!type\b)[^;'"]*?from\s*'(\.[^']+)'|^import\s*'(\.[^']+)'|\bimport\(\s*'(\.[^']+)'/gm;
 /** Test files with such a line are left out. */
-const SLOW_OR_NEEDS_SERVER = /^\/\/ (?:watchdog: |needs: |level: slow)/m;
+const SLOW_OR_NEEDS_SERVER = /^\/\/ (?:watchdog: |needs: )/m;
 
 interface TestFile {
   readonly file: string;

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 120s
 // Who is told of which alert, and when. Complete brokers run on virtual time. scenarios/alerts/team.yaml adds the death of the leader.
 import { rejects } from 'node:assert/strict';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 180s
 // Checks from their documents to their alerts: whole brokers and agents on virtual time. scenarios/alerts/checks.yaml adds dying leaders.
 import { strict as assert } from 'node:assert';

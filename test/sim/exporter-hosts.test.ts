@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // Hosts that report through an exporter or the Collector, and agents of release 0.1.0: whole brokers on virtual time.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // A rule that cannot be evaluated says so at every broker, and somebody is told.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 240s
 // Every kind of fault has an effect that is counted, and the cluster survives it.
 import { test } from 'uvu';

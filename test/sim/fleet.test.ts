@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 180s
 // Synthetic hosts, as a cluster sees them.
 import { suite } from 'uvu';

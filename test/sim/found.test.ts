@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 120s
 // Runs that have found a bug in the past. They must pass now.
 import { readdirSync, readFileSync } from 'node:fs';

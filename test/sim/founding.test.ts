@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // Founding a cluster: brokers that do not belong together are refused with a reason, and lost disks never lead to a second cluster.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // Queries over memory and history of a whole cluster, on virtual time. Its memory holds only a small part of what was sent.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 120s
 // The states of hosts that report irregularly, or have stopped reporting. Complete brokers run on virtual time.
 import { suite } from 'uvu';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // Old samples that an admin imports beside live ones: whole brokers on virtual time, with a history.
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';

@@ -1,3 +1,4 @@
+// level: slow
 // What the calls of a job report, at a broker and through a dashboard, and which start each call counts for.
 import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // Agents with --kubernetes-node, an API server in memory, and whole brokers, on virtual time.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';

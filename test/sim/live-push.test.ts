@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 180s
 // Live rows from brokers to browsers: a dashboard and a simulated cluster. The tests see what arrives on the WebSocket.
 import { strict as assert } from 'node:assert';

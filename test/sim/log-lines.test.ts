@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // The journal's lines in alerts: whole brokers and agents on virtual time, with a journal in memory.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 180s
 // Shards move while rows arrive and subscribers are connected, in clusters of complete brokers on virtual time. No acknowledged row is lost or
 // shown twice.

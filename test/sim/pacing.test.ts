@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // A broker that falls behind slows its agents, and admits new ones in turns. Complete brokers and agents run on virtual time.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // Samples that come from other programs, and rows that go on to other systems: whole brokers on virtual time.
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';

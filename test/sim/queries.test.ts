@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 180s
 // Queries for the rows of a host, and for the hosts, at any broker. By default, rows come from the additional storage, if there is one.
 import { strict as assert } from 'node:assert';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 120s
 // A cluster permanently loses the majority of its brokers, and is recovered from the data of one of them.
 import { suite } from 'uvu';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 400s
 // The scenarios in scenarios/ pass in simulated time, the same way every time.
 import { readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 180s
 // Scenarios that must not pass: each shows that an expectation can fail, and that the report gives the right reason.
 import { test } from 'uvu';

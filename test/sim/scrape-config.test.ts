@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // An agent that follows a prometheus.yml, and whole brokers, on virtual time. test/prometheus/scraping.test.ts compares its labels with Prometheus.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // Agents that list their targets and share them, and whole brokers, on virtual time. scenarios/scraper-dies.yaml adds their samples.
 import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';

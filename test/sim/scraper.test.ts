@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // An agent that scrapes a service, and whole brokers, on virtual time.
 import { execFileSync } from 'node:child_process';
 import { rmSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';

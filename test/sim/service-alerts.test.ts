@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 180s
 // The built-in alerts about PostgreSQL, Redis and nginx: a whole broker on virtual time, and a Prometheus that sends the series of exporters.
 import SnappyJS from 'snappyjs';

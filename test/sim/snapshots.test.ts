@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 240s
 // Complete brokers whose logs are compacted all the time. No row is lost or duplicated, restarts begin from snapshots, and a broker that was
 // down for a long time gets one from the others.

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 240s
 // Subscriptions to brokers: which rows come, in which order, and what happens to slow subscribers. Every shard has two replicas, so each broker gets
 // the rows of some shards from another one.

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 180s
 // Alerts about scraped targets and silent jobs, and the labels by which they are routed: whole brokers on virtual time.
 import SnappyJS from 'snappyjs';

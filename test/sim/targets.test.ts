@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // A host is a machine, and a target is any other source of samples: whole brokers on virtual time.
 import { readFileSync } from 'node:fs';
 import { suite } from 'uvu';

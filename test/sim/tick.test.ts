@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // Many slow senders share the writes and messages of a tick, and nobody else waits for it. Complete brokers run on virtual time.
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';

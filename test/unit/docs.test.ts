@@ -107,8 +107,6 @@ test('the manual leaves older releases to compatibility.md', () => {
   const numbersIn = (page: string) =>
     readFileSync(page, 'utf8')
       .replaceAll(image, '')
-      // The steps of an upgrade must name the release for which they do not work.
-      .replace(page === 'docs/upgrade.md' ? 'If you run 0.1.0' : '', '')
       .match(/\d+(\.\d+)+/g) ?? [];
   const mentions = pages
     .filter((page) => !ABOUT_RELEASES.includes(page))

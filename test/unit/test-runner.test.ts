@@ -171,6 +171,19 @@ test('files with only our own code and marked files get no second run, and a fil
   assert.is(status, 1);
 });
 
+test('npm test refuses a wrong option, and a word that matches nothing', () => {
+  const refusal = (...args: string[]) => {
+    const { status, stderr } = spawnSync(process.execPath, ['scripts/test.mjs', 'unit/ports', ...args], {
+      encoding: 'utf8',
+    });
+    assert.is(status, 2);
+    return stderr;
+  };
+  assert.match(refusal('--level', 'all'), '--level is not understood\nusage: npm test');
+  assert.match(refusal('--jobs=0'), '--jobs=0 is not understood');
+  assert.match(refusal('nosuchword'), 'no test file matches nosuchword');
+});
+
 test('if no file matches the words, the run fails', () => {
   const { status, last } = run({});
   assert.is(last, '0 passed, 1 failed');
