@@ -1,5 +1,5 @@
 // What a release has stored opens whole: this version reads from its fixtures what the release itself read (docs/compatibility.md).
-// level: full
+// level: slow
 // watchdog: 300s
 import { strict as assert } from 'node:assert';
 import { readdirSync, readFileSync, statSync } from 'node:fs';

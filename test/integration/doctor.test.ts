@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 120s
 // `vedette doctor` asks a running broker.
 import { once } from 'node:events';

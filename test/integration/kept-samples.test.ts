@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // The history process keeps the samples that queries have read (history/engine/pieces.ts). These tests count its statements.
 import { strict as assert } from 'node:assert';
 import { readFileSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // One run of a check, against servers on loopback. The rule about link-local addresses is tested without any connection.
 import { strict as assert } from 'node:assert';
 import { writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // --scrape-config with real files and sockets. Docker, DNS, the proxy and the server of tokens are mocks of this test.
 import { strict as assert } from 'node:assert';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 120s
 // When alerts fire and end, and which notifications are sent. Complete brokers run on virtual time.
 import { rejects } from 'node:assert/strict';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // Dashboards and annotations over HTTP. Complete brokers run on virtual time.
 import { rejects } from 'node:assert/strict';
 import { suite } from 'uvu';

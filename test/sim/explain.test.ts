@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // GET /api/v1/explain, `vedette why` and the sentences in notifications: whole brokers on virtual time.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

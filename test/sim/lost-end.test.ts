@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // A broker whose log has lost its end, and a single broker that starts on a disk that takes no writes.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';

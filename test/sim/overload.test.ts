@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 120s
 // The brokers do not blame hosts for their own trouble. Complete brokers run on virtual time. scenarios/alerts/overload.yaml starves all of them.
 import SnappyJS from 'snappyjs';

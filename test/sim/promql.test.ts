@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // PromQL over a whole cluster, on virtual time: each broker has only some of the shards.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

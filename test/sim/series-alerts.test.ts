@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // Alerts name the disk that fails, and a second disk is never kept quiet. A complete broker runs on virtual time.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

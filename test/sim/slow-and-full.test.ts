@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // Admins can change the cluster and query it while a disk is full, and while the links between brokers are slow. The scenarios
 // full-disk.yaml and slow-*.yaml show what happens to samples.
 import { strict as assert } from 'node:assert';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // Range queries that a dashboard repeats. Each answer is compared with the one that `nocache=1` gives.
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';

@@ -24,8 +24,10 @@ test('all documented metrics are reported, with their units, kinds and labels, e
   });
   // Only busy units and containers have their disk I/O (programs.test.ts), and only a disk with errors has `damaged` (real-hosts.test.ts).
   const rare = ['container.disk.io', 'systemd.unit.disk.io', 'system.filesystem.damaged'];
+  // The agent counts its losses itself (losses.ts).
+  const notOfHost = ['vedette.agent.dropping'];
   assert.equal(
-    [...namesOf(sample), ...rare].sort(),
+    [...namesOf(sample), ...rare, ...notOfHost].sort(),
     Object.keys(hostMetrics)
       .filter((name) => !name.startsWith('check.'))
       .sort(),
