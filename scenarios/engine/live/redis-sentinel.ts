@@ -2,6 +2,7 @@
 // discovery.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { present } from '../../../src/core/assert.ts';
 import { freePortBase } from './ports.ts';
 import { DATA_SERVER_OPTIONS, nodeId, type RedisDeployment, type RedisServer, startServer } from './redis-server.ts';
 import { tempDirectory } from './temp.ts';
@@ -77,15 +78,21 @@ export async function startSentinels(
     return views.every((text) => text.startsWith('OK 3'));
   });
 
-  async function primary(): Promise<RedisServer> {
+  /** Undefined while the Sentinels disagree. */
+  async function agreedPrimary(): Promise<RedisServer | undefined> {
     const ports = new Set<number>();
     for (const sentinel of sentinels) {
       const answer = await sentinel.cli('sentinel', 'get-master-addr-by-name', NAME).catch(() => '');
       if (answer !== '') ports.add(Number(answer.split('\n')[1]));
     }
-    const server = servers.find(({ port }) => ports.has(port));
-    if (server === undefined || ports.size > 1) throw new Error(`the Sentinels name ${[...ports].join(', ')}`);
-    return server;
+    return ports.size === 1 ? servers.find(({ port }) => ports.has(port)) : undefined;
+  }
+
+  /** On a busy machine, the Sentinels may begin a failover that nobody has asked for. */
+  async function primary(): Promise<RedisServer> {
+    let server: RedisServer | undefined;
+    await until('Sentinels that name one primary', async () => (server = await agreedPrimary()) !== undefined, 30_000);
+    return present(server, 'the primary');
   }
 
   return {
@@ -106,7 +113,7 @@ export async function startSentinels(
       await until(
         'another primary',
         async () => {
-          after = await primary().catch(() => before);
+          after = (await agreedPrimary()) ?? before;
           return after !== before && (await after.cli('role')).startsWith('master');
         },
         FAILOVER_MS,
