@@ -269,8 +269,8 @@ export async function inject(
       return applyToProcesses(step);
     case 'starve': {
       const brokers = brokersOf(step.targets);
-      const begin = (id: string) =>
-        oneAtATime(id, 'pause', () => starve(stage, id, step, random.fork(`starve/${id}/${stage.clock.monotonic()}`)));
+      const randomOf = (id: string) => random.fork(`starve/${id}/${stage.clock.monotonic()}`);
+      const begin = (id: string) => oneAtATime(id, 'pause', (isOwn) => starve(stage, id, step, randomOf(id), isOwn));
       return { victims: brokers, effect: together(await Promise.all(brokers.map(begin))) };
     }
     case 'partition': {

@@ -2,7 +2,9 @@
 import { type Effect, NO_EFFECT } from './stage.ts';
 
 /** Begins a fault of a process, unless another one has stopped it. The only exception is that a paused process can be killed. */
-export type OneAtATime = (process: string, fault: string, begin: () => Effect | Promise<Effect>) => Promise<Effect>;
+export type OneAtATime = (process: string, fault: string, begin: Begin) => Promise<Effect>;
+/** A pause that a kill has replaced is never healed. So a fault that repeats itself must ask whether it still has the process. */
+type Begin = (hasProcess: () => boolean) => Effect | Promise<Effect>;
 
 const KILLS: readonly string[] = ['crash', 'wipe', 'corrupt', 'down'];
 
@@ -13,11 +15,12 @@ export function createOneAtATime(): OneAtATime {
     if (other !== undefined && !(other === 'pause' && KILLS.includes(fault))) return NO_EFFECT;
     const own = { fault };
     active.set(process, own);
-    const effect = await begin();
+    const hasProcess = () => active.get(process) === own;
+    const effect = await begin(hasProcess);
     return {
       ...effect,
       async heal() {
-        if (active.get(process) !== own) return;
+        if (!hasProcess()) return;
         active.delete(process);
         await effect.heal();
       },

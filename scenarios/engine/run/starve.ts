@@ -10,7 +10,13 @@ export interface Starving {
   readonly runMs: Millis;
 }
 
-export function starve(stage: Stage, broker: string, { stallMs, runMs }: Starving, random: Random): Effect {
+export function starve(
+  stage: Stage,
+  broker: string,
+  { stallMs, runMs }: Starving,
+  random: Random,
+  hasProcess: () => boolean,
+): Effect {
   let stalls = 0;
   let isHealed = false;
   let timer: Timer | null = null;
@@ -30,7 +36,7 @@ export function starve(stage: Stage, broker: string, { stallMs, runMs }: Starvin
       await wait((stallMs * random.integer(50, 150)) / 100);
       await freeze.heal();
       await wait(runMs);
-      if (isHealed) return;
+      if (isHealed || !hasProcess()) return;
     }
   }
 
