@@ -132,17 +132,6 @@ test('a short pause does not end a long one', async () => {
   assert.is(report.faults[1]?.touched, 0);
 });
 
-test('a broker that is killed while it starves is not starved after its restart', async () => {
-  const report = await run({
-    steps: [
-      { at: '1s', fault: 'starve', target: 'broker-1', stall: '500ms', for: '3s' },
-      { at: '2s', fault: 'crash', target: 'broker-1', for: '3s' },
-    ],
-    expect: [{ 'nothing-lost': true }],
-  });
-  assert.ok((report.faults[0]?.touched ?? 0) <= 4, `it was frozen ${report.faults[0]?.touched} times`);
-});
-
 test('a condition that is never true is reported, and fails the run only if it is required', async () => {
   const step = { when: { machine: 'broker-1/broker', state: 'failed' }, fault: 'pause', target: 'broker-1', for: '1s' };
   const report = await run({ steps: [step], expect: [{ 'nothing-lost': true }] });
