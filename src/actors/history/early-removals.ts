@@ -1,6 +1,7 @@
 // Remembers when the size limit has last removed files before their time, so that a restart does not end the alert.
 //
 // The note is the name of an empty file, `removed-early.TIME.LIMIT`, because renaming also works on a full disk.
+import type { Retention } from '../../core/history/retention.ts';
 import type { Millis } from '../../core/ids.ts';
 import { DAY_MS, sizeText } from '../../core/units.ts';
 import type { Disk } from '../stores/disk.ts';
@@ -12,26 +13,27 @@ export class EarlyRemovals {
   lastAtMs: Millis;
   readonly #disk: Disk;
   readonly #directory: string;
-  readonly #bytesMax: number;
+  readonly #retention: Retention;
   #warnedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(disk: Disk, directory: string, bytesMax: number) {
+  constructor(disk: Disk, directory: string, retention: Retention) {
     this.#disk = disk;
     this.#directory = directory;
-    this.#bytesMax = bytesMax;
+    this.#retention = retention;
     const [, atMs = 0, formerMax = 0] = NAME.exec(this.#find() ?? '') ?? [];
-    this.lastAtMs = bytesMax > Number(formerMax) ? 0 : Number(atMs);
+    this.lastAtMs = retention.bytesMax > Number(formerMax) ? 0 : Number(atMs);
   }
 
   /** At the limit, each new file displaces an old one. So this warns only once a day. */
   note(now: Millis, completeFromMs: Millis, warn: (message: string) => void): void {
+    const { bytesMax } = this.#retention;
     this.lastAtMs = now;
-    this.#save(`${this.#directory}/removed-early.${Math.round(now)}.${Math.ceil(this.#bytesMax)}`);
+    this.#save(`${this.#directory}/removed-early.${Math.round(now)}.${Math.ceil(bytesMax)}`);
     if (now - this.#warnedAt < DAY_MS) return;
     this.#warnedAt = now;
     const since = new Date(completeFromMs).toISOString();
     warn(
-      `the history exceeds ${sizeText(this.#bytesMax)} (--retention-bytes), so files are removed early: samples are complete only since ${since}`,
+      `the history exceeds ${sizeText(bytesMax)} (--retention-bytes), so files are removed early: samples are complete only since ${since}`,
     );
   }
 

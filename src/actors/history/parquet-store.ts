@@ -62,7 +62,7 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
     hasSizeLimit: Number.isFinite(retention.bytesMax),
     afterReads: (act: () => void) => readers.afterCurrentReads(act),
   };
-  const earlyRemovals = new EarlyRemovals(disk, opening.lists, retention.bytesMax);
+  const earlyRemovals = new EarlyRemovals(disk, opening.lists, retention);
   const foldersOf = (shard: ShardId) => cached(shards, shard, () => new ShardFiles(shard, opening));
   const storedThrough = (shard: ShardId) => foldersOf(shard).storedThrough;
   const filesOf = (shard: ShardId, level: Level) => foldersOf(shard).filesOf(level);
