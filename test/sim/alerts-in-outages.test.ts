@@ -249,7 +249,8 @@ test('alerts end after a single push, a federated result of a rule, and a stale 
   const group = add('db', 'backup', { failed: 1 }, { hasUp: false });
   assert.is((await news(2 * MINUTE)).length, 3);
   federated.state = group.state = 'removed';
-  assert.equal(await news(21 * MINUTE), ['Federated api ended', 'Last db ended', 'Once cron ended']);
+  assert.equal(await news(21 * MINUTE), ['Federated api ended']);
+  assert.equal(await news(50 * MINUTE), ['Last db ended', 'Once cron ended']);
 });
 
 test('an alert ends if its rule remembers a deleted group for longer than the list of hosts does', async () => {

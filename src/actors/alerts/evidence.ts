@@ -4,7 +4,7 @@
 //   heard      its series cover the range of the rule
 //   changed    it has reported throughout that range, but without these series
 //   gone       it was removed, deleted or replaced
-//   stopped    it has no `up`, has sent stale markers or just one report, and has not returned for five minutes
+//   stopped    it has no `up`, has sent stale markers or just one report, and has not returned for some time
 //
 // Invariants
 //   1. No alert ends while one of its sources is silent, or its `up` is 0.
@@ -160,7 +160,7 @@ async function patienceWithout(
   { recordingRules: { runs } }: EvidencePorts,
   states: SourceStates,
   { recordedBy, lookbackMs }: RuleInput,
-  source: Labels,
+  source: Source,
   demand: Demand,
   own: Track | undefined,
 ): Promise<Millis | null> {
@@ -168,14 +168,14 @@ async function patienceWithout(
   if (recordedBy.some(({ name }) => runs.get(name)?.error !== '')) return NEVER;
   if (recordedBy.length > 0) return demand.rangeMs + Math.max(...recordedBy.map(lagOf));
   // Nothing tells whether the sender of such a series is still there.
-  if (source['instance'] === undefined) return demand.rangeMs + LOOKBACK_MS;
-  const witnesses = await states.witnessesOf(source);
+  if (source.labels['instance'] === undefined) return demand.rangeMs + LOOKBACK_MS;
+  const witnesses = await states.witnessesOf(source.labels);
   if (witnesses === 'gone') return null;
   const lastMs = own?.times.at(-1) ?? -NEVER;
   // If the last report had the series, it is not gone.
   const wasInLast = witnesses.every(({ times }) => (times.at(-1) ?? 0) - lastMs < rowsLateMs);
   const ms = wasInLast ? NEVER : Math.max(...witnesses.map((track) => patienceFor(witnessOf(track, demand), demand)));
-  return ms === NEVER && (await states.hasStopped(source, own, lookbackMs)) ? LOOKBACK_MS : ms;
+  return ms === NEVER ? states.stoppedAfterMs(source, own, lookbackMs) : ms;
 }
 
 /** Raises the patience of each claim to what this input needs. */
@@ -219,8 +219,7 @@ async function judge(
       const track = own.get(key);
       const coverage =
         track === undefined ? 'silent' : (input.needsAllSamples ? coverageOf : presenceOf)(track, demand);
-      const needed =
-        coverage === 'full' ? 0 : await patienceWithout(ports, states, input, source.labels, demand, track);
+      const needed = coverage === 'full' ? 0 : await patienceWithout(ports, states, input, source, demand, track);
       if (needed === null) sources.delete(key);
       else most = Math.max(most, Math.min(needed, patienceFor(coverage, demand)));
     }

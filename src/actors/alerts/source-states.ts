@@ -5,6 +5,7 @@ import { jobName } from '../../core/host-jobs.ts';
 import type { Millis } from '../../core/ids.ts';
 import { hostIdFrom } from '../../core/instances.ts';
 import { limits } from '../../core/limits.ts';
+import { LOOKBACK_MS } from '../../core/promql/evaluate.ts';
 import type { Labels } from '../../core/promql/samples.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import type { HostList } from './host-list.ts';
@@ -19,15 +20,17 @@ export interface SourceStates {
   /** The tracks that show whether the source reports. There are none if it is silent. @throws VedetteError */
   witnessesOf(source: Labels): Promise<readonly Track[] | 'gone'>;
   /**
-   * True if a source without `up` seems to have stopped on purpose: with stale markers, or after a single report. A failed scrape of a
-   * Pushgateway leaves the same markers. @param own the track of the series that the rule reads. @throws VedetteError
+   * The time after which a source without `up` seems to have stopped on purpose; infinite if nothing suggests that. A failed scrape of a
+   * Pushgateway leaves the same stale markers as a deleted group, and a single report may be the first of an hourly job.
+   * @param own the track of the series that the rule reads. @throws VedetteError
    */
-  hasStopped(source: Labels, own: Track | undefined, lookbackMs: Millis): Promise<boolean>;
+  stoppedAfterMs(source: Source, own: Track | undefined, lookbackMs: Millis): Promise<Millis>;
 }
 
 const { instancesMax, rhythmMs, successorMs } = limits.alerts.evidence;
 /** A target stays in the list of hosts for at least this time after its last sample. */
 const LISTED_MS = 60 * 60_000;
+const NEVER = Number.POSITIVE_INFINITY;
 
 const instanceOf = (labels: Labels): string => labels['instance'] ?? '';
 
@@ -98,15 +101,21 @@ export function createSourceStates(
       if (own.length > 0) return own.every(({ isEnded }) => isEnded) ? 'gone' : own.filter(({ isEnded }) => !isEnded);
       return host?.state === 'offline' ? [] : ofSource(source, host, await jobTracks(instance));
     },
-    async hasStopped(source, own, lookbackMs) {
-      const host = hostOf(source);
-      if (isOfAgent(source, host) || ofSource(source, host, (await ups()).get(instanceOf(source))).length > 0)
-        return false;
-      if (own?.isEnded === true) return true;
+    async stoppedAfterMs(source, own, lookbackMs) {
+      const { labels } = source;
+      const host = hostOf(labels);
+      if (isOfAgent(labels, host) || ofSource(labels, host, (await ups()).get(instanceOf(labels))).length > 0)
+        return NEVER;
+      if (own?.isEnded === true) return LOOKBACK_MS;
+      if (host !== undefined) {
+        const jobs = labels['job'] === undefined ? host.jobs : jobsOf(labels);
+        source.hasEnded = jobs.length > 0 && jobs.every(({ state, isDown }) => state === 'ended' && !isDown);
+      }
       // Such a rule remembers a sample for longer than the list remembers how its job has stopped.
-      if (host === undefined) return lookbackMs >= LISTED_MS && list.isComplete();
-      const jobs = source['job'] === undefined ? host.jobs : jobsOf(source);
-      return jobs.length > 0 && jobs.every(({ state, isDown }) => state === 'ended' && !isDown);
+      const isForgotten = host === undefined && lookbackMs >= LISTED_MS && list.isComplete();
+      if (source.hasEnded !== true && !isForgotten) return NEVER;
+      const hasReportedOnce = source.intervalMaxMs === NEVER;
+      return Math.max(LOOKBACK_MS, hasReportedOnce ? limits.jobs.secondReportMs - lookbackMs : 0);
     },
   };
 }

@@ -44,6 +44,8 @@ export interface Source {
   readonly labels: Labels;
   /** Its samples were at most this far apart. Several outages in a row can make a job seem to report more rarely. */
   readonly intervalMaxMs: Millis;
+  /** True if the list of hosts last said that its job has ended. The source may leave that list while its alert still waits. */
+  hasEnded?: boolean;
 }
 
 const SOURCE_LABELS = ['instance', 'job', 'port'];
