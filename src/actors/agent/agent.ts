@@ -135,6 +135,7 @@ export function createAgent(ports: AgentPorts): Agent {
       if (stopped) return;
       stopped = true;
       recorder.stop();
+      ports.collector.stop?.();
       ports.changingLabels?.stop();
       ports.services?.stop();
       lastWords?.stop();

@@ -15,4 +15,5 @@ export interface Sample {
 export interface Collector {
   /** Reads the current values. Synchronous and fast, so the time of the call is the time of the sample. */
   collect(timestamp: Millis): Sample;
+  stop?(): void;
 }

@@ -31,6 +31,7 @@ import { watchTemperatures } from './host/temperatures.ts';
 import { createProblemLog } from './problem-log.ts';
 import { watchPrograms } from './programs/programs.ts';
 import { createSampleBuilder, NO_LABELS } from './sample-builder.ts';
+import type { Watcher } from './watcher.ts';
 
 export interface ProcCollectorPorts extends HealthPorts {
   readonly clock: Pick<Clock, 'monotonic'>;
@@ -47,6 +48,8 @@ export interface ProcCollectorPorts extends HealthPorts {
   readonly isHostRoot?: boolean;
   /** Kubernetes adds one of them to the names of static pods. */
   readonly hostNames?: readonly string[];
+  /** The things that run on this host. */
+  readonly watchers?: readonly Watcher[];
 }
 
 const SAVE_EVERY_MS = 60_000;
@@ -54,7 +57,7 @@ const SAVE_EVERY_MS = 60_000;
 /** @throws VedetteError FAILED_PRECONDITION if there is no /proc/stat. */
 export function createProcCollector(ports: ProcCollectorPorts): Collector {
   const { clock, listContainers, warn, counterFile, reads = isolatedReads(), root = '' } = ports;
-  const { isHostRoot = false, hostNames = [] } = ports;
+  const { isHostRoot = false, hostNames = [], watchers = [] } = ports;
   const path = (name: string) => `${root}/proc/${name}`;
   if (!existsSync(path('stat'))) {
     throw new VedetteError(
@@ -121,6 +124,7 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
       for (const disk of readings.disks.each) addDiskTimes(builder, disk);
       addKernelActivity(now);
       addHealth(now, readings.interfaces.each);
+      for (const watcher of watchers) watcher.addTo(builder, now);
       builder.addOmitted();
       // They come last, so that a change of their list moves no other series.
       if (programs !== undefined) addPrograms(builder, programs);
@@ -128,6 +132,7 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
       saveCounters(now);
       return builder.finish(timestamp);
     },
+    stop: () => watchers.forEach((watcher) => watcher.stop?.()),
   };
 }
 

@@ -5,6 +5,7 @@ import type { Receiver } from '../../core/alerts/receiver.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { SERVICE_RULES } from '../../core/alerts/service-rules.ts';
 import type { Silence } from '../../core/alerts/silence.ts';
+import { THING_RULES } from '../../core/alerts/things/all.ts';
 import { type Feature, FEATURES } from '../../core/control/features.ts';
 import { type DocumentPorts, openDocuments } from '../control/document-store.ts';
 
@@ -25,9 +26,29 @@ export interface AlertDocuments {
   allReceivers(): ReadonlyMap<string, Receiver>;
 }
 
+const OF_SERVICE_ALERTS = [
+  'postgresql-down',
+  'postgresql-connections-full',
+  'postgresql-replication-broken',
+  'postgresql-replica-cut-off',
+  'postgresql-replica-late',
+  'postgresql-replica-behind',
+  'postgresql-archiving-fails',
+  'postgresql-ids-running-out',
+  'redis-down',
+  'redis-connections-full',
+  'redis-memory-full',
+  'redis-replication-broken',
+  'redis-replica-late',
+  'redis-saving-fails',
+  'nginx-down',
+  'nginx-connections-full',
+];
+
 /** An older broker that became the leader would end the alerts of a rule that it lacks. So each new built-in rule waits for a format. */
 const FORMAT_OF_RULE: ReadonlyMap<string, Feature> = new Map<string, Feature>([
-  ...Array.from(SERVICE_RULES.keys(), (name) => [name, 'service-alerts'] as const),
+  ...[...SERVICE_RULES.keys(), ...THING_RULES.keys()].map((name) => [name, 'release-0.4'] as const),
+  ...OF_SERVICE_ALERTS.map((name) => [name, 'service-alerts'] as const),
   ['disk-damaged', 'built-in-alerts'],
   ['history-fills-disk', 'built-in-alerts'],
   ['history-missing', 'built-in-alerts'],

@@ -3,6 +3,8 @@ import { exact, sizeText } from '../rounding.ts';
 import { durationText } from '../units.ts';
 import { builtInRules } from './built-in.ts';
 import type { Rule } from './rule.ts';
+import { SERVICE_RULES } from './service-rules.ts';
+import { THING_RULES } from './things/all.ts';
 
 /** `{n}`, `{share}` and `{size}` stand for the threshold. */
 const WORDS: Readonly<Record<string, string>> = {
@@ -34,22 +36,6 @@ const WORDS: Readonly<Record<string, string>> = {
   'scrape-config-failing':
     'The scrape configuration has an error, a source of targets fails, or samples of a target are left out',
   'samples-dropped': 'An agent leaves out samples of a page, or its queue has lost some',
-  'postgresql-down': 'PostgreSQL does not answer',
-  'postgresql-connections-full': 'PostgreSQL uses more than {share} of its connections',
-  'postgresql-replication-broken': 'A replication slot has no reader',
-  'postgresql-replica-cut-off': 'A replica does not stream from its primary',
-  'postgresql-replica-late': 'A replica is more than {n} s behind',
-  'postgresql-replica-behind': 'A replica lacks more than {size} of WAL',
-  'postgresql-archiving-fails': 'PostgreSQL cannot archive its WAL',
-  'postgresql-ids-running-out': 'A database has used more than {share} of its transaction ids',
-  'redis-down': 'Redis does not answer',
-  'redis-connections-full': 'Redis uses more than {share} of its connections',
-  'redis-memory-full': 'Redis uses more than {share} of its memory, and can evict no keys',
-  'redis-replication-broken': 'A replica has no link to its primary',
-  'redis-replica-late': "A replica's last confirmation is more than {n} s old",
-  'redis-saving-fails': 'Redis cannot save its data',
-  'nginx-down': 'nginx does not answer',
-  'nginx-connections-full': 'nginx drops connections',
   'check-down': 'A check is down, or a job has not called in time',
   'check-not-run': 'No agent can run a check',
   'certificate-expires': 'The certificate of a check expires within {n} days',
@@ -85,7 +71,8 @@ const measureOf = ({ promql, metric, fn, windowMs, when, aheadMs, together, host
 /** Returns '' for a user's rule, and for a built-in one that was changed in a way that its sentence cannot tell. */
 export function builtInWords(rule: Rule): string {
   const { name, threshold, forMs } = rule;
-  const [usual, words] = [builtInRules.get(name), WORDS[name]];
+  const usual = builtInRules.get(name);
+  const words = WORDS[name] ?? (SERVICE_RULES.get(name) ?? THING_RULES.get(name))?.words;
   if (usual === undefined || words === undefined || measureOf(usual) !== measureOf(rule)) return '';
   if (threshold !== usual.threshold && !(words.includes('{') && Number.isFinite(threshold))) return '';
   const condition = words

@@ -3,6 +3,7 @@ import type { Millis } from '../ids.ts';
 import { HOST_RULES } from './host-rules.ts';
 import { parseRule, type Rule, type RuleJson } from './rule.ts';
 import { SERVICE_RULES } from './service-rules.ts';
+import { THING_RULES } from './things/all.ts';
 
 /** Metrics about hosts, brokers, checks and the cluster that the brokers compute themselves. No agent reports them. */
 export const BUILT_IN_METRICS = [
@@ -83,6 +84,7 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     why: 'The sender, such as Prometheus, is down or cut off, so no other alert about these jobs can fire. If a job is gone on purpose, end this alert.',
   },
   ...HOST_RULES,
+  ...Object.fromEntries(Array.from(THING_RULES, ([name, { words: _words, ...json }]) => [name, json])),
   ...Object.fromEntries(Array.from(SERVICE_RULES, ([name, { json }]) => [name, json])),
   'check-down': {
     severity: 'critical',
@@ -337,7 +339,9 @@ export const withFormerMetric = (rule: Rule): Rule =>
 
 /** The least time between two evaluations. Most rules about services and the parts of hosts wait for minutes anyway, and each is a query of all hosts. */
 export const restOf = ({ name, forMs }: Rule): Millis =>
-  SERVICE_RULES.has(name) || (Object.hasOwn(HOST_RULES, name) && !/^(?:cpu|memory)-high$/.test(name))
+  SERVICE_RULES.has(name) ||
+  THING_RULES.has(name) ||
+  (Object.hasOwn(HOST_RULES, name) && !/^(?:cpu|memory)-high$/.test(name))
     ? Math.min(MINUTE / 2, forMs / 4)
     : 0;
 

@@ -1,0 +1,4 @@
+// The built-in rules about the things that an agent watches itself. Those about services are in ../service-rules.ts.
+import type { Entry } from './entry.ts';
+
+export const THING_RULES: ReadonlyMap<string, Entry> = new Map(Object.entries<Entry>({}));

@@ -1,0 +1,68 @@
+// The built-in rules about Redis. service-rules.ts has their invariants.
+import { DOWN, IS_ZERO, NEARLY_FULL, type ServiceEntry } from './entry.ts';
+
+const REDIS = 'Redis {labels.port} on {host}';
+
+export const OF_REDIS: Readonly<Record<string, ServiceEntry>> = {
+  'redis-down': {
+    ...DOWN,
+    metric: 'redis_up',
+    topic: 'redis_up',
+    words: 'Redis does not answer',
+    message: `${REDIS} is down`,
+    why: 'It has stopped, hangs, or no longer lets the agent in. Look at the page of its host, and at its log.',
+  },
+  'redis-connections-full': {
+    ...NEARLY_FULL,
+    promql: 'redis_connected_clients / (redis_config_maxclients > 0 or redis_max_clients > 0)',
+    unit: 'share',
+    topic: 'redis_(?:config_maxclients|max_clients|rejected_connections_total)',
+    words: 'Redis uses more than {share} of its connections',
+    message: `${REDIS} uses {value} of its connections`,
+    why: 'At maxclients it refuses new clients. CLIENT LIST shows who holds them.',
+  },
+  'redis-memory-full': {
+    // A cache is full by design. The volatile policies evict only keys that expire.
+    promql:
+      'redis_memory_used_bytes / (redis_memory_max_bytes > 0) unless on (instance, job, port) (redis_instance_info{maxmemory_policy=~"allkeys-.*"} or ' +
+      'redis_instance_info{maxmemory_policy=~"volatile-.*"} and on (instance, job, port) redis_db_keys_expiring > 0)',
+    unit: 'share',
+    threshold: 0.9,
+    recover: 0.8,
+    for: '2m',
+    topic: 'redis_(?:memory_max_bytes|config_maxmemory)',
+    words: 'Redis uses more than {share} of its memory, and can evict no keys',
+    message: `${REDIS} uses {value} of its memory`,
+    why: 'At maxmemory it refuses writes. Raise the limit, delete keys, or choose a maxmemory-policy that evicts them.',
+  },
+  'redis-replication-broken': {
+    ...IS_ZERO,
+    metric: 'redis_master_link_up',
+    for: '2m',
+    topic: 'redis_master_link_up',
+    words: 'A replica has no link to its primary',
+    message: `${REDIS} has lost its primary {labels.master_host}`,
+    why: 'Its clients read old data, and a failover would lose changes. Its log has the reason.',
+  },
+  'redis-replica-late': {
+    // A replica confirms its position each second, even if nobody writes.
+    promql: 'redis_connected_slave_lag_seconds{slave_state="online"}',
+    unit: 's',
+    threshold: 10,
+    recover: 5,
+    for: '30s',
+    topic: 'redis_connected_slave_lag_seconds',
+    words: "A replica's last confirmation is more than {n} s old",
+    message: `The replica {labels.slave_ip} of ${REDIS} is {value} behind`,
+    why: 'Its clients read old data, and a failover would lose changes. Look for a slow network, or a slow command on the replica.',
+  },
+  'redis-saving-fails': {
+    promql: 'redis_rdb_last_bgsave_status == 0 or redis_aof_last_write_status == 0',
+    for: '30s',
+    severity: 'critical',
+    topic: 'redis_(?:rdb_last_bgsave|aof_last_write)_status',
+    words: 'Redis cannot save its data',
+    message: `${REDIS} cannot save its data`,
+    why: 'By default it now refuses writes, and a restart loses changes. Look for a full disk, or too little memory for a fork.',
+  },
+};
