@@ -24,8 +24,10 @@ const bulk = (text: string) => `$${text.length}\r\n${text}\r\n`;
 const INFO = bulk('connected_clients:7\r\nmaxclients:9\r\n');
 const STATUS = 'Active connections: 2 \nserver accepts handled requests\n 5 4 9 \nReading: 0 Writing: 1 Waiting: 1 \n';
 
-function makeHost({ reads = true, settings = '' } = {}) {
-  const [root, clock] = [tempDirectory('services'), createVirtualClock()];
+const CONTAINER_ID = 'c0ffee00'.repeat(8);
+
+function makeHost({ reads = true, settings = '', root = tempDirectory('services') } = {}) {
+  const clock = createVirtualClock();
   const directory = `${root}/data`;
   const ports = new Map<number, number>();
   /** The addresses of all connections, and what was sent. */
@@ -73,6 +75,7 @@ function makeHost({ reads = true, settings = '' } = {}) {
   const remembered = rememberedIn(directory);
   const services = watchServices({
     ...{ ...common, root, services: KNOWN_SERVICES, settings: settingsOf(settings), isOwnHost: isLoopbackHost },
+    listContainers: async () => [{ id: CONTAINER_ID, name: 'shop-cache-1' }],
     consent: { remedy: 'allow it' },
     reading: reads
       ? { remembered, start: (plan, changed) => new RunningService(plan, { ...common, remembered, changed }) }
@@ -158,6 +161,38 @@ test('a Redis before 6.2 is asked for its limit of clients, unless it refuses th
   const before = host.sent.length;
   assert.match(await host.scrape(7002), 'redis_up 1');
   assert.is(host.sent.length, before + 1);
+});
+
+test('a service has its unit or container, also while it is down and after a restart of the agent', async () => {
+  const host = makeHost();
+  const cgroups = [
+    '/system.slice/system-redis\\x2dserver.slice/redis-server@a.service',
+    `/system.slice/docker-${CONTAINER_ID}.scope`,
+    '/user.slice/user-1000.slice/user@1000.service/app.slice/redis-server.service',
+    '/',
+  ];
+  for (const [index, cgroup] of cgroups.entries()) {
+    host.redis(7000 + index, () => INFO);
+    host.write(`/proc/${7000 + index}/cgroup`, `0::${cgroup}\n`);
+  }
+  const places = ({ list }: typeof host) => list().map(({ unit, container }) => `${unit} ${container}`);
+  const expected = [
+    'redis-server@a.service undefined',
+    'undefined shop-cache-1',
+    'user@1000.service undefined',
+    'undefined undefined',
+  ];
+  await host.pass(10);
+  assert.equal(places(host), expected);
+  host.services.stop();
+  for (const index of cgroups.keys()) {
+    host.listen(7000 + index, null);
+    rmSync(`${host.root}/proc/${7000 + index}`, { recursive: true });
+  }
+  const restarted = makeHost({ root: host.root });
+  await restarted.pass(10);
+  assert.ok(restarted.list().every(({ down }) => down));
+  assert.equal(places(restarted), expected);
 });
 
 test('Valkey has its own version', async () => {

@@ -10,6 +10,8 @@ export const services = {
   reasonMax: 300,
   /** The characters of a remedy. A longer one is left out, because a part of a command may do harm. */
   remedyMax: 1_000,
+  /** The characters of its unit or container. A longer name is left out. */
+  runsInMax: 255,
   /** An agent sends its list with the first heartbeat after a change, and again at this interval. */
   repeatMs: 20_000,
   /** The interval at which the listening ports are read, unless `--scrape-interval` is shorter. The processes are read when these change. */

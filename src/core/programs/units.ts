@@ -26,3 +26,10 @@ export function lastingUnit(unit: string): string {
   const name = RUN_IDS.reduce((text, [pattern, rest]) => text.replace(pattern, rest), unit.slice(0, dot));
   return `${(type === '.scope' ? name.replaceAll(SCOPE_IDS, '') : name) || 'run'}${type}`;
 }
+
+/**
+ * The unit of the system's manager that has this cgroup, as systemctl spells it; '' if there is none. All units of a user are within
+ * `user@UID.service`. systemd puts `_` before a name that the kernel may use, such as `cpu.service`.
+ */
+export const systemUnitOf = (cgroupPath: string): string =>
+  /\/_?([^/]+\.(?:service|scope|socket|mount|swap))(?:\/|$)/.exec(cgroupPath)?.[1] ?? '';

@@ -3,7 +3,13 @@
 import { limits } from '../limits.ts';
 import type { vedette } from '../proto.ts';
 
-export interface HostService {
+/** Spelled as the labels `systemd.unit.name` and `container.name` of alerts. At most one is set, and it stays while the service is down. */
+export interface RunsIn {
+  readonly unit?: string;
+  readonly container?: string;
+}
+
+export interface HostService extends RunsIn {
   readonly name: string;
   /** 0 if it listens only on a Unix socket. */
   readonly port: number;
@@ -17,17 +23,19 @@ export interface HostService {
   readonly remedy?: string;
 }
 
-const { listMax, listBytesMax, nameMax, reasonMax, remedyMax } = limits.services;
+const { listMax, listBytesMax, nameMax, runsInMax, reasonMax, remedyMax } = limits.services;
 
 /** At least its size in a message. */
-export const serviceBytes = ({ name, reason = '', remedy = '' }: HostService): number =>
-  32 + new TextEncoder().encode(name + reason + remedy).length;
+export const serviceBytes = ({ name, reason = '', remedy = '', unit = '', container = '' }: HostService): number =>
+  40 + new TextEncoder().encode(name + reason + remedy + unit + container).length;
 
 export const sameServices = (a: readonly HostService[] = [], b: readonly HostService[] = []): boolean =>
   a === b ||
   (a.length === b.length &&
     a.every((one, at) =>
-      (['name', 'port', 'state', 'down', 'reason', 'remedy'] as const).every((f) => one[f] === b[at]?.[f]),
+      (['name', 'port', 'state', 'down', 'reason', 'remedy', 'unit', 'container'] as const).every(
+        (f) => one[f] === b[at]?.[f],
+      ),
     ));
 
 function cut(text: string, max: number): string {
@@ -41,13 +49,15 @@ export function servicesFromProto(services: readonly vedette.v1.IHostService[]):
   return services
     .slice(0, listMax)
     .map(
-      ({ name, port, state, down, reason, remedy }): HostService => ({
+      ({ name, port, state, down, reason, remedy, unit, container }): HostService => ({
         name: cut(name ?? '', nameMax),
         port: port ?? 0,
         state: state === 'read' || state === 'refused' ? state : 'found',
         ...(down ? { down } : {}),
         ...(reason ? { reason: cut(reason, reasonMax) } : {}),
         ...(remedy && remedy.length <= remedyMax ? { remedy } : {}),
+        ...(unit && unit.length <= runsInMax ? { unit } : {}),
+        ...(container && container.length <= runsInMax ? { container } : {}),
       }),
     )
     .filter((service) => (bytes += serviceBytes(service)) <= listBytesMax);

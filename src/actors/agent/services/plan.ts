@@ -1,5 +1,6 @@
 // Decides what happens to each service, from what was found, what is remembered, the user's settings, and what is scraped already.
 import { limits } from '../../../core/limits.ts';
+import type { RunsIn } from '../../../core/services/host-service.ts';
 import { endpointOf, type ServiceSettings } from '../../../core/services/settings.ts';
 import type { Found, KnownService } from './reader.ts';
 import type { FoundService } from './scan-host.ts';
@@ -11,6 +12,7 @@ export interface PlannedService {
   /** Null if it does not listen. */
   readonly found: Found | null;
   readonly settings: Partial<ServiceSettings>;
+  readonly runsIn: RunsIn;
   readonly wasRead: boolean;
   /** The server that its password is meant for, as it was first read. */
   readonly trusted: RememberedService | undefined;
@@ -27,6 +29,7 @@ export interface RememberedService {
   readonly home: string;
   /** '' if it is not known. */
   readonly owner: string;
+  readonly runsIn?: RunsIn;
   /** True if the agent no longer reads it. Then only its owner counts. */
   readonly isFormer?: boolean;
 }
@@ -81,8 +84,19 @@ function ofKind(known: KnownService, facts: Facts): PlannedService[] {
       owned.find((other) => other.port === port) ??
       owned.find((other) => isShared && settingsOf(other.port) === one.settings);
     const { ownersAt } = facts;
+    const runsIn = found.find((other) => other.port === port)?.runsIn ?? before?.runsIn ?? {};
     return [
-      { known, name, port, ...one, wasRead: before !== undefined, trusted, ownersAt, isLeaving: isOff || hasMoved },
+      {
+        known,
+        name,
+        port,
+        ...one,
+        runsIn,
+        wasRead: before !== undefined,
+        trusted,
+        ownersAt,
+        isLeaving: isOff || hasMoved,
+      },
     ];
   });
 }

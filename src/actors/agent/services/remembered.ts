@@ -1,5 +1,5 @@
 // Remembers the services that were read, so that one that stops is reported as down, also after a restart. Each is a file NAME-PORT, which
-// has its `home` and its `owner` (reader.ts), a line for each. The user deletes the file of a service that was removed on purpose.
+// has its `home`, `owner` (reader.ts), unit and container, a line for each. The user deletes the file of a service that was removed on purpose.
 // When the agent itself stops reading one, the file becomes NAME-PORT.former. Any user can cause that with an exporter, so the owner must stay known.
 import { mkdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { namesIn, readText } from '../host/files.ts';
@@ -32,8 +32,10 @@ export function rememberedIn(directory: string): Remembered {
   const unsaved = new Map<string, RememberedService>();
   function save(): void {
     succeeds(() => mkdirSync(directory, { recursive: true }));
-    for (const [id, { home, owner }] of unsaved)
-      if (succeeds(() => writeFileSync(`${directory}/${id}`, `${home}\n${owner}\n`))) unsaved.delete(id);
+    for (const [id, { home, owner, runsIn }] of unsaved) {
+      const lines = [home, owner, runsIn?.unit ?? '', runsIn?.container ?? ''];
+      if (succeeds(() => writeFileSync(`${directory}/${id}`, `${lines.join('\n')}\n`))) unsaved.delete(id);
+    }
   }
   return {
     list() {
@@ -41,8 +43,9 @@ export function rememberedIn(directory: string): Remembered {
       const saved = namesIn(directory).flatMap((id) => {
         const [, name, port, former] = /^(.+)-(\d{1,5})(\.former)?$/.exec(id) ?? [];
         if (name === undefined) return [];
-        const [home = '', owner = ''] = readText(`${directory}/${id}`).split('\n');
-        return [{ name, port: Number(port), home, owner, isFormer: former !== undefined }];
+        const [home = '', owner = '', unit, container] = readText(`${directory}/${id}`).split('\n');
+        const runsIn = { ...(unit && { unit }), ...(container && { container }) };
+        return [{ name, port: Number(port), home, owner, runsIn, isFormer: former !== undefined }];
       });
       return [...saved, ...unsaved.values()];
     },

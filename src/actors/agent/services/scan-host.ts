@@ -3,14 +3,18 @@ import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { cached } from '../../../core/cached.ts';
 import { limits } from '../../../core/limits.ts';
+import type { RunsIn } from '../../../core/services/host-service.ts';
 import { type Listener, parseListeners, type ServiceProcess } from '../../../core/services/listeners.ts';
 import { each } from '../../../core/work.ts';
 import { type Pace, runPaced } from '../../../streams/run-work.ts';
+import type { ListContainers } from '../host/container-names.ts';
 import { namesIn, readText, readWord, targetOf } from '../host/files.ts';
 import type { Found, KnownService, Reader } from './reader.ts';
+import { withRunsIn } from './runs-in.ts';
 
 export interface FoundService extends Found {
   readonly known: KnownService;
+  readonly runsIn: RunsIn;
 }
 
 /** The kernel cuts the name of a process to this length. */
@@ -77,6 +81,7 @@ export async function scanHost(
   services: readonly KnownService[],
   listeners: readonly Listener[],
   pace: Pace,
+  listContainers: ListContainers = async () => [],
 ): Promise<FoundService[]> {
   const names = new Set(services.flatMap(({ programs }) => programs.map((name) => name.slice(0, NAME_LENGTH))));
   const running = new Map<KnownService, ServiceProcess[]>();
@@ -96,7 +101,10 @@ export async function scanHost(
   const users = new Map<number, string>();
   const host = { root, listeners, userName: (uid: number) => cached(users, uid, () => userName(root, uid)) };
   const found: FoundService[] = [];
-  for (const [known, processes] of running)
-    for (const one of (await readerOf(known)).find(processes, host, known)) found.push({ ...one, known });
+  for (const [known, processes] of running) {
+    const reader = await readerOf(known);
+    const find = (some: readonly ServiceProcess[]) => reader.find(some, host, known);
+    for (const one of await withRunsIn(root, processes, find, listContainers)) found.push({ ...one, known });
+  }
   return found;
 }

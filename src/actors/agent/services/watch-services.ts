@@ -14,10 +14,11 @@ import type { Timer } from '../../../streams/clock.ts';
 import { alignedDelay } from '../../../streams/repeat.ts';
 import { createPace } from '../../../streams/run-work.ts';
 import type { AgentServices } from '../agent.ts';
+import type { ListContainers } from '../host/container-names.ts';
 import { createProblemLog } from '../problem-log.ts';
 import type { FoundTargets } from '../scrape/scraper.ts';
 import { ownersAt } from './owners.ts';
-import { type PlannedService, planServices, SCRAPED } from './plan.ts';
+import { idOf, type PlannedService, planServices, SCRAPED } from './plan.ts';
 import type { KnownService } from './reader.ts';
 import type { Remembered } from './remembered.ts';
 import type { RunningService, RunningServicePorts } from './running-service.ts';
@@ -30,6 +31,7 @@ export interface ServicesPorts extends Pick<RunningServicePorts, 'clock' | 'warn
   readonly settings: readonly ServiceSettings[];
   /** Tells whether a name or an address means this host. */
   readonly isOwnHost: (host: string) => boolean;
+  readonly listContainers?: ListContainers;
   /** How the user turns --services auto on. */
   readonly consent: Pick<HostService, 'reason' | 'remedy'>;
   /** Null unless the user has done that. */
@@ -61,6 +63,11 @@ export function watchServices(ports: ServicesPorts): Services {
     const fails = (id: string) => running.get(id)?.shown.reason !== undefined;
     const remembered = reading?.remembered.list() ?? [];
     planned = planServices({ ...ports, found, scrapedPorts, fails, remembered, ownersAt: (at) => ownersAt(root, at) });
+    for (const before of remembered) {
+      const { runsIn = {} } = planned.get(idOf(before)) ?? {};
+      const isSame = runsIn.unit === before.runsIn?.unit && runsIn.container === before.runsIn?.container;
+      if (!isSame && !before.isFormer && planned.has(idOf(before))) reading?.remembered.add({ ...before, runsIn });
+    }
     const wanted = new Map([...planned].filter(([, { wasRead, readBy }]) => wasRead || readBy === undefined));
     for (const [id, service] of running) if (!wanted.has(id) && running.delete(id)) service.stop();
     for (const [id, one] of wanted) {
@@ -92,7 +99,7 @@ export function watchServices(ports: ServicesPorts): Services {
     const isSame = listeners === scanned.listeners;
     // A server that has just begun to listen may not have its title or its socket yet, so the next round looks again.
     if (found === null || !isSame || !scanned.isSettled || at - scanned.at >= (isWaiting ? waitingScanMs : scanMs)) {
-      found = await scanHost(root, ports.services, all, createPace(clock, stopping.signal));
+      found = await scanHost(root, ports.services, all, createPace(clock, stopping.signal), ports.listContainers);
       scanned = { at, listeners, isSettled: isSame };
     }
     planAndTell();
@@ -112,7 +119,7 @@ export function watchServices(ports: ServicesPorts): Services {
   timer = roundAfter(0);
 
   return {
-    list: () => found && [...planned].flatMap((entry) => shown(...entry)),
+    list: () => found && [...planned].flatMap(([id, one]) => shown(id, one).map((how) => ({ ...how, ...one.runsIn }))),
     targets: () => [...running].flatMap(([id, { target }]) => (planned.get(id)?.wasRead ? [target] : [])),
     follow(onChange) {
       changed = onChange;

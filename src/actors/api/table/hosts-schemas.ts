@@ -36,6 +36,8 @@ const Host = z.object({
         down: z.boolean().exactOptional().describe('True while it has stopped, or does not answer the agent.'),
         reason: text.exactOptional().describe('The reason why it is not read, or does not answer.'),
         remedy: text.exactOptional().describe('A command or a piece of configuration that makes the agent read it.'),
+        unit: text.exactOptional().describe('The systemd unit in which it runs or last ran, if that is known.'),
+        container: text.exactOptional().describe('The container in which it runs or last ran, if that is known.'),
       }),
     )
     .describe('The services that its agent has found.'),

@@ -1,0 +1,48 @@
+// Tells in which systemd unit or container a service runs, so that their alerts and its own can be told as one.
+import { cached } from '../../../core/cached.ts';
+import { parseOwnerCgroup } from '../../../core/programs/process-files.ts';
+import { systemUnitOf } from '../../../core/programs/units.ts';
+import type { RunsIn } from '../../../core/services/host-service.ts';
+import type { ServiceProcess } from '../../../core/services/listeners.ts';
+import { type ListContainers, SHORT_ID } from '../host/container-names.ts';
+import { readText } from '../host/files.ts';
+import type { Found } from './reader.ts';
+
+async function describe(root: string, cgroupText: string, listContainers: ListContainers): Promise<RunsIn> {
+  const { container = null, path = '' } = parseOwnerCgroup(cgroupText) ?? {};
+  if (container === null) return path === '' ? {} : { unit: systemUnitOf(path) };
+  const listed = container.id === '' ? [] : await listContainers(root);
+  const name = listed.find(({ id }) => id === container.id)?.name ?? container.name;
+  return { container: name || container.id.slice(0, SHORT_ID) };
+}
+
+/**
+ * Adds `runsIn` to each server. It stays empty if the processes of several units or containers could have the port.
+ * @param find returns the servers that some of the processes run.
+ */
+export async function withRunsIn<Server extends Found>(
+  root: string,
+  processes: readonly ServiceProcess[],
+  find: (processes: readonly ServiceProcess[]) => readonly Server[],
+  listContainers: ListContainers,
+): Promise<(Server & { readonly runsIn: RunsIn })[]> {
+  const servers = find(processes);
+  if (servers.length === 0) return [];
+  const groups = new Map<string, { readonly text: string; readonly members: ServiceProcess[] }>();
+  for (const process of processes) {
+    const text = readText(`${root}/proc/${process.pid}/cgroup`);
+    // A process that has ended since the scan must not count as another unit.
+    if (text !== '')
+      cached(groups, parseOwnerCgroup(text)?.path ?? '', () => ({ text, members: [] })).members.push(process);
+  }
+  const places: { readonly servers: readonly Server[]; readonly runsIn: RunsIn }[] = [];
+  for (const { text, members } of groups.values())
+    places.push({
+      servers: groups.size === 1 ? servers : find(members),
+      runsIn: await describe(root, text, listContainers),
+    });
+  return servers.map((server) => {
+    const [place, other] = places.filter((one) => one.servers.some(({ port }) => port === server.port));
+    return { ...server, runsIn: other === undefined ? (place?.runsIn ?? {}) : {} };
+  });
+}
