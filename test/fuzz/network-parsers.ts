@@ -29,6 +29,7 @@ import { providerKind } from '../../src/core/sign-on/provider.ts';
 import { proxyLoginKind } from '../../src/core/sign-on/proxy-login.ts';
 import { parseReceiver } from '../../src/core/alerts/receiver.ts';
 import { parseRule } from '../../src/core/alerts/rule.ts';
+import { parseInhibition } from '../../src/core/alerts/inhibitions/inhibition.ts';
 import { parseSilence } from '../../src/core/alerts/silence.ts';
 import { parseAnnotation } from '../../src/core/annotations/annotation.ts';
 import { checkDashboard } from '../../src/core/dashboards/dashboard.ts';
@@ -489,6 +490,7 @@ export const networkParsers: readonly Parser[] = [
     ],
     (silence) => parseSilence(silence, NOW),
   ),
+  ofValues('inhibitions', [{ source: ['a="b"'], target: '{c=~"d|e", f!=g}', equal: ['h'] }], parseInhibition),
   ofValues('recording rules', [{ promql: 'sum by (host) (a)', every: '30s', labels: { b: 'c' } }], (rule) =>
     parseRecordingRule('job:load:avg', rule),
   ),

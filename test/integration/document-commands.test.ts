@@ -50,6 +50,7 @@ const DOCUMENTS = {
     secret: 'SECRET',
     proxy: 'http://a:SECRET@127.0.0.1:1',
   },
+  'alerts/inhibitions/own': { source: ['alertname="own"'], target: ['severity=~"warning|info"'], equal: ['site'] },
   'checks/shop': { ...CHECK, expect: { text: TEXT } },
   'checks/job': { heartbeat: '25h' },
   'checks/nightly': { cron: '*/5 3 * * *', zone: 'Europe/Berlin', paused: true },

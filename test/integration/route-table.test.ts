@@ -163,6 +163,10 @@ async function manageAlerts({ call }: Client): Promise<void> {
   await call('PUT /api/v1/silences/{id}', { params: { id: params.name }, body: { rules: ['own'], for: '1h' } });
   await call('GET /api/v1/silences/{id}', { params: { id: params.name } });
   await call('GET /api/v1/alerts/receivers/{name}', { params });
+  const inhibition: Required<Json<'NewInhibition'>> = { source: ['a=b'], target: ['a=c'], equal: ['d'], version: 0 };
+  await call('PUT /api/v1/alerts/inhibitions/{name}', { params, body: inhibition });
+  await call('GET /api/v1/alerts/inhibitions/{name}', { params });
+  await call('DELETE /api/v1/alerts/inhibitions/{name}', { params });
   await call('PUT /api/v1/recording-rules/{name}', { params, body: recording });
   await call('GET /api/v1/recording-rules/{name}', { params });
   await until(

@@ -1,4 +1,5 @@
 // Rules, alerts, silences and receivers over HTTP (docs/alerts.md).
+import { inhibitionKind } from '../../core/alerts/inhibitions/inhibition.ts';
 import { receiverKind, ruleKind, silenceKind } from '../../core/alerts/kinds.ts';
 import { ACKNOWLEDGED } from '../../core/control/audit-log.ts';
 import { invalidArgument } from '../../core/errors.ts';
@@ -32,6 +33,7 @@ export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
       put: (id, silence, version, _, caller) => alerts.putSilence(id, signed(silence, caller), version),
       remove: alerts.deleteSilence,
     }),
+    ...documentRoutes(inhibitionKind, { completeness, ...alerts.inhibitions }),
     route('GET /api/v1/alerts', async ({ query, caller }) => {
       const wanted = { id: query.get('id'), withLogLines: asksForLogs(query, caller) };
       // A broker that has just started knows a leader before it has applied the log.

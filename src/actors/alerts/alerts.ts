@@ -1,4 +1,5 @@
 // The interface behind the HTTP routes for alerts (docs/alerts.md).
+import type { Inhibition } from '../../core/alerts/inhibitions/inhibition.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import type { Silence } from '../../core/alerts/silence.ts';
@@ -51,6 +52,12 @@ export interface Alerts {
     version?: number,
   ): Promise<Json<'SavedReceiver'>>;
   deleteReceiver(name: string): Promise<Receiver | undefined>;
+  readonly inhibitions: {
+    list(): readonly Json<'Inhibition'>[];
+    /** @param version as in `putRule`. */
+    put(name: string, inhibition: unknown, version?: number): Promise<Json<'SavedInhibition'>>;
+    remove(name: string): Promise<Inhibition | undefined>;
+  };
   /** Sends a message that says it is a test. */
   testReceiver(name: string): Promise<void>;
   /** Finds when a rule would have fired. */

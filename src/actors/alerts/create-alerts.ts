@@ -29,6 +29,7 @@ import { type ClusterTrouble, createExcuses } from './excuses.ts';
 import { createExplainer, type ExplainerPorts } from './explainer.ts';
 import { createExternalLabels, withExternalLabels } from './external-labels.ts';
 import { createHeartbeats } from './heartbeats.ts';
+import { createInhibitions } from './inhibitions.ts';
 import { createKnownNames } from './known-names.ts';
 import { createNotifier } from './notifier.ts';
 import { createOverloadAlarm } from './overload-alarm.ts';
@@ -108,6 +109,19 @@ function createOutageAlarms(
   };
   return [noQuorum, noWrites].map((problem) => createUnrecordedAlarm(problem, alarmPorts));
 }
+
+const testAlert = (receiver: string, now: Millis): NotifiedAlert => ({
+  id: `test/${receiver}/${now}`,
+  rule: TEST_RULE,
+  ...ABOUT_CLUSTER,
+  severity: DEFAULT_SEVERITY,
+  severityLabel: DEFAULT_SEVERITY,
+  value: 0,
+  text: `This is a test of the receiver ${receiver}. Nothing is wrong.`,
+  why: '',
+  firedMs: now,
+  endedMs: null,
+});
 
 export function createAlerts(ports: AlertsPorts): Alerts {
   const { self, control, change, caughtUp, pool, promql, clock, warn, inspector } = ports;
@@ -209,6 +223,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
       readNames: names.read,
       features: control.features,
     }),
+    inhibitions: createInhibitions({ state, documents, store: stores.inhibitions, readNames: names.read }),
     completeness: stores.rules.completeness,
     runs: evaluator.runs,
     ruleHealth: () => ports.ruleErrors('alert'),
@@ -217,21 +232,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
       await caughtUp();
       const receiver = documents.allReceivers().get(name);
       if (receiver === undefined) throw missingDocument(receiverKind, name);
-      const now = clock.now();
-      const text = `This is a test of the receiver ${name}. Nothing is wrong.`;
-      const alert: NotifiedAlert = {
-        id: `test/${name}/${now}`,
-        rule: TEST_RULE,
-        ...ABOUT_CLUSTER,
-        severity: DEFAULT_SEVERITY,
-        severityLabel: DEFAULT_SEVERITY,
-        value: 0,
-        text,
-        why: '',
-        firedMs: now,
-        endedMs: null,
-      };
-      const outcome = await send(receiver, [alert]);
+      const outcome = await send(receiver, [testAlert(name, clock.now())]);
       if (outcome.type !== 'sent')
         throw unavailable(`${name} (${maskedUrl(receiver.url)}) did not accept the message: ${outcome.reason}`);
     },

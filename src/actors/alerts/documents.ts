@@ -1,5 +1,6 @@
 // Rules, silences and receivers as they are stored now.
 import { builtInRules, withFormerMetric } from '../../core/alerts/built-in.ts';
+import { inhibitionKind } from '../../core/alerts/inhibitions/inhibition.ts';
 import { receiverKind, ruleKind, silenceKind } from '../../core/alerts/kinds.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
@@ -13,6 +14,7 @@ export const openAlertStores = (ports: DocumentPorts) => ({
   rules: openDocuments(ruleKind, ports),
   silences: openDocuments(silenceKind, ports),
   receivers: openDocuments(receiverKind, ports),
+  inhibitions: openDocuments(inhibitionKind, ports),
 });
 export type AlertStores = ReturnType<typeof openAlertStores>;
 

@@ -7,6 +7,7 @@ import type { Command, Values } from '../common/flags.ts';
 import { hint } from '../common/process.ts';
 import { findBrokers } from '../common/ask-brokers.ts';
 import { acknowledge, end, list } from './active.ts';
+import { inhibitions, uninhibit } from './inhibitions.ts';
 import { print } from './output.ts';
 import { apply, check, deleteRule, exportAll, printRules, test } from './rules.ts';
 import { silence, silenceFlags, silences, unsilence } from './silences.ts';
@@ -25,6 +26,8 @@ const ACTIONS = {
   silence,
   silences,
   unsilence,
+  inhibitions,
+  uninhibit,
   'notify-test': notifyTest,
 };
 
@@ -32,7 +35,7 @@ export const alertsCommand: Command = {
   name: 'alerts',
   summary: SUMMARIES.alerts,
   words:
-    'list | acknowledge ID | end ID | rules | export | check FILE… | apply FILE… | test FILE|RULE | delete RULE | silence HOST [RULE] | silences | unsilence ID | notify-test [RECEIVER]',
+    'list | acknowledge ID | end ID | rules | export | check FILE… | apply FILE… | test FILE|RULE | delete RULE | silence HOST [RULE] | silences | unsilence ID | inhibitions | uninhibit NAME | notify-test [RECEIVER]',
   flags: {
     brokers: brokersFlag,
     ...credentialFlags,

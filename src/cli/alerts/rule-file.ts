@@ -1,4 +1,4 @@
-// Rules and receivers in a YAML or JSON file:
+// Rules, receivers and inhibitions in a YAML or JSON file:
 //
 //   rules:
 //     busy-builds: { metric: system.cpu.utilization, hosts: [build-*], threshold: 60 %, for: 10m }
@@ -7,6 +7,7 @@
 //
 // A document of the file may also be a rule file of Prometheus (prometheus-rules.ts), or a PrometheusRule or List of Kubernetes.
 import { BUILT_IN_METRICS, withBuiltIn } from '../../core/alerts/built-in.ts';
+import { inhibitionKind } from '../../core/alerts/inhibitions/inhibition.ts';
 import { receiverKind, ruleKind } from '../../core/alerts/kinds.ts';
 import { warningsAboutReceiver } from '../../core/alerts/receiver.ts';
 import type { RuleJson } from '../../core/alerts/rule.ts';
@@ -24,7 +25,12 @@ import { fromPrometheus, type ImportedRule, itemsOf, type Reporter } from './pro
 import { type Path, readDocuments, type YamlDocument } from '../../actors/stores/yaml-documents.ts';
 
 /** The kind of each section of a file. */
-export const KINDS = { receivers: receiverKind, rules: ruleKind, recording: recordingRuleKind };
+export const KINDS = {
+  receivers: receiverKind,
+  rules: ruleKind,
+  recording: recordingRuleKind,
+  inhibitions: inhibitionKind,
+};
 export type Section = keyof typeof KINDS;
 const SECTIONS = Object.keys(KINDS) as readonly Section[];
 
@@ -48,6 +54,7 @@ const EXPECTED = 'a file has rules and receivers, the groups of a Prometheus rul
 
 export const emptyRuleFile = (recordEveryMs = 60_000): RuleFile => ({
   recordEveryMs,
+  inhibitions: new Map(),
   ...{ rules: new Map(), receivers: new Map(), recording: new Map(), imported: [], sources: new Set() },
   ...{ problems: [], warnings: [], ignored: [] },
 });
@@ -76,6 +83,10 @@ function checkEntry(file: RuleFile, section: Section, name: string, body: unknow
   if (section === 'receivers') {
     const receiver = checkWritten(receiverKind, name, body).value;
     return [...warningsAboutReceiver(receiver), ...formWarnings(receiver.match ?? {})];
+  }
+  if (section === 'inhibitions') {
+    const { source, target } = checkWritten(inhibitionKind, name, body).value;
+    return [source, target].flatMap((matchers) => formWarnings({ matchers }));
   }
   if (section === 'recording') {
     checkWritten(recordingRuleKind, name, body);

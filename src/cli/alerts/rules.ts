@@ -20,6 +20,7 @@ import {
   printExport,
   readList,
   storeDocument,
+  type StoredList,
   warnAbout,
   warningsAbout,
 } from '../common/stored-documents.ts';
@@ -31,15 +32,21 @@ import { KINDS, type RuleFile, type Section } from './rule-file.ts';
 import { readRuleFiles } from './rule-files.ts';
 import { type Naming, nameRules } from './rule-names.ts';
 
-type Kind = Exclude<Section, 'receivers'>;
+type Kind = Exclude<Section, 'receivers' | 'inhibitions'>;
 type Stored = ReadonlyMap<string, RuleJson>;
 
 /** A broker runs the query of each rule that it stores. More at a time would only delay its own rules. */
 const STORED_AT_ONCE = 3;
 
+const isMissing = (error: unknown): boolean => error instanceof VedetteError && error.code === 'NOT_FOUND';
+
 /** Returns the list of a section, and its documents as a file has them. */
 async function readSection(ask: AskBrokers, section: Section) {
-  const list = await readList(ask, KINDS[section]);
+  const list = await readList(ask, KINDS[section]).catch((error: unknown): StoredList => {
+    // Brokers of release 0.3.0 have no inhibitions.
+    if (section === 'inhibitions' && isMissing(error)) return { answer: {}, items: new Map() };
+    throw error;
+  });
   const contents = contentsOf(KINDS[section], list, (item) =>
     section === 'rules' ? (item['rule'] as RuleJson) : item,
   );
@@ -67,7 +74,7 @@ export const printRules = (values: Values): Promise<number> =>
 
 export async function exportAll(values: Values, words: readonly string[]): Promise<number> {
   if (words.length > 0) throw invalidArgument('words', 'vedette alerts export takes no name');
-  return printSections(values, ['rules', 'recording', 'receivers']);
+  return printSections(values, ['rules', 'recording', 'receivers', 'inhibitions']);
 }
 
 function filesOf(values: Values, words: readonly string[], action: string): RuleFile {
@@ -93,7 +100,8 @@ function planFor(file: RuleFile, kind: Kind, stored: Stored): Naming {
 function countsText(file: RuleFile): string {
   const count = (kind: Kind) => file[kind].size + file.imported.filter((rule) => rule.kind === kind).length;
   const recording = count('recording') === 0 ? '' : `, ${countText(count('recording'), 'recording rule')}`;
-  return `${countText(count('rules'), 'alert rule')}${recording}, ${countText(file.receivers.size, 'receiver')}`;
+  const inhibitions = file.inhibitions.size === 0 ? '' : `, ${countText(file.inhibitions.size, 'inhibition')}`;
+  return `${countText(count('rules'), 'alert rule')}${recording}, ${countText(file.receivers.size, 'receiver')}${inhibitions}`;
 }
 
 export async function check(values: Values, words: readonly string[]): Promise<number> {
@@ -123,11 +131,12 @@ async function store(ask: AskBrokers, stored: StoredSection, name: string, body:
 export async function apply(values: Values, words: readonly string[]): Promise<number> {
   const file = filesOf(values, words, 'apply');
   if (file.problems.length > 0) return 1;
-  if (file.receivers.size + file.rules.size + file.recording.size + file.imported.length === 0)
+  if (file.receivers.size + file.rules.size + file.recording.size + file.inhibitions.size + file.imported.length === 0)
     hint(`${words.join(', ')}: there is no rule and no receiver (warning)`);
   const ask = await findBrokers(values);
   const stored = {
     receivers: await readSection(ask, 'receivers'),
+    inhibitions: await readSection(ask, 'inhibitions'),
     recording: await readSection(ask, 'recording'),
     rules: await readSection(ask, 'rules'),
   };
@@ -135,7 +144,9 @@ export async function apply(values: Values, words: readonly string[]): Promise<n
   if (file.sources.size > 0) for (const { answer } of Object.values(stored)) checkCurrent(answer, 'nothing is stored');
   const stores = (section: Section, named: Stored): Step[] =>
     [...named].map(([name, body]) => ({ section, name, run: () => store(ask, stored[section], name, body) }));
-  const stages = [{ steps: stores('receivers', file.receivers), atOnce: 1 }];
+  const stages = [
+    { steps: [...stores('receivers', file.receivers), ...stores('inhibitions', file.inhibitions)], atOnce: 1 },
+  ];
   const remarks: string[] = [];
   for (const section of ['recording', 'rules'] as const) {
     const { named, leftOver, warnings } = planFor(file, section, stored[section].contents);
@@ -190,7 +201,6 @@ export async function deleteRule(values: Values, [name, extra]: readonly string[
   if (name === undefined || extra !== undefined)
     throw invalidArgument('words', 'vedette alerts delete takes the name of a rule');
   const ask = await findBrokers(values);
-  const isMissing = (error: unknown) => error instanceof VedetteError && error.code === 'NOT_FOUND';
   const remove = (kind: Kind) => askAbout(ask, KINDS[kind], 'DELETE', name);
   const answer = await remove('rules').catch((error: unknown) =>
     isMissing(error)

@@ -20,7 +20,7 @@ const FOREIGN: readonly (readonly [keys: readonly string[], what: string])[] = [
 
 /** The sections of each command's files. */
 const SECTIONS: Readonly<Record<string, readonly string[]>> = {
-  alerts: ['rules', 'recording', 'receivers', 'groups'],
+  alerts: ['rules', 'recording', 'receivers', 'inhibitions', 'groups'],
   checks: ['checks'],
   dashboards: ['dashboards', 'panels'],
   'status-pages': ['status-pages'],

@@ -112,6 +112,15 @@ export function selectorWarnings(
   ].slice(0, WARNINGS_MAX);
 }
 
+/** A label that no alert has is equal in all of them. So a misspelt one makes an inhibition hold back too much. */
+export const equalWarnings = (equal: readonly string[], sources: LabelSources): string[] =>
+  equal
+    .filter((label) => valuesOf(sources, (name) => promqlLabel(name) === promqlLabel(label))?.length === 0)
+    .map(
+      (label) =>
+        `equal: no host and no active alert has the label ${label}, and alerts that both lack it count as equal${didYouMean(label, labelNamesOf(sources), '')}`,
+    );
+
 /** The warnings about a receiver's `match` that need no cluster. */
 export const formWarnings = (match: Match): string[] => [
   ...foreignNameWarnings('severity', match.severity ?? [], USE_MATCHERS),

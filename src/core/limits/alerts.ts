@@ -21,6 +21,8 @@ export const alerts = {
     /** The values of a label for which a regular expression keeps its answer. */
     rememberedMax: 2_000,
   },
+  /** The inhibitions of users, and the labels in the `equal` of one. More are refused. */
+  inhibitions: { max: 500, equalMax: 50, labelLengthMax: 200 },
   /** The active alerts that the answer names when a silence or a receiver is saved. */
   matchesShown: 100,
   /** A rule that has failed is evaluated again within this time, unless it comes from Prometheus. */

@@ -258,6 +258,21 @@ const NewSilence = z
   })
   .partial();
 
+const sides = {
+  source: matchers.describe('Selects the alerts that hold others back. In the syntax of Alertmanager.'),
+  target: matchers.describe('Selects the alerts that are held back.'),
+  equal: texts.describe('The labels in which both must agree. A label that both lack is equal.'),
+};
+
+const Inhibition = z.object({
+  name: text,
+  version: version.describe('0 for a built-in one.'),
+  builtIn: z.boolean(),
+  description: text.exactOptional().describe('What a built-in one does. Its `source` and `target` are words.'),
+  ...sides,
+  ...mayBeOld,
+});
+
 const RecordingRule = z.object({
   name: text,
   version,
@@ -290,6 +305,10 @@ export const alertSchemas = {
   SavedReceiver: Receiver.extend({ matching: Matching }),
   Matching,
   SilenceList: z.object({ silences: z.array(Silence.extend({ warnings: texts.exactOptional() })), ...completeness }),
+  Inhibition,
+  NewInhibition: z.strictObject({ ...sides, equal: sides.equal.exactOptional(), version: replaced }),
+  SavedInhibition: Inhibition.extend({ warnings: texts.describe('Points out what selects nothing.') }),
+  InhibitionList: z.object({ inhibitions: z.array(Inhibition), ...completeness }),
   RecordingRule,
   NewRecordingRule: z.strictObject({
     version: replaced,

@@ -67,6 +67,13 @@ export const alerts = {
     ifOutcomeUnknown: 'Check whether the receiver got the message',
   },
 
+  ...documentEntries('/api/v1/alerts/inhibitions/{name}', 'an inhibition', {
+    list: 'InhibitionList',
+    one: 'Inhibition',
+    body: 'NewInhibition',
+    saved: 'SavedInhibition',
+  }),
+
   ...documentEntries(
     '/api/v1/silences/{id}',
     'a silence',
