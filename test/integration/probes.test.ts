@@ -16,6 +16,7 @@ import {
   seenOverTls,
   startDns,
   startMail,
+  startSecureMail,
   startRaw,
   startSecureSite,
   startSite,
@@ -357,6 +358,7 @@ test('a mail server is up if STARTTLS leads to a valid certificate', async () =>
   for (const [scheme, texts, commands] of [
     ['smtp', ['220-wait\n220 mail', '250-mail\r\n250 STARTTLS', '220'], /^EHLO (?!localhost)[\w.-]+,STARTTLS,QUIT$/],
     ['imap', ['* OK mail', '* CAPABILITY IMAP4rev1\r\na OK go'], /^a STARTTLS,b LOGOUT$/],
+    ['pop3', ['+OK mail', '+OK go'], /^STLS,QUIT$/],
   ] as const) {
     const heard: string[] = [];
     const url = `${scheme}://shop.test:${await startMail(own, texts, heard)}`;
@@ -377,6 +379,25 @@ test('a mail server is up if STARTTLS leads to a valid certificate', async () =>
       await verdict(`${scheme}://shop.test:${await startMail(own, [...texts, ''])}`),
       `the server ${reason}`,
     );
+});
+
+test('a mail server that begins with TLS must greet', async () => {
+  const own = await issue('mail', { days: 70, hosts, by: root });
+  for (const [scheme, texts, expected, commands] of [
+    ['smtps', ['220 mail', '250-mail\r\n250 SIZE', '221'], 'up', /^EHLO [\w.-]+,QUIT$/],
+    ['imaps', ['* OK mail', 'b OK'], 'up', /^b LOGOUT$/],
+    ['pop3s', ['+OK mail', '+OK'], 'up', /^QUIT$/],
+    ['smtps', ['421 busy'], 'the server refused the connection with status 421', /^$/],
+    ['imaps', ['* BYE busy'], 'the server refused the connection', /^$/],
+    ['pop3s', ['-ERR busy'], 'the server refused the connection', /^$/],
+    ['pop3s', ['220 mail'], 'the server does not speak POP3', /^$/],
+  ] as const) {
+    const heard: string[] = [];
+    const url = `${scheme}://shop.test:${await startSecureMail(own, texts, heard)}`;
+    assert.equal(await verdict(url, { ca: root.cert }), expected);
+    assert.match(heard.join(), commands);
+    assert.match(await verdict(url), /^certificate from an unknown authority/);
+  }
 });
 
 test('a private authority is not trusted by default, also after a redirect', async () => {

@@ -210,6 +210,7 @@ async function manageChecks({ call }: Client): Promise<void> {
   const check: Required<Omit<Json<'NewCheck'>, 'heartbeat' | 'cron' | 'zone' | 'grace' | 'paused'>> = {
     ...{ url, every: '1s', timeout: '5s', from: {}, expect: { status: 200 }, version: 0 },
     ...{ headers: { 'X-Key': 'secret' }, ca: '', insecure: true, method: 'POST', body: 'a=1' },
+    retries: 2,
   };
   await call('PUT /api/v1/checks/{name}', { params, body: check });
   const isUp = async () => (await call('GET /api/v1/checks/{name}', { params })).state === 'up';

@@ -180,6 +180,48 @@ test('a minority is named, a tie is up, a silent agent has no vote, and a majori
   assert.match(told[1] ?? '', /^web ended: Check shop is down/);
 });
 
+test('one bad answer is a sample and no alert, unless the check has no retries', async () => {
+  const { cluster, told, put, agent, query, receive } = await started();
+  const { sees } = agent('a');
+  await receive('web');
+  async function answer(statuses: number[], fields = {}): Promise<string[]> {
+    await put('shop', { ...SHOP, every: '10s', ...fields });
+    await cluster.advance(15_000);
+    Object.defineProperty(sees, 'status', { enumerable: true, configurable: true, get: () => statuses.shift() ?? 200 });
+    await cluster.advance(70_000);
+    return told.splice(0).filter((text) => text.includes('firing'));
+  }
+  assert.deepEqual(await answer([502, 200, 200, 502]), []);
+  assert.deepEqual(await query('count_over_time(check_up[5m]) - sum_over_time(check_up[5m])'), { 'shop a': 2 });
+  const alert = ['web firing: Check shop is down: status 502'];
+  assert.deepEqual(await answer([502, 502]), alert);
+  assert.deepEqual(await answer([502], { retries: 0 }), alert);
+  assert.deepEqual(await answer([502, 502, 502], { retries: '3' }), []);
+});
+
+for (const [what, pattern, names] of [
+  ['request', [502, 200], 'a'],
+  ['request of two agents', [502, 200], 'ab'],
+  ['request of three agents', [502, 200], 'abc'],
+  ['run', [502, 200, 200], 'a'],
+] as const)
+  test(`a site that fails every second ${what} is one alert, which ends when it is steady`, async () => {
+    const { cluster, told, service, put, agent, receive } = await started();
+    for (const name of names) agent(name);
+    await receive('web');
+    await put('shop', { ...SHOP, every: '10s' });
+    await cluster.advance(15_000);
+    let requests = 0;
+    let isMended = false;
+    Object.defineProperty(service, 'status', { get: () => (isMended ? 200 : pattern[requests++ % pattern.length]) });
+    await cluster.advance(150_000);
+    assert.match(told.at(-1) ?? '', /^web firing: Check shop is down: status 502/);
+    assert.equal(told.length, 1, told.join());
+    isMended = true;
+    await cluster.advance(80_000);
+    assert.match(told.at(-1) ?? '', /^web ended/);
+  });
+
 test('agents that lose the brokers together never leave one to decide, and their queued results are samples, not votes', async () => {
   const { cluster, service, put, agent, statesWithin, query } = await started();
   const [a, b, c] = [agent('a'), agent('b'), agent('c')];
@@ -232,7 +274,7 @@ test('availability follows the vote, and says how much of its range is known', a
   const { cluster, service, call, put, agent } = await started(1, {}, 2);
   for (const name of ['a', 'b']) agent(name);
   agent('c').sees.answers = 'refusal';
-  await put('shop', SHOP);
+  await put('shop', { ...SHOP, retries: 0 });
   await put('nowhere', { ...SHOP, from: { zone: 'moon' } });
   await cluster.advance(95_000);
   service.answers = 'refusal';
@@ -568,10 +610,12 @@ test('fields that an older broker cannot read wait for their format, and their d
   assert.deepEqual([method, body, expect], [undefined, undefined, {}]);
 });
 
-test('the name for the greeting of SMTP waits for its format', async () => {
+test('retries, the name for the greeting of SMTP, and more kinds of mail wait for their format', async () => {
   const { put } = await started(1, { readsFormats: FEATURES.filter((name) => name !== 'release-0.4') });
-  await put('mail', { url: 'smtp://mail.test' });
-  await assert.rejects(put('mail', { url: 'smtp://mail.test?hello=mon.example.com' }), /"release-0.4" is off/);
+  assert.equal((await put('mail', { url: 'smtp://mail.test', retries: 1 })).retries, 1);
+  for (const url of ['smtp://mail.test?hello=mon.example.com', 'smtps://mail.test', 'POP3://mail.test'])
+    await assert.rejects(put('mail', { url }), /"release-0.4" is off/);
+  await assert.rejects(put('shop', { ...SHOP, retries: 0 }), /retries needs the new formats/);
 });
 
 test('a token is not bound to labels while older brokers could ignore them', async () => {
@@ -603,7 +647,11 @@ test('a wrong check is refused with its field', async () => {
     [{ ...SHOP, body: { key: 'SECRET' } }, /^Error: body must be a string: put JSON in quotes$/],
     [{ url: 'smtp://mail.test?hello=a%0D%0AQUIT' }, /takes only \?hello=/],
     [{ url: 'ping://db.test:22' }, /takes no port/],
-    [{ url: 'smtp://mail.test:465' }, /write tls:\/\/HOST:465/],
+    [{ url: 'smtp://mail.test:465' }, /write smtps:\/\/HOST/],
+    [{ url: 'smtps://mail.test:587' }, /write smtp:\/\/HOST:587/],
+    [{ ...SHOP, retries: 1.5 }, /retries is 1.5; it must be a whole number from 0 to 10/],
+    [{ ...SHOP, retries: 11 }, /retries is 11/],
+    [{ heartbeat: '1h', retries: 1 }, /leave out retries/],
     [{ ...SHOP, heartbeat: '1h' }, /leave out url/],
   ];
   for (const [body, message] of wrong) await assert.rejects(put('shop', body), message);

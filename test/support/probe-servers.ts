@@ -45,6 +45,20 @@ export const startMail = ({ cert, key }: Issued, texts: readonly string[], heard
     answer();
   });
 
+/** Like `startMail`, but TLS comes first. It hangs up after the last text. */
+export const startSecureMail = (
+  { cert, key }: Issued,
+  texts: readonly string[],
+  heard: string[] = [],
+): Promise<number> =>
+  startTalking((socket) => {
+    const left = [...texts];
+    const secure = new TLSSocket(socket, { isServer: true, cert, key }).on('error', () => {});
+    const answer = () => secure[left.length > 1 ? 'write' : 'end'](`${left.shift()}\r\n`);
+    secure.on('data', (line: Buffer) => heard.push(line.toString().trim())).on('data', answer);
+    secure.once('secure', answer);
+  });
+
 export async function closedPort(): Promise<number> {
   const server = createTcpServer();
   const port = await listen(server);

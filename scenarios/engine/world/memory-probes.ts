@@ -28,6 +28,10 @@ const PHASES_OF: Readonly<Record<Target['protocol'], readonly Phase[]>> = {
   dns: ['dns'],
   smtp: ['connect', 'wait', 'tls'],
   imap: ['connect', 'wait', 'tls'],
+  pop3: ['connect', 'wait', 'tls'],
+  smtps: ['connect', 'tls', 'wait'],
+  imaps: ['connect', 'tls', 'wait'],
+  pop3s: ['connect', 'tls', 'wait'],
   ping: ['wait'],
 };
 

@@ -7,6 +7,7 @@ import { parseCheck, type ServiceCheck } from '../../core/checks/check.ts';
 import type { Probe, ProbeResult } from '../../core/checks/probe.ts';
 import { SeenCertificates } from '../../core/checks/renewal.ts';
 import type { CheckSamples } from '../../core/checks/samples.ts';
+import { Tries } from '../../core/checks/tries.ts';
 import { describeError, VedetteError } from '../../core/errors.ts';
 import { hash32 } from '../../core/hash.ts';
 import type { Millis } from '../../core/ids.ts';
@@ -37,6 +38,7 @@ interface Running {
   readonly check: ServiceCheck | null;
   readonly ending: AbortController;
   readonly certificates: SeenCertificates;
+  readonly tries: Tries;
   agents: number;
   timer: Timer | null;
   last: ProbeResult | null;
@@ -47,13 +49,14 @@ interface Running {
 }
 
 const { CHECK_WAITING, CHECK_UP, CHECK_DOWN, CHECK_SKIPPED } = vedette.v1.CheckOutcome;
-const { runsAtOnce, staggerMs, reasonMax, overdueMs } = limits.checks;
+const { runsAtOnce, staggerMs, reasonMax, overdueMs, retryMs } = limits.checks;
 
 export function createRuns({ probe, clock, record, changed }: RunsPorts): Runs {
   const all = new Map<string, Running>();
   const enqueue = createQueryQueue({ atOnce: runsAtOnce, waitingMax: Number.POSITIVE_INFINITY });
 
-  async function run(running: Running, check: ServiceCheck): Promise<void> {
+  /** @param firstAt the start of the run, if this try repeats it. */
+  async function run(running: Running, check: ServiceCheck, firstAt?: Millis): Promise<void> {
     const { name, ending } = running;
     let [startMs, startedAt] = [clock.now(), clock.monotonic()];
     const result = await enqueue(() => {
@@ -68,18 +71,21 @@ export function createRuns({ probe, clock, record, changed }: RunsPorts): Runs {
     if (running.fault !== null) record(name, Math.floor(startMs), null);
     if (hadFault !== (running.fault !== null)) changed();
     if (typeof result !== 'string' && running.fault === null && !wasPaused) {
-      const hasChanged = running.last?.up !== result.up;
-      running.last = { ...result, reason: cutText(result.reason, reasonMax) };
+      record(name, Math.floor(startMs), result);
+      const counted = running.tries.judge(result);
+      if (counted === null) {
+        const again = () => void run(running, check, firstAt ?? startedAt);
+        running.timer = clock.after(Math.min(retryMs, check.everyMs), again);
+        return;
+      }
+      const hasChanged = running.last?.up !== counted.up;
+      running.last = { ...counted, reason: cutText(counted.reason, reasonMax) };
       running.lastAt = clock.monotonic();
       // A service that is down may show no certificate, but still has one.
       if (result.up || result.certificateEndMs !== null) running.certificates.note(result.renewalEndMs, running.lastAt);
-      record(name, Math.floor(startMs), result);
       if (hasChanged) changed();
     }
-    const { everyMs } = check;
-    // A timer may fire a little early, and the first run has no place. The next run must not follow at once.
-    const restMs = Math.max(0, startedAt + everyMs / 2 - clock.monotonic());
-    const delay = restMs + everyMs - ((clock.now() + restMs + hash32(name)) % everyMs);
+    const delay = untilNextTurn(name, check.everyMs, firstAt ?? startedAt, clock);
     running.timer = clock.after(delay, () => void run(running, check));
   }
 
@@ -88,7 +94,7 @@ export function createRuns({ probe, clock, record, changed }: RunsPorts): Runs {
     const ending = new AbortController();
     const lastAt = clock.monotonic() + delay;
     const unrun = { agents: 0, timer: null, last: null, fault: null, certificates: new SeenCertificates() };
-    const running: Running = { name, version, check, ending, lastAt, ...unrun };
+    const running: Running = { name, version, check, ending, lastAt, tries: new Tries(check?.retries ?? 0), ...unrun };
     if (check !== null) running.timer = clock.after(delay, () => void run(running, check));
     return running;
   }
@@ -99,23 +105,6 @@ export function createRuns({ probe, clock, record, changed }: RunsPorts): Runs {
     all.delete(name);
   }
 
-  function reportOf(running: Running): vedette.v1.ICheckReport {
-    const { name, version, agents, check, last, fault, lastAt, certificates } = running;
-    const which = { name, version, agents };
-    if (check === null) return { ...which, outcome: CHECK_SKIPPED, reason: 'the agent is too old for this check' };
-    if (fault !== null) return { ...which, outcome: CHECK_SKIPPED, reason: fault };
-    const ageMs = Math.max(0, Math.round(clock.monotonic() - lastAt));
-    if (ageMs > (last === null ? 0 : 1.5 * check.everyMs) + check.timeoutMs + overdueMs)
-      return { ...which, outcome: CHECK_SKIPPED, reason: 'its run is overdue' };
-    if (last === null) return { ...which, outcome: CHECK_WAITING };
-    const { up, reason, durationMs, phases, certificateEndMs } = last;
-    return {
-      ...{ ...which, outcome: up ? CHECK_UP : CHECK_DOWN, reason, ageMs, durationMs },
-      ...{ phasesMs: phases, certificateEndMs: Math.round(certificateEndMs ?? 0) },
-      renewal: certificates.renewal(check.everyMs, clock.monotonic()) ?? {},
-    };
-  }
-
   return {
     assign(checks) {
       const names = new Set(checks.map(({ name }) => name));
@@ -124,20 +113,44 @@ export function createRuns({ probe, clock, record, changed }: RunsPorts): Runs {
         record(running.name, Math.floor(clock.now()), null);
       }
       let begun = 0;
-      for (const { name, version, agents, definition } of checks) {
+      for (const { name, version, agents, definition, retries } of checks) {
         let running = all.get(name ?? '');
         if (name && definition && running?.version !== version) {
           if (running !== undefined) end(running);
-          running = begin(name, version ?? 0, readCheck(definition), staggerMs * begun++);
+          running = begin(name, version ?? 0, readCheck(definition, retries), staggerMs * begun++);
           all.set(name, running);
         }
         if (running !== undefined) running.agents = agents ?? 0;
       }
     },
-    reports: () => Array.from(all.values(), reportOf),
+    reports: () => Array.from(all.values(), (running) => reportOf(running, clock)),
     stop() {
       for (const running of [...all.values()]) end(running);
     },
+  };
+}
+
+function untilNextTurn(name: string, everyMs: Millis, startedAt: Millis, clock: Clock): Millis {
+  // A timer may fire a little early, and the first run has no place. The next run must not follow at once.
+  const restMs = Math.max(0, startedAt + everyMs / 2 - clock.monotonic());
+  return restMs + everyMs - ((clock.now() + restMs + hash32(name)) % everyMs);
+}
+
+function reportOf(running: Running, clock: Clock): vedette.v1.ICheckReport {
+  const { name, version, agents, check, last, fault, lastAt, certificates } = running;
+  const which = { name, version, agents };
+  if (check === null) return { ...which, outcome: CHECK_SKIPPED, reason: 'the agent is too old for this check' };
+  if (fault !== null) return { ...which, outcome: CHECK_SKIPPED, reason: fault };
+  const ageMs = Math.max(0, Math.round(clock.monotonic() - lastAt));
+  const runMs = check.timeoutMs + check.retries * (retryMs + check.timeoutMs);
+  if (ageMs > (last === null ? 0 : 1.5 * check.everyMs) + runMs + overdueMs)
+    return { ...which, outcome: CHECK_SKIPPED, reason: 'its run is overdue' };
+  if (last === null) return { ...which, outcome: CHECK_WAITING };
+  const { up, reason, durationMs, phases, certificateEndMs } = last;
+  return {
+    ...{ ...which, outcome: up ? CHECK_UP : CHECK_DOWN, reason, ageMs, durationMs },
+    ...{ phasesMs: phases, certificateEndMs: Math.round(certificateEndMs ?? 0) },
+    renewal: certificates.renewal(check.everyMs, clock.monotonic()) ?? {},
   };
 }
 
@@ -148,9 +161,9 @@ function faultOf(result: ProbeResult | string): string | null {
 }
 
 /** A newer broker may send fields that this agent does not know. Ignoring them could give a wrong vote. */
-function readCheck(definition: string): ServiceCheck | null {
+function readCheck(definition: string, retries?: number | null): ServiceCheck | null {
   try {
-    const check = parseCheck(JSON.parse(definition));
+    const check = parseCheck({ ...(JSON.parse(definition) as object), retries });
     return check.kind === 'service' ? check : null;
   } catch (error) {
     if (error instanceof VedetteError) return null;

@@ -17,6 +17,7 @@ const FLAGS: Flags = {
   name: { value: 'NAME', help: 'add: the name of the check; by default, the host of its URL' },
   every: { value: 'DURATION', help: 'add: the time between two runs; 30s by default' },
   timeout: { value: 'DURATION', help: 'add: the longest time of a run; 10s by default' },
+  retries: { value: 'N', help: 'add: how often a failed run is repeated before it counts; 1 by default' },
   from: { value: 'NAME=VALUE', repeats: true, help: 'add: only agents with this label run it' },
   status: { value: 'CODE,…', repeats: true, help: 'add: the expected status, or a range; 200-299 by default' },
   text: { value: 'TEXT', help: 'add: a text that the body or a DNS record must contain' },
@@ -63,7 +64,10 @@ function fieldsOf(values: Values): Record<string, unknown> {
   };
   return {
     ...Object.fromEntries(
-      ['every', 'timeout', 'heartbeat', 'cron', 'zone', 'grace'].map((name) => [name, values.optional(name)]),
+      ['every', 'timeout', 'retries', 'heartbeat', 'cron', 'zone', 'grace'].map((name) => [
+        name,
+        values.optional(name),
+      ]),
     ),
     from: read('from', (text) => labelsFrom(text.split(/,(?=[^,=]+=)/), 'from')),
     expect: (expect.status ?? expect.text ?? expect.absent) === undefined ? undefined : expect,

@@ -16,7 +16,7 @@ export const checksCommand: Command = {
   words:
     'list | add [NAME] URL | add NAME --heartbeat DURATION | add NAME --cron SCHEDULE | pause NAME | resume NAME | url NAME | replace-url NAME | export [NAME…] | check FILE… | apply FILE… | delete NAME',
   details:
-    'A URL begins with http://, https://, tcp://, tls://, dns://, smtp://, imap:// or ping://; example.com and db:5432 work, too. Agents run checks only with --run-checks.',
+    'A URL begins with http://, https://, tcp://, tls://, dns://, ping://, smtp://, imap://, pop3://, smtps://, imaps:// or pop3s://; example.com and db:5432 work, too. Agents run checks only with --run-checks.',
   flags: { brokers: brokersFlag, ...credentialFlags, ...addFlags, json: { help: 'print JSON, as the HTTP API does' } },
   run: runAction('checks', {
     ...documentActions(checkFormat, { show: showChecks }),

@@ -13,7 +13,7 @@ import { durationText } from '../units.ts';
 import { type Expect, expectOf } from './expect.ts';
 import { isJob, JOB_FIELDS, type JobCheck, jobJson, parseJob } from './job.ts';
 import { requestOf } from './request.ts';
-import { parseTarget } from './target.ts';
+import { parseTarget, TLS_PROTOCOLS } from './target.ts';
 
 type Texts = Readonly<Record<string, string>>;
 type Fields = Readonly<Record<string, unknown>>;
@@ -25,6 +25,8 @@ export interface ServiceCheck {
   readonly everyMs: Millis;
   /** For a whole run, with all its redirects. */
   readonly timeoutMs: Millis;
+  /** How often a failed run is repeated before it counts (tries.ts). */
+  readonly retries: number;
   /** Labels that an agent must have to run it. Values are names or globs. */
   readonly from: Texts;
   readonly expect: Expect;
@@ -41,8 +43,20 @@ export interface ServiceCheck {
 
 export type Check = (ServiceCheck | JobCheck) & { readonly paused?: true };
 
-const SERVICE_FIELDS = ['url', 'every', 'timeout', 'from', 'expect', 'method', 'body', 'headers', 'ca', 'insecure'];
-const { everyMaxMs, timeoutMaxMs, lengthMax } = limits.checks;
+const SERVICE_FIELDS = [
+  'url',
+  'every',
+  'timeout',
+  'retries',
+  'from',
+  'expect',
+  'method',
+  'body',
+  'headers',
+  'ca',
+  'insecure',
+];
+const { everyMaxMs, timeoutMaxMs, lengthMax, retriesDefault, retriesMax } = limits.checks;
 
 /** @throws VedetteError INVALID_ARGUMENT naming the field. */
 export function parseCheck(written: unknown): Check {
@@ -84,8 +98,8 @@ function parseService(json: Fields): ServiceCheck {
     ['body', body !== '', ['http', 'https']],
     ['method', method !== 'GET', ['http', 'https']],
     ['headers', Object.keys(headers).length > 0, ['http', 'https']],
-    ['ca', ca !== '', ['http', 'https', 'tls', 'smtp', 'imap']],
-    ['insecure', insecure, ['http', 'https', 'tls', 'smtp', 'imap']],
+    ['ca', ca !== '', TLS_PROTOCOLS],
+    ['insecure', insecure, TLS_PROTOCOLS],
   ] as const)
     if (isGiven && !protocols.some((each) => each === protocol))
       throw invalidArgument(field, `${field} is for ${protocols.join(', ')}: leave it out for ${protocol}://`);
@@ -93,8 +107,19 @@ function parseService(json: Fields): ServiceCheck {
     ...{ kind: 'service', url, expect, method, body, headers, ca, insecure },
     everyMs: spanWithin(json, 'every', 30_000, 1_000, everyMaxMs),
     timeoutMs: spanWithin(json, 'timeout', 10_000, 10, timeoutMaxMs),
+    retries: retriesOf(json['retries'] ?? retriesDefault),
     from: fromOf(json['from'] ?? {}),
   };
+}
+
+/** Files and flags give the number as a text. */
+function retriesOf(written: unknown): number {
+  const isWhole = ['number', 'string'].includes(typeof written) && /^\d+$/.test(String(written));
+  if (isWhole && Number(written) <= retriesMax) return Number(written);
+  throw invalidArgument(
+    'retries',
+    `retries is ${JSON.stringify(written)}; it must be a whole number from 0 to ${retriesMax}`,
+  );
 }
 
 function fromOf(written: unknown): Texts {
@@ -123,7 +148,7 @@ function headersOf(written: unknown): Texts {
 /** Returns the check in the form that `parseCheck` reads. */
 export function checkJson(check: Check) {
   if (check.kind === 'job') return { url: '', ...jobJson(check), ...(check.paused && { paused: true }) };
-  const { url, everyMs, timeoutMs, from, expect, method, body, headers, ca, insecure } = check;
+  const { url, everyMs, timeoutMs, retries, from, expect, method, body, headers, ca, insecure } = check;
   const [status, ...more] = expect.status;
   return {
     ...{ url, every: durationText(everyMs), timeout: durationText(timeoutMs), from },
@@ -133,6 +158,7 @@ export function checkJson(check: Check) {
       ...(expect.absent !== '' && { absent: expect.absent }),
     },
     // An agent refuses a check with a field that it does not know, so defaults are left out.
+    ...(retries !== retriesDefault && { retries }),
     ...((method !== 'GET' || body !== '') && { method }),
     ...(body !== '' && { body }),
     ...(Object.keys(headers).length > 0 && { headers }),
@@ -141,3 +167,9 @@ export function checkJson(check: Check) {
     ...(check.paused && { paused: true }),
   };
 }
+
+/** What the agents of a check get. `retries` has a field of its own, so an agent of release 0.3.0 still runs the check, with one try. */
+export const assignmentOf = (check: ServiceCheck): { definition: string; retries: number } => ({
+  definition: JSON.stringify(checkJson({ ...check, retries: retriesDefault })),
+  retries: check.retries,
+});

@@ -20,7 +20,7 @@ import { limits } from '../limits.ts';
 import { labelOf, matchStatedLabels, sameLabels } from '../names.ts';
 import { vedette } from '../proto.ts';
 import { createSpareRoom, type TokenHosts, withSpare } from '../spare-room.ts';
-import { checkJson, type ServiceCheck } from './check.ts';
+import { assignmentOf, type ServiceCheck } from './check.ts';
 import { type Candidate, chooseAgents, zoneOf } from './choose.ts';
 import { PHASES } from './probe.ts';
 import type { StoredCheck } from './stored-check.ts';
@@ -152,9 +152,9 @@ export function createRoster(startedAt: Millis, tokens: TokenHosts): Roster {
       const isKnown = reports.get(name)?.version === version;
       // The plan may be older than the check, and its secrets must reach only the agents that it names.
       if (!isKnown && !matchStatedLabels(check.from, labelOf)(labels)) return [];
-      const definition = isKnown || room <= 0 ? '' : JSON.stringify(checkJson(check));
-      room -= definition.length;
-      return [{ name, version, agents: teams.get(name)?.size ?? 0, definition }];
+      const assignment = isKnown || room <= 0 ? { definition: '' } : assignmentOf(check);
+      room -= assignment.definition.length;
+      return [{ name, version, agents: teams.get(name)?.size ?? 0, ...assignment }];
     });
   }
 

@@ -28,7 +28,8 @@ function shownUrl(text: string): string {
 export function shownCheck(check: Check) {
   if (check.kind === 'job') return checkJson(check);
   const headers = Object.fromEntries(Object.keys(check.headers).map((name) => [name, HIDDEN]));
-  return checkJson({ ...check, url: shownUrl(check.url), headers, body: check.body && HIDDEN });
+  const shown = checkJson({ ...check, url: shownUrl(check.url), headers, body: check.body && HIDDEN });
+  return { ...shown, retries: check.retries };
 }
 
 /**

@@ -43,10 +43,16 @@ function sinceOf(check: Check, before: StoredCheck | undefined, now: Millis): Mi
   return isResumed || isMoved ? Math.floor(now) : before.sinceMs;
 }
 
-const greetingFormats = (check: Check): Format[] =>
-  check.kind === 'service' && /^smtp:[^#]*\?[^#]/i.test(check.url)
-    ? [{ feature: 'release-0.4', field: 'url', what: '?hello=' }]
-    : [];
+function newestFormats(check: Check): Format[] {
+  if (check.kind !== 'service') return [];
+  const [scheme = ''] = /^(?:smtps|imaps|pop3s?):\/\//i.exec(check.url) ?? [];
+  const uses: [isUsed: boolean, field: string, what?: string][] = [
+    [scheme !== '', 'url', scheme],
+    [/^smtp:[^#]*\?[^#]/i.test(check.url), 'url', '?hello='],
+    [check.retries !== limits.checks.retriesDefault, 'retries'],
+  ];
+  return uses.flatMap(([isUsed, field, what = field]) => (isUsed ? { feature: 'release-0.4', field, what } : []));
+}
 
 function jobFormats(check: Check): Format[] {
   if (check.paused) return [{ feature: 'cron', field: 'paused' }];
@@ -105,7 +111,7 @@ export const checkKind = documentKind({
     return parseStoredCheck(storedJson({ check, createdMs, sinceMs: sinceOf(check, before, now) }), 0);
   },
   stored: (stored: StoredCheck) => storedJson(stored),
-  formats: ({ check }) => [...probeFormats(check), ...greetingFormats(check), ...jobFormats(check)],
+  formats: ({ check }) => [...probeFormats(check), ...newestFormats(check), ...jobFormats(check)],
   quota: limits.checks,
   // A new version would void the votes, and files are applied again and again.
   keepsVersion: true,

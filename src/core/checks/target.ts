@@ -2,7 +2,8 @@
 //
 //   http://host/path   https://user:password@host:8443/path?query
 //   tcp://host:5432    tls://host   tls://host:993
-//   smtp://host:587    imap://host  both with STARTTLS
+//   smtp://host:587    imap://host    pop3://host    with STARTTLS
+//   smtps://host       imaps://host   pop3s://host   begin with TLS
 //   smtp://host?hello=mon.example.com   greets with this name
 //   ping://host
 //   dns://example.com?type=MX        asks the resolver of the agent's host
@@ -14,6 +15,11 @@ import { isUrl, toUrl } from '../url.ts';
 
 const DNS_TYPES = ['A', 'AAAA', 'CNAME', 'MX', 'NS', 'PTR', 'SOA', 'SRV', 'TXT'] as const;
 
+const MAIL_PORTS = { smtp: 25, imap: 143, pop3: 110, smtps: 465, imaps: 993, pop3s: 995 } as const;
+export type MailProtocol = keyof typeof MAIL_PORTS;
+/** A run of these may see a certificate. */
+export const TLS_PROTOCOLS: readonly string[] = ['http', 'https', 'tls', ...Object.keys(MAIL_PORTS)];
+
 export interface Endpoint {
   /** A name in ASCII, or an IP address without brackets. */
   readonly host: string;
@@ -21,7 +27,7 @@ export interface Endpoint {
 }
 
 export type Target =
-  | ({ readonly protocol: 'http' | 'https' | 'tcp' | 'tls' | 'smtp' | 'imap'; readonly hello?: string } & Endpoint)
+  | ({ readonly protocol: 'http' | 'https' | 'tcp' | 'tls' | MailProtocol; readonly hello?: string } & Endpoint)
   | { readonly protocol: 'ping'; readonly host: string }
   | {
       readonly protocol: 'dns';
@@ -31,15 +37,15 @@ export type Target =
       readonly server: Endpoint | null;
     };
 
-const PORTS = { http: 80, https: 443, tcp: 0, tls: 443, dns: 53, smtp: 25, imap: 143, ping: 0 } as const;
+const PORTS = { http: 80, https: 443, tcp: 0, tls: 443, dns: 53, ping: 0, ...MAIL_PORTS } as const;
 const wrong = (problem: string) => invalidArgument('url', problem);
 
 /** @throws VedetteError INVALID_ARGUMENT naming `url`. The message does not contain the URL. */
 export function parseTarget(text: string): Target {
-  const scheme = /^(https?|tcp|tls|dns|smtp|imap|ping):\/\/(?![/\\])/i.exec(text)?.[1]?.toLowerCase();
+  const scheme = /^(https?|tcp|tls|dns|ping|(?:smtp|imap|pop3)s?):\/\/(?![/\\])/i.exec(text)?.[1]?.toLowerCase();
   if (scheme === undefined)
     throw wrong(
-      'url must begin with http://, https://, tcp://, tls://, dns://, smtp://, imap:// or ping://, and a host',
+      'url must begin with http://, https://, tcp://, tls://, dns://, ping://, smtp://, imap://, pop3://, smtps://, imaps:// or pop3s://, and a host',
     );
   const protocol = scheme as keyof typeof PORTS;
   const form = protocol === 'ping' ? 'ping://HOST, or ping://[ADDRESS] for IPv6' : `${protocol}://HOST:PORT`;
@@ -59,18 +65,22 @@ export function parseTarget(text: string): Target {
   }
   if (url.username !== '' || url.password !== '') throw wrong(`${protocol}:// takes no user or password`);
   if (protocol === 'dns') return dnsTarget(url, endpoint);
-  const hello = protocol === 'smtp' && url.search !== '' ? helloIn(url) : undefined;
+  const hello = protocol.startsWith('smtp') && url.search !== '' ? helloIn(url) : undefined;
   if (url.pathname.length > 1 || (url.search !== '' && hello === undefined))
     throw wrong(`${protocol}:// takes no path: write ${form}`);
-  if (['smtp:465', 'imap:993'].includes(`${protocol}:${url.port}`))
-    throw wrong(`${protocol}:// uses STARTTLS, but port ${url.port} begins with TLS: write tls://HOST:${url.port}`);
+  if (['smtp:465', 'imap:993', 'pop3:995'].includes(`${protocol}:${url.port}`))
+    throw wrong(`${protocol}:// uses STARTTLS, but port ${url.port} begins with TLS: write ${protocol}s://HOST`);
+  if (['smtps:25', 'smtps:587', 'imaps:143', 'pop3s:110'].includes(`${protocol}:${url.port}`))
+    throw wrong(
+      `${protocol}:// begins with TLS, but port ${url.port} uses STARTTLS: write ${protocol.slice(0, -1)}://HOST:${url.port}`,
+    );
   return { protocol, ...endpoint, ...(hello !== undefined && { hello }) };
 }
 
 function helloIn(url: URL): string {
   const hello = helloOf(url);
   if (hello !== '' && url.searchParams.size === 1) return hello;
-  throw wrong('smtp:// takes only ?hello=, with a name such as mon.example.com');
+  throw wrong(`${url.protocol}// takes only ?hello=, with a name such as mon.example.com`);
 }
 
 /** A URL reads `010` as an octal number, and fills a short address with zeros. @param url one that `parseTarget` accepts. */

@@ -10,6 +10,18 @@ export const checks = {
   everyMaxMs: 24 * 60 * 60 * 1000,
   /** The longest `timeout`. */
   timeoutMaxMs: 60_000,
+  /** The `retries` of a check that names none. */
+  retriesDefault: 1,
+  /** The most `retries`. More are refused. */
+  retriesMax: 10,
+  /** The pause before a failed run is repeated, or `every` if that is less. */
+  retryMs: 3_000,
+  /** A service is down when it begins to fail so many times without becoming steady, even if each second try succeeds. */
+  unsteadyFailures: 3,
+  /** It is steady after so many runs in a row without a failure. */
+  steadyRuns: 3,
+  /** The same once it is down for that reason. */
+  recoveryRuns: 5,
   /** The longest `heartbeat` or `grace`. */
   heartbeatMaxMs: 400 * 24 * 60 * 60 * 1000,
   /** Characters in the reason of a failure. The rest is cut. */

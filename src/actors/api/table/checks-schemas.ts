@@ -16,6 +16,7 @@ const definition = z
   .strictObject({
     every: duration.describe('The interval: 30s by default, and at least 1s.'),
     timeout: duration.describe('10s by default.'),
+    retries: count.describe('How often a failed run is repeated before it counts: 1 by default, and at most 10.'),
     from: labels.describe('Labels of the agents that may run it. Values may be globs.'),
     expect: z.strictObject({
       status: z
@@ -98,7 +99,7 @@ export const checkSchemas = {
     url: text
       .exactOptional()
       .describe(
-        'http://, https://, tcp://, tls://, dns://, smtp://, imap:// or ping://. Leave it out, or send it as GET shows it, to keep the stored one.',
+        'http://, https://, tcp://, tls://, dns://, ping://, smtp://, imap://, pop3://, smtps://, imaps:// or pop3s://. Leave it out, or send it as GET shows it, to keep the stored one.',
       ),
     version: version
       .exactOptional()

@@ -48,7 +48,7 @@ export function createNodeProbe(
   return async (input, signal) => {
     const tls = { trust: () => trustOf({ ca: input.ca }), insecure: input.insecure };
     // The time to read the host's authorities must not count as the server's.
-    if (/^(?:https|tls|smtp|imap):/i.test(input.url)) tls.trust();
+    if (/^(?:https|tls|(?:smtp|imap|pop3)s?):/i.test(input.url)) tls.trust();
     const ending = new AbortController();
     setMaxListeners(0, ending.signal);
     const run = new Run(ending.signal, endWithin);

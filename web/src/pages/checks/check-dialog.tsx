@@ -23,6 +23,32 @@ function headersIn(text: string): Record<string, string> {
 
 const statusIn = (text: string): string[] => namesIn(text.replace(/\s*(?:-|–|to)\s*/g, '-'));
 
+/** The texts with which the fields of the form begin. */
+const textsOf = ({ from = {}, expect = {}, headers = {}, ...start }: Draft) => ({
+  name: start.name,
+  url: start.url ?? '',
+  ca: start.ca ?? '',
+  every: start.every ?? '',
+  timeout: start.timeout ?? '',
+  retries: String(start.retries ?? ''),
+  from: labelsText(from),
+  status: [expect.status ?? []].flat().join(', '),
+  text: expect.text ?? '',
+  absent: expect.absent ?? '',
+  method: start.method ?? '',
+  body: start.body ?? '',
+  headers: Object.entries(headers)
+    .map(([name, value]) => `${name}: ${value}`)
+    .join('\n'),
+});
+
+/** The default is left out, because a broker of release 0.3.0 refuses the field. */
+function retriesIn(text: string): { retries?: number } {
+  if (text === '' || text === '1') return {};
+  if (!/^\d+$/.test(text)) throw new Error(`Retries is “${text}”. Write a whole number, or 0 for none.`);
+  return { retries: Number(text) };
+}
+
 function Lines(props: { label: string; hint: string; value: string; onInput: (value: string) => void }) {
   return (
     <label>
@@ -45,25 +71,17 @@ export function CheckDialog(props: {
   onSaved: (name: string) => void;
   onClose: () => void;
 }) {
-  const { version = 0, from = {}, expect = {}, headers = {}, ...start } = props.start;
+  const { version = 0, from = {}, ...start } = props.start;
   const isJob = (start.heartbeat ?? start.cron) !== undefined;
   const job = createJobForm(start);
-  const first = {
-    ...{ name: start.name, url: start.url ?? '', ca: start.ca ?? '' },
-    ...{ every: start.every ?? '', timeout: start.timeout ?? '', from: labelsText(from) },
-    ...{ status: [expect.status ?? []].flat().join(', '), text: expect.text ?? '' },
-    ...{ absent: expect.absent ?? '', method: start.method ?? '', body: start.body ?? '' },
-    headers: Object.entries(headers)
-      .map(([name, value]) => `${name}: ${value}`)
-      .join('\n'),
-  };
+  const first = textsOf(props.start);
   const [form, setForm] = createStore({ ...first, insecure: start.insecure === true });
   const bound = (name: keyof typeof first) => ({ value: form[name], onInput: (text: string) => setForm(name, text) });
   const url = () => completeUrl(form.url);
   const isOneOf = (...protocols: string[]) => protocols.includes(url().replace(/:.*/s, '').toLowerCase());
   const isHttp = () => isOneOf('http', 'https');
   const hasText = () => isOneOf('http', 'https', 'dns');
-  const hasTls = () => isOneOf('http', 'https', 'tls', 'smtp', 'imap');
+  const hasTls = () => /^(?:https?|tls|(?:smtp|imap|pop3)s?):/i.test(url());
   const usualName = () => (isJob || form.url === '' ? '' : nameFor(url(), props.taken));
 
   /** Hidden fields are left out. The brokers keep each secret that is sent as they show it. */
@@ -71,6 +89,7 @@ export function CheckDialog(props: {
     url: url(),
     ...(form.every.trim() !== '' && { every: form.every.trim() }),
     ...(form.timeout.trim() !== '' && { timeout: form.timeout.trim() }),
+    ...retriesIn(form.retries.trim()),
     from: form.from === first.from ? from : labelsIn(form.from),
     expect: {
       ...(isHttp() && { status: statusIn(form.status) }),
@@ -114,6 +133,7 @@ export function CheckDialog(props: {
           <Field label="Every" hint="30s" {...bound('every')} />
           <Field label="Timeout" hint="10s" {...bound('timeout')} />
         </div>
+        <Field label="Retries before a failure counts" hint="1" {...bound('retries')} />
         <Field label="Labels of the agents that run it" hint="any; or region=eu" {...bound('from')} />
         <Show when={isHttp()}>
           <div class="pair">
