@@ -71,6 +71,7 @@ test('if the hosts cannot be listed, the rules about them fail, and the log says
     ...{ clock, pool: { call: fail } as never, promql: { query: fail }, warn: (text) => warnings.push(text) },
     state: { brokers: new Map(), events: createClusterEvents() },
     externalLabels: () => Promise.resolve({}),
+    recordingRules: { all: () => [] },
     ...{ leaderlessShards: () => 0, overloadedBrokers: () => 0, clocks: () => ({ heard: [], doubtedClocks: [] }) },
     ...{ others: () => [], runs: () => [], receivers: () => new Map(), outcomes: () => new Map() },
     ...{ verdicts: () => new Map(), rules: () => builtInRules, alerts: () => ({ active: new Map(), past: [] }) },

@@ -96,11 +96,16 @@ export async function scrapedBroker() {
       for (const { name } of alerts().rules()) if (!names.includes(name)) await put(name, { off: true });
     },
     /** Samples are lost while the broker is down. */
-    add(instance: string, job: string, page: Target['page'], { everyMs = 30_000, hasUp = true } = {}): Target {
+    add(
+      instance: string,
+      job: string,
+      page: Target['page'],
+      { everyMs = 30_000, hasUp = true, hasMarkers = true } = {},
+    ): Target {
       const target: Target = { labels: { instance, job }, page, state: 'works' };
       const scrape = createScrape(target, everyMs, hasUp);
       function send(): void {
-        const values = scrape();
+        const values = new Map([...scrape()].filter(([, value]) => hasMarkers || value !== STALE));
         if (values.size === 0 || !cluster.isRunning(id)) return;
         const body = bodyOf(target, values, Math.floor(cluster.clock.now()));
         cluster

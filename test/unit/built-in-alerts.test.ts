@@ -92,6 +92,7 @@ async function firedIn(samples: Samples, { hasTooManySeries = false, points = 13
     tokenHosts: () => [],
     excuses: { refresh() {}, isExcused: () => false, mayLackRows: () => false },
     readings: createReadings({
+      recordingRules: { all: () => [] },
       promql: {
         query(text) {
           // The rules about services are queries, and no host here has a service.

@@ -9,18 +9,17 @@ import { OWN_HOSTS } from '../../core/own-hosts.ts';
 import { vedette } from '../../core/proto.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { CallOptions, MonitorClient } from '../api/monitor-client.ts';
-import type { QueryPool } from '../api/query-client.ts';
 import type { RuleRuns } from '../promql/rule-runs.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
+import { type BlindPorts, createBlindReading } from './blind-rules.ts';
 import { certificateReading, downReading, notRunReading } from './check-readings.ts';
 import type { ClusterTrouble } from './excuses.ts';
 import type { HostList } from './host-list.ts';
 import type { Reading } from './readings.ts';
 import { createTargetReadings, selectorOf, type TargetReadingsPorts } from './target-readings.ts';
 
-export interface BuiltInPorts extends TargetReadingsPorts {
-  readonly pool: QueryPool;
+export interface BuiltInPorts extends TargetReadingsPorts, BlindPorts {
   readonly clock: Clock;
   readonly state: Pick<ControlState, 'brokers' | 'events'>;
   /** The number of shards whose leader this broker does not know. */
@@ -51,6 +50,13 @@ const { deadlineMs } = limits.queries;
 const agentsOf = ({ state, duplicates }: HostAnswer) => (state === 'offline' ? null : Math.max(1, duplicates.length));
 const rejectionOf = ({ state, rejection }: HostAnswer) =>
   state === 'offline' && rejection === '' ? null : Number(rejection !== '');
+
+const clusterReading = (value: number): Reading => ({ values: new Map([['cluster', value]]), isGone: () => false });
+
+function electionReading({ clock, state }: BuiltInPorts): Reading {
+  const since = clock.now() - ELECTIONS_WITHIN_MS;
+  return clusterReading(state.events.all.filter((event) => event.state === 'leader' && event.atMs >= since).length);
+}
 
 function receiverReading(ports: BuiltInPorts): Reading {
   const receivers = ports.receivers();
@@ -83,6 +89,7 @@ export function createBuiltInReading(
 ): (metric: BuiltInMetric, rule: Rule, alerted: ReadonlySet<string>) => Reading | Promise<Reading> {
   const { pool, clock, state, leaderlessShards } = ports;
   const [hosts, targets] = [list.current, createTargetReadings(ports, list)];
+  const blindReading = createBlindReading({ ...ports, list });
 
   function hostReading(rule: Rule, valueOf: (host: HostAnswer) => number | null): Reading {
     const isWanted = selectorOf(rule);
@@ -136,8 +143,6 @@ export function createBuiltInReading(
       isGone: (subject) => ![...state.brokers.keys()].some((id) => id === subject),
     };
   }
-
-  const clusterReading = (value: number): Reading => ({ values: new Map([['cluster', value]]), isGone: () => false });
 
   /**
    * Compares the latest rate with the rates of the last hour. Returns its ratio to the highest one if it is higher, or to the lowest one if
@@ -197,18 +202,16 @@ export function createBuiltInReading(
         return receiverReading(ports);
       case 'vedette.rule.failing':
         return ruleReading(ports.runs());
+      case 'vedette.rule.blind':
+        return blindReading(alerted);
       case 'vedette.check.down':
         return downReading(rule, ports.verdicts());
       case 'vedette.check.not_run':
         return notRunReading(rule, ports.verdicts());
       case 'vedette.check.certificate_days':
         return certificateReading(rule, ports.verdicts(), clock.now());
-      case 'vedette.cluster.elections': {
-        const since = clock.now() - ELECTIONS_WITHIN_MS;
-        return clusterReading(
-          state.events.all.filter((event) => event.state === 'leader' && event.atMs >= since).length,
-        );
-      }
+      case 'vedette.cluster.elections':
+        return electionReading(ports);
       case 'vedette.cluster.leaderless_shards':
         return shardReading();
       case 'vedette.cluster.overloaded_brokers':

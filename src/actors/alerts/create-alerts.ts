@@ -131,17 +131,14 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   const hasJobs = () => control.features.has('jobs');
   const documents = createAlertDocuments(stores, (feature) => control.features.has(feature));
   const readings = createReadings({
-    ...{ pool, promql, clock, state, externalLabels },
+    ...ports,
+    state,
+    externalLabels,
     rules: documents.rules,
     alerts: () => state.alerts,
-    leaderlessShards: ports.leaderlessShards,
     overloadedBrokers: () => ports.trouble().overloaded.length,
     clocks: () => ports.trouble(),
-    others: ports.others,
-    slackMs: ports.slackMs,
-    verdicts: ports.verdicts,
     runs: (): RuleRuns[] => [evaluator.runs, ports.recordingRules.runs],
-    warn,
     receivers: documents.allReceivers,
     outcomes: () => new Map([...notifier.outcomes, ...heartbeats.outcomes]),
   });
@@ -215,7 +212,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   return {
     ...createActiveAlerts({ dispatch, linesOf, mayEnd: hasJobs, change, caughtUp }),
     ...silenceStore,
-    ...createRules({ documents, store: stores.rules, names, caughtUp, pool, promql, clock }),
+    ...createRules({ ...ports, documents, store: stores.rules, names }),
     ...createReceivers({
       state,
       documents,

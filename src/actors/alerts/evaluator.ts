@@ -38,7 +38,7 @@ import type { Evidence } from './evidence.ts';
 import type { Excuses } from './excuses.ts';
 import type { Readings } from './readings.ts';
 import { isRoutedAlike, type Router } from './routing-fields.ts';
-import { isWaiting, phaseOfAlert, settleTimes, type WatchedAlert, watchAlert } from './watched-alert.ts';
+import { isWaiting, notesOfEnd, phaseOfAlert, settleTimes, type WatchedAlert, watchAlert } from './watched-alert.ts';
 
 export interface EvaluatorPorts {
   readonly self: BrokerId;
@@ -223,7 +223,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
         if (!isRefreshed || ++refreshes > prometheus.refreshesMax) return;
       }
       alert.savedAt = at;
-      changes.push(change);
+      changes.push(...notesOfEnd(alert, change, before, rule), change);
     }
     await runWork(each([...watched.values()].filter(isMeant), ALERT_UNITS, finish), clock);
     // If this fails, the next round finds the same differences.

@@ -22,7 +22,7 @@ import {
 } from '../../core/alerts/coverage.ts';
 import { firesOnMissingRows } from '../../core/alerts/missing-rows.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
-import { inputsOf, lagOf, type RuleInput } from '../../core/alerts/rule-inputs.ts';
+import { inputsOf, lagOf, recordersAmong, type RuleInput } from '../../core/alerts/rule-inputs.ts';
 import { cached } from '../../core/cached.ts';
 import { describeError, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
@@ -46,6 +46,8 @@ export interface Doubt {
   /** The time for which all sources have reported, and the monotonic time of the last look at them. */
   waitedMs: Millis;
   askedAt: Millis | null;
+  /** The metrics of which the alert's series were missing at that look. */
+  lost: Set<string>;
 }
 
 type Subject = Pick<Alert, 'host' | 'labels' | 'beganMs' | 'firedMs'>;
@@ -78,6 +80,7 @@ export interface EvidencePorts extends TrackPorts {
 
 /** Claims whose alerts are tied to an input by the same labels. */
 interface Batch<T> extends Grouped {
+  readonly input: RuleInput;
   readonly claims: T[];
   /** The place of the input in its rule. */
   readonly place: number;
@@ -88,7 +91,13 @@ const { perRange, stepMinMs, valuesMax, coarseSteps, instancesMax } = limits.ale
 const { rangesMax, lookupsMax, eagerMs, pendingMaxMs } = limits.alerts.evidence;
 const NEVER = Number.POSITIVE_INFINITY;
 
-export const newDoubt = (seenMs: Millis | null): Doubt => ({ seenMs, known: null, waitedMs: 0, askedAt: null });
+export const newDoubt = (seenMs: Millis | null): Doubt => ({
+  seenMs,
+  known: null,
+  waitedMs: 0,
+  askedAt: null,
+  lost: new Set(),
+});
 
 /** The labels of an alert for a whole host are those of just one of its series. */
 function labelsOf(rule: Rule, { host, labels }: Subject): Labels {
@@ -151,6 +160,9 @@ async function findSources(ports: EvidencePorts, batch: Batch<EndClaim>): Promis
   }
 }
 
+const metricOf = ({ matchers }: RuleInput): string =>
+  matchers?.find(({ label }) => label === '__name__')?.value ?? 'its metric';
+
 /** The time for which an alert waits, at most, for a source with this coverage. */
 const patienceFor = (coverage: Coverage, { rangeMs }: Demand): Millis =>
   ({ full: 0, filling: rangesMax * rangeMs + LOOKBACK_MS, silent: NEVER })[coverage];
@@ -208,6 +220,7 @@ async function judge(
     if (doubt.seenMs === null && doubt.askedAt === null)
       for (const [key, { labels }] of own) cached(sources, key, () => ({ labels, intervalMaxMs: NEVER }));
     let most = known === undefined ? NEVER : 0;
+    let isHeard = false;
     for (const [key, source] of sources) {
       const demand: Demand = {
         nowMs,
@@ -219,10 +232,13 @@ async function judge(
       const track = own.get(key);
       const coverage =
         track === undefined ? 'silent' : (input.needsAllSamples ? coverageOf : presenceOf)(track, demand);
+      isHeard ||= coverage !== 'silent';
       const needed = coverage === 'full' ? 0 : await patienceWithout(ports, states, input, source, demand, track);
       if (needed === null) sources.delete(key);
       else most = Math.max(most, Math.min(needed, patienceFor(coverage, demand)));
     }
+    if (isHeard) doubt.lost.delete(metricOf(input));
+    else if (known?.length) doubt.lost.add(metricOf(input));
     if (known !== undefined && doubt.known !== null) doubt.known.sources[place] = [...sources.values()];
     patience.set(claim, Math.max(most, patience.get(claim) ?? 0));
   }
@@ -272,12 +288,8 @@ export function createEvidence(ports: EvidencePorts): Evidence {
   const { clock } = ports;
   const report = createProblemLog('looking for gaps in the samples of a rule', ports, LASTING_MS);
 
-  function inputsOfRule(rule: Rule): RuleInput[] {
-    const recorders = rule.promql === '' ? [] : ports.recordingRules.all();
-    return inputsOf(rule, (metric) =>
-      recorders.filter(({ name, prometheus }) => (prometheus?.name ?? name) === metric),
-    );
-  }
+  const inputsOfRule = (rule: Rule): RuleInput[] =>
+    inputsOf(rule, recordersAmong(rule.promql === '' ? [] : ports.recordingRules.all()));
 
   return {
     appliesTo: (rule) => inputsOf(rule, () => []).length > 0,

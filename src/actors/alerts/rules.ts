@@ -10,6 +10,7 @@ import { inStoredSpelling } from '../../core/other-spelling.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import type { Alerts, RuleAnswer } from './alerts.ts';
+import { type BlindPorts, blindWarnings } from './blind-rules.ts';
 import type { AlertDocuments, AlertStores } from './documents.ts';
 import type { createKnownNames } from './known-names.ts';
 import { queryWarnings, type RuleQueries } from './promql-values.ts';
@@ -22,6 +23,7 @@ export interface RulesPorts {
   readonly caughtUp: () => Promise<void>;
   readonly pool: QueryPool;
   readonly promql: RuleQueries;
+  readonly recordingRules: BlindPorts['recordingRules'];
   readonly clock: Clock;
 }
 
@@ -72,7 +74,7 @@ export function createRules(ports: RulesPorts): Pick<Alerts, 'rules' | 'putRule'
     async putRule(name, given, version) {
       const { written, known, notes } = await withNames(given);
       const { value: rule, version: saved } = await store.save(name, written, version);
-      const ofQuery = await queryWarnings(promql, rule, clock.now());
+      const ofQuery = [...(await queryWarnings(promql, rule, clock.now())), ...(await blindWarnings(ports, rule))];
       return answerOf(rule, saved, [...notes, ...warningsAbout(rule, known), ...ofQuery]);
     },
     async deleteRule(name) {

@@ -17,7 +17,7 @@ import type { Clock } from '../../streams/clock.ts';
 import { runWork } from '../../streams/run-work.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import { resultSeries, type RuleQueries } from './promql-values.ts';
-import { samplesBySeries } from './rule-samples.ts';
+import { ruleSamples, samplesBySeries } from './rule-samples.ts';
 
 export interface TrackPorts {
   readonly promql: RuleQueries;
@@ -36,7 +36,7 @@ export interface Scope {
 /** The series of an input, grouped by their sources and by these labels. */
 export interface Grouped {
   readonly rule: Rule;
-  readonly input: RuleInput;
+  readonly input: Pick<RuleInput, 'matchers' | 'lookbackMs'>;
   readonly by: readonly string[];
 }
 
@@ -160,6 +160,22 @@ export function tracksOf(ports: TrackPorts, { rule, input, by }: Grouped, scope:
   if (input.matchers === null) return metricTracks(ports, rule, scope);
   const text = `max by (${groupText(by)}) (timestamp(${selectorText(input.matchers, scope)}))`;
   return queryTracks(ports, text, scope, input.lookbackMs);
+}
+
+/** The lowest and the highest value of all series in a scope. */
+export async function valueRangeOf(ports: TrackPorts, { rule, input }: Grouped, scope: Scope) {
+  const { endMs, spanMs } = scope;
+  async function extreme(fn: 'min' | 'max'): Promise<number> {
+    if (input.matchers === null) {
+      const range = { startMs: endMs - spanMs, endMs, stepMs: 0 };
+      const { series } = await ruleSamples(ports.pool, { ...rule, fn, together: true }, range);
+      return series[0]?.values?.[0] ?? 0;
+    }
+    const text = `${fn}(${fn}_over_time(${selectorText(input.matchers, scope)}[${Math.ceil(spanMs / 1000)}s]))`;
+    const { value } = await ports.promql.query(text, { startMs: endMs, endMs, stepMs: 0 }, { isRule: true });
+    return resultSeries(value)[0]?.values[0] ?? 0;
+  }
+  return { lowest: await extreme('min'), highest: await extreme('max') };
 }
 
 /** The tracks of `up`, and of its like. */

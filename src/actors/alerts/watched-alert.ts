@@ -1,5 +1,6 @@
 // One alert at the broker that evaluates the rules: its statechart, and the facts that are recorded with its state.
 import { type AgreedAlert, type Alert, isFromPrometheus } from '../../core/alerts/alert-log.ts';
+import { builtInRules } from '../../core/alerts/built-in.ts';
 import { type Description, describe } from '../../core/alerts/describe.ts';
 import { createFailingSeries, type FailingSeries } from '../../core/alerts/failing-series.ts';
 import type { Finding, SeriesValue } from '../../core/alerts/findings.ts';
@@ -76,6 +77,17 @@ export function settleTimes(alert: WatchedAlert, clock: Clock, intervalMs: Milli
   if (gapMs > limits.alerts.unobservedMaxMs) return alert.machine.send({ type: 'near', at });
   const sinceMs = Math.round(clock.now() - heldMs(alert, at) + gapMs);
   if (Math.abs(sinceMs - alert.facts.sinceMs) > limits.alerts.everyMs) alert.facts = { ...alert.facts, sinceMs };
+}
+
+/**
+ * An end without a value is no recovery, and its text must say so. An end keeps the recorded text, so this change goes before it.
+ * `endText` does the same for a rule with `metric`.
+ */
+export function notesOfEnd({ doubt }: WatchedAlert, end: Alert, before: AgreedAlert | undefined, rule: Rule | undefined): Alert[] {
+  if (end.state !== 'ended' || before === undefined || doubt.lost.size === 0) return [];
+  if (!rule?.promql || builtInRules.has(rule.name)) return [];
+  const text = `${end.text} (no data: ${[...doubt.lost].join(', ')} is no longer reported)`;
+  return [{ ...end, state: before.state, sinceMs: before.sinceMs, text }];
 }
 
 const NEW = { firedMs: 0, value: 0, text: '', labels: {}, host: '', severity: DEFAULT_SEVERITY, annotations: {} };

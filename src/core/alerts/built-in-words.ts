@@ -46,6 +46,7 @@ const WORDS: Readonly<Record<string, string>> = {
   'broker-clock-in-doubt': 'The clock of a broker has jumped, or the broker was stopped for long',
   'brokers-overloaded': 'The work of a broker keeps waiting for the processor',
   'receiver-failing': 'A receiver accepts no messages',
+  'rule-blind': 'A metric that a rule needs has lost all its series',
   'rule-failing': 'A rule cannot be evaluated',
   'frequent-elections': 'The brokers have elected more than {n} leaders within 10 min',
   'shards-without-leader': 'A shard has no leader',

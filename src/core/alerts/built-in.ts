@@ -18,6 +18,7 @@ export const BUILT_IN_METRICS = [
   'vedette.broker.clock_in_doubt',
   'vedette.receiver.failing',
   'vedette.rule.failing',
+  'vedette.rule.blind',
   'vedette.check.down',
   'vedette.check.not_run',
   'vedette.check.certificate_days',
@@ -44,6 +45,7 @@ export const JOB_SILENT_METRIC: BuiltInMetric = 'vedette.job.silent';
 export const OVERLOAD_RULE = 'brokers-overloaded';
 export const OVERLOAD_METRIC: BuiltInMetric = 'vedette.cluster.overloaded_brokers';
 export const RULE_FAILING_METRIC: BuiltInMetric = 'vedette.rule.failing';
+export const RULE_BLIND_METRIC: BuiltInMetric = 'vedette.rule.blind';
 
 const MINUTE: Millis = 60_000;
 /** The rules that an overload breaches, and for how long after its end their values may still show it. */
@@ -165,6 +167,14 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     for: '1m',
     message: 'Rule {host} fails: {reason}',
     why: 'While an alert rule fails, its alerts may neither begin nor end. A recording rule stores nothing. Repair the rule, or switch it off.',
+  },
+  'rule-blind': {
+    metric: RULE_BLIND_METRIC,
+    threshold: 0.5,
+    // After a restart, a program may report some metrics only once it has had work.
+    for: '10m',
+    message: 'Rule {host} is blind: {reason} has no series any more',
+    why: 'The rule cannot fire, although the hosts that had the metric still report. An upgrade may have renamed it. Change the rule, or switch it off.',
   },
   'frequent-elections': {
     metric: 'vedette.cluster.elections',

@@ -38,12 +38,12 @@ export type Coverage = 'full' | 'filling' | 'silent';
 
 const { rowsLateMs } = limits.alerts;
 /** One failed scrape is no gap. */
-const GAP_INTERVALS = 2.5;
+export const GAP_INTERVALS = 2.5;
 /** With fewer samples, the usual distance may be that of a gap. */
 const RHYTHM_SAMPLES = 4;
 
 /** The usual distance between samples; null if it is not known. */
-function rhythmOf({ times, stepMs }: Track): Millis | null {
+export function rhythmOf({ times, stepMs }: Track): Millis | null {
   if (times.length < RHYTHM_SAMPLES) return null;
   const distances = times.slice(1).map((time, at) => time - (times[at] ?? 0));
   return Math.max(stepMs, distances.sort((a, b) => a - b)[(distances.length - 1) >> 1] ?? 0);

@@ -7,6 +7,7 @@ import { tooLarge } from '../promql/regex.ts';
 import { checkLogin } from '../url-login.ts';
 import {
   JOB_SILENT_METRIC,
+  RULE_BLIND_METRIC,
   RULE_FAILING_METRIC,
   TARGET_DOWN_METRIC,
   withBuiltIn,
@@ -30,6 +31,7 @@ const FORMAT_OF_METRIC = new Map<string, Format['feature']>([
   [TARGET_DOWN_METRIC, 'jobs'],
   [JOB_SILENT_METRIC, 'jobs'],
   [RULE_FAILING_METRIC, 'built-in-alerts'],
+  [RULE_BLIND_METRIC, 'release-0.4'],
 ]);
 
 export const ruleKind = documentKind({

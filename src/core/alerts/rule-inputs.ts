@@ -54,7 +54,7 @@ export const lagOf = ({ everyMs }: RecordingRule): Millis =>
   everyMs + limits.promql.recordPollMs + limits.alerts.everyMs;
 
 /** Null for a stored query that this release refuses. Its rule fails. */
-function exprOf(rule: Pick<Rule, 'promql'>): Expr | null {
+export function exprOf(rule: Pick<Rule, 'promql'>): Expr | null {
   return cached(parsed, rule, () => {
     try {
       return { expr: parsePromql(rule.promql) };
@@ -92,6 +92,12 @@ function intoSide({ op, matching }: Binary, side: 'left' | 'right', reach: Reach
   if (op === 'or' || side === (matching.many ?? 'left')) return reach;
   return tiedOnlyBy(reach, (label) => matching.labels.includes(label) === matching.on);
 }
+
+/** Returns a function that gives the recording rules that write a metric. */
+export const recordersAmong =
+  (recorders: readonly RecordingRule[]) =>
+  (metric: string): RecordingRule[] =>
+    recorders.filter(({ name, prometheus }) => (prometheus?.name ?? name) === metric);
 
 /** @param recordersOf returns the recording rules that write a metric. */
 export function inputsOf(rule: Rule, recordersOf: (metric: string) => readonly RecordingRule[]): RuleInput[] {

@@ -69,6 +69,22 @@ export const alerts = {
     /** Gaps within this time before an alert would fire do not count toward `for`. */
     pendingMaxMs: 60 * 60_000,
   },
+  /** The search for metrics that users' rules have lost (actors/alerts/blind-rules.ts). */
+  blindness: {
+    /** Each metric is looked for this often, but only so many in a round. With more than 100 metrics, a loss is found later. */
+    lookEveryMs: 10_000,
+    looksPerRound: 30,
+    /** A metric with a sample in this time is present. A rarer one gets more time, by its rhythm. */
+    freshMs: 20_000,
+    /** What a missing metric was like is read from this time, in these steps, at so many of its sources. */
+    pastMs: 60 * 60_000,
+    pastStepMs: 15_000,
+    sourcesMax: 10,
+    /** Saving a rule warns of a metric without a sample in this time. */
+    neverMs: 24 * 60 * 60_000,
+    /** A changed recording rule counts after this time. */
+    needsForMs: 60_000,
+  },
   /** The number of rules whose values are read at the same time. */
   readConcurrency: 10,
   /** The maximum number of active alerts. No more are started then, and their rules report an error. */

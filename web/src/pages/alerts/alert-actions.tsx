@@ -10,9 +10,9 @@ export const silencesOf = ({ silencedBy }: Alert, data: AlertsData): Silence[] =
 
 const canEnd = ({ firedMs, ruleNow }: Alert): boolean => firedMs > 0 && ruleNow?.metric === 'vedette.job.silent';
 
-/** The alert about a failing rule leads to that rule. */
+/** The alert about a failing or blind rule leads to that rule. */
 function draftOf({ ruleNow, hostId }: Alert, rules: readonly RuleAnswer[]): RuleDraft | null {
-  const failing = ruleNow?.metric === 'vedette.rule.failing' ? rules.find(({ name }) => name === hostId) : undefined;
+  const failing = ruleNow?.metric.startsWith('vedette.rule.') ? rules.find(({ name }) => name === hostId) : undefined;
   return failing === undefined ? ruleNow && { rule: ruleNow } : { rule: failing.rule, version: failing.version };
 }
 

@@ -15,6 +15,7 @@ const STATES: Readonly<Record<string, string>> = {
   'vedette.broker.down': 'a broker does not answer',
   'vedette.broker.clock_in_doubt': 'a broker doubts its clock',
   'vedette.receiver.failing': 'a receiver accepts no messages',
+  'vedette.rule.blind': 'a rule has lost a metric',
   'vedette.rule.failing': 'a rule cannot be evaluated',
   'vedette.check.down': 'a check is down',
   'vedette.check.not_run': 'no agent runs a check',
