@@ -98,6 +98,8 @@ export interface LoadReport {
   readonly isAnnouncing: boolean;
   /** True while it warns of its own clock (actors/broker/checked-clock.ts). */
   readonly doubtsClock: boolean;
+  /** The time by its own count; 0 if it is new, or of an earlier release. */
+  readonly countedMs: Millis;
   /** The reason why its storage is degraded; '' if it is ready. */
   readonly storageProblem: string;
   /** Missing if it has all its history. */

@@ -18,10 +18,12 @@ export interface CheckedClockPorts {
 }
 
 export interface CheckedClock extends Clock {
-  /** A new broker has no count, so it begins with the time of its cluster: that of the newest log entry. Other brokers ignore this. */
+  /** A new broker has no count, so it begins with the time of its cluster: the count of the others, or else that of the newest log entry. Other brokers ignore this. */
   beginWith(clusterMs: Millis): void;
   /** True from the warning about the clock until it is trusted again. A stop of some hours causes doubt, but no warning. */
   hasWarned(): boolean;
+  /** The time by its count; 0 if it has none yet. */
+  countedMs(): Millis;
   stop(): void;
 }
 
@@ -82,6 +84,7 @@ export function createCheckedClock({ clock, clockFile, history, say, warn }: Che
       clockFile.write(time);
     },
     hasWarned: () => toldMs !== 0 && isWarning,
+    countedMs: () => (isNew ? 0 : time.countedMs + clock.monotonic() - countedAt),
     stop: () => saving.cancel(),
   };
 }

@@ -61,6 +61,8 @@ import { startClusterUpkeep } from './cluster-upkeep.ts';
 import { createControlClients } from './control-clients.ts';
 import { createCheckedClock } from './checked-clock.ts';
 
+const newestStamp = (...logs: { readonly stampMs: number }[]) => Math.max(...logs.map(({ stampMs }) => stampMs));
+
 /** @throws VedetteError INVALID_ARGUMENT for invalid settings. */
 export function createBroker(ports: BrokerPorts): Broker {
   checkLimits();
@@ -285,7 +287,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     sessions: () => ingest.trouble,
     slowingForMs: parts.pacing.slowingForMs,
     isAnnouncing: () => clients.alerts.isAnnouncingOverload(),
-    doubtsClock: () => clock.hasWarned(),
+    ownClock: () => ({ doubtsClock: clock.hasWarned(), countedMs: clock.countedMs() }),
     historyGaps: () => history?.gaps() ?? NO_GAPS,
     storageProblem: () => storage.status().reason,
     heartbeatMs: () => control.config['agents.heartbeatMs'],
@@ -398,7 +400,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     lifecycle.noteHealth(isReady);
     // A joining broker is ready with a part of the log. The entry that has added it is recent.
     if (isReady && control.state.brokers.has(id))
-      clock.beginWith(Math.max(control.state.stampMs, ...Array.from(serving.values(), (shard) => shard.stampMs)));
+      clock.beginWith(overload.countedMs() || newestStamp(control.state, ...serving.values()));
     // Until the cluster is founded, founding.ts logs which brokers are missing.
     if (cluster.value !== null && !state().startsWith('stop')) statusLog.noteHealth(reasons);
     return isReady;

@@ -32,6 +32,8 @@ export interface OverloadWatch {
   storageProblems(): ReadonlyMap<BrokerId, string>;
   /** The brokers that were heard lately, and lack history. */
   missingHistory(): (HistoryGaps & { readonly broker: BrokerId })[];
+  /** The latest time that a broker has counted; 0 if none has told one. A count stands still while its broker is stopped. */
+  countedMs(): Millis;
   /** The longest time that a request which is handled now may have waited for this broker. */
   recentWaitMs(): Millis;
   /** True if work waits for the processor, here or at another broker. A broker that only slows its agents does not count. */
@@ -48,7 +50,7 @@ export interface OverloadWatchPorts {
   /** True while this broker tells the receivers of the overload by itself (alerts/unrecorded-alarm.ts). */
   readonly isAnnouncing: () => boolean;
   /** The reports also tell the other brokers of a wrong clock. The broker's own rows cannot, because they have the wrong time. */
-  readonly doubtsClock: () => boolean;
+  readonly ownClock: () => Pick<LoadReport, 'doubtsClock' | 'countedMs'>;
   readonly storageProblem: () => string;
   readonly historyGaps: () => HistoryGaps;
   /** The heartbeat interval of agents. */
@@ -89,6 +91,9 @@ const stateWith = (state: LoadReport['state'], slowingForMs: Millis | null): Loa
 /** If agents are slowed for long, the broker is overloaded: each probe then counts as a wait. */
 const countedWaitMs = (waitedMs: Millis, slowingForMs: Millis | null): Millis =>
   (slowingForMs ?? 0) < limits.pacing.overloadedAfterMs ? waitedMs : Math.max(waitedMs, 2 * usualWaitMs);
+
+const where = (reports: Map<BrokerId, LoadReport | null>, matches: (report: LoadReport) => boolean): BrokerId[] =>
+  [...reports].flatMap(([id, report]) => (report !== null && matches(report) ? [id] : [])).sort();
 
 const delaysAny = (peers: Iterable<Peer>, at: Millis): boolean =>
   [...peers].some(({ report, reportedAt }) => report?.delaysHeartbeats === true && at - reportedAt < silentMs);
@@ -161,7 +166,7 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
       losesAgents: waitMs >= limits.agent.connectTimeoutMs || at - endedAt < 2 * reconnectMs,
       lostForwarder: at - lostAt < reconnectMs,
       isAnnouncing: ports.isAnnouncing(),
-      doubtsClock: ports.doubtsClock(),
+      ...ports.ownClock(),
       storageProblem: ports.storageProblem(),
     };
   }
@@ -261,14 +266,12 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
       const at = clock.monotonic();
       update(at);
       const heard = reports(at);
-      const where = (matches: (report: LoadReport) => boolean): BrokerId[] =>
-        [...heard].flatMap(([id, report]) => (report !== null && matches(report) ? [id] : [])).sort();
       return {
         heard: [...heard.keys()].sort(),
         hearsMajority: isMajority(heard.size),
-        overloaded: where(isOverloaded),
-        doubtedClocks: where((report) => report.doubtsClock),
-        isLagging: where(isBehind).length > 0,
+        overloaded: where(heard, isOverloaded),
+        doubtedClocks: where(heard, (report) => report.doubtsClock),
+        isLagging: where(heard, isBehind).length > 0,
         announcedAt,
         overloadedAt,
         delayedAt: delayed.end,
@@ -279,6 +282,7 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
       new Map([...reports(clock.monotonic())].map(([id, report]) => [id, report?.storageProblem ?? ''])),
     missingHistory: () =>
       gapsIn(reports(clock.monotonic()).set(self, withGaps(ownReport(clock.monotonic()), ports.historyGaps()))),
+    countedMs: () => Math.max(...Array.from(reports(clock.monotonic()).values(), (one) => one?.countedMs ?? 0)),
     recentWaitMs,
     isStrained: () => recentWaitMs() > usualWaitMs || delaysAny(others.values(), clock.monotonic()),
     stop() {

@@ -151,6 +151,7 @@ export function decodePeerMessage(
           lostForwarder: load.lostForwarder === true,
           isAnnouncing: load.isAnnouncing === true,
           doubtsClock: load.doubtsClock === true,
+          countedMs: load.countedMs ?? 0,
           storageProblem: load.storageProblem ?? '',
           ...(load.historyGaps && { historyGaps: gapsFrom(load.historyGaps) }),
         },
