@@ -129,7 +129,8 @@ async function manageAlerts({ call }: Client): Promise<void> {
   const params = { name: 'own' };
   const url = `http://127.0.0.1:${(webhook.address() as AddressInfo).port}`;
   // `Required` makes these bodies have every field of their schemas. So the parsers must know them all.
-  const receiver: Required<Json<'NewReceiver'>> = {
+  const receiver: Required<Omit<Json<'NewReceiver'>, 'rotation'>> = {
+    during: [{ days: ['mon-fri'], from: '09:00', to: '17:00', zone: 'Europe/Berlin' }],
     ...{ url, kind: 'dingtalk', secret: 's', dashboard: url, name: 'own', version: 0, proxy: 'none', ca: '' },
     ...{ match: { severity: ['critical'], hosts: ['db-*'], labels: { a: 'b' }, matchers: ['a!=c'] } },
     ...{ fallback: true, after: '5m', repeat: '1h', logLines: true },
@@ -155,6 +156,7 @@ async function manageAlerts({ call }: Client): Promise<void> {
   await call('PUT /api/v1/alerts/receivers/{name}', { params, body: receiver });
   await call('PUT /api/v1/alerts/receivers/{name}', { params, body: { url } });
   await call('POST /api/v1/alerts/receivers/{name}/test', { params, body: {} });
+  await call('POST /api/v1/alerts/drill', { body: { host: 'web-1', at: 'sun 03:00' } });
   await call('PUT /api/v1/alerts/rules', { body: { ...rule, version: 0 } });
   await call('PUT /api/v1/alerts/rules/{name}', { params, body: { promql: 'up == 0', prometheus } });
   await call('GET /api/v1/alerts/rules/{name}', { params });

@@ -52,6 +52,7 @@ export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
       if (span === null) throw invalidArgument('since', `since is ${JSON.stringify(since)}; write 6h or 1d`);
       return changed(await alerts.test(rule, clock.now() - span, signal), null);
     }),
+    route('POST /api/v1/alerts/drill', async ({ body, signal }) => changed(await alerts.drill(body, signal), null)),
     route('PUT /api/v1/alerts/rules', ({ body }) =>
       saveDocument(ruleKind, '', body, (rule, version) => alerts.putRule(nameIn(body), rule, version)),
     ),

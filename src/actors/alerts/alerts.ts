@@ -60,6 +60,8 @@ export interface Alerts {
   };
   /** Sends a message that says it is a test. */
   testReceiver(name: string): Promise<void>;
+  /** Says who would be told of an imagined alert. */
+  drill(request: Json<'NewDrill'>, signal?: AbortSignal): Promise<Json<'Drill'>>;
   /** Finds when a rule would have fired. */
   test(rule: unknown, sinceMs: Millis, signal?: AbortSignal): Promise<RuleTest>;
   /** True while this broker tells the receivers of an overload by itself, because the alert could not be recorded. */

@@ -2,12 +2,8 @@
 // rules and sends their notifications. Problems that keep it from doing so are reported by unrecorded-alarm.ts.
 import type { Alert } from '../../core/alerts/alert-log.ts';
 import { createDispatch } from '../../core/alerts/dispatch.ts';
-import { receiverKind } from '../../core/alerts/kinds.ts';
-import { ABOUT_CLUSTER, type NotifiedAlert, TEST_RULE } from '../../core/alerts/notification.ts';
-import { maskedUrl } from '../../core/alerts/receiver.ts';
-import { DEFAULT_SEVERITY } from '../../core/alerts/rule.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
-import { describeError, unavailable } from '../../core/errors.ts';
+import { describeError } from '../../core/errors.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import { labelsOfHost } from '../../core/labels.ts';
 import type { TokenHosts } from '../../core/spare-room.ts';
@@ -17,12 +13,12 @@ import type { Random } from '../../streams/random.ts';
 import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import type { ControlGroup } from '../control/control-group.ts';
-import { missingDocument } from '../control/document-store.ts';
 import type { AskRuleErrors } from '../promql/rule-errors.ts';
 import type { RuleRuns } from '../promql/rule-runs.ts';
 import { createActiveAlerts } from './active-alerts.ts';
 import type { Alerts } from './alerts.ts';
 import { createAlertDocuments, openAlertStores } from './documents.ts';
+import { createDrill } from './drill-request.ts';
 import { createEvaluator } from './evaluator.ts';
 import { createEvidence, type EvidencePorts } from './evidence.ts';
 import { type ClusterTrouble, createExcuses } from './excuses.ts';
@@ -40,6 +36,7 @@ import { createRules } from './rules.ts';
 import type { SendMessage } from './send-message.ts';
 import { createSender } from './sender.ts';
 import { createSilences } from './silences.ts';
+import { createTestMessage } from './test-message.ts';
 import { createUnrecordedAlarm, type UnrecordedAlarmPorts, type UnrecordedProblem } from './unrecorded-alarm.ts';
 
 /** Within this time, a healthy broker always acknowledges some batch. */
@@ -109,19 +106,6 @@ function createOutageAlarms(
   };
   return [noQuorum, noWrites].map((problem) => createUnrecordedAlarm(problem, alarmPorts));
 }
-
-const testAlert = (receiver: string, now: Millis): NotifiedAlert => ({
-  id: `test/${receiver}/${now}`,
-  rule: TEST_RULE,
-  ...ABOUT_CLUSTER,
-  severity: DEFAULT_SEVERITY,
-  severityLabel: DEFAULT_SEVERITY,
-  value: 0,
-  text: `This is a test of the receiver ${receiver}. Nothing is wrong.`,
-  why: '',
-  firedMs: now,
-  endedMs: null,
-});
 
 export function createAlerts(ports: AlertsPorts): Alerts {
   const { self, control, change, caughtUp, pool, promql, clock, warn, inspector } = ports;
@@ -225,14 +209,8 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     runs: evaluator.runs,
     ruleHealth: () => ports.ruleErrors('alert'),
     isAnnouncingOverload: () => overloadAlarm.hasFired(),
-    async testReceiver(name) {
-      await caughtUp();
-      const receiver = documents.allReceivers().get(name);
-      if (receiver === undefined) throw missingDocument(receiverKind, name);
-      const outcome = await send(receiver, [testAlert(name, clock.now())]);
-      if (outcome.type !== 'sent')
-        throw unavailable(`${name} (${maskedUrl(receiver.url)}) did not accept the message: ${outcome.reason}`);
-    },
+    testReceiver: createTestMessage({ caughtUp, documents, send, clock }),
+    drill: createDrill(ports, dispatch, stores.rules.completeness),
     stop() {
       evaluator.stop();
       explainer.stop();

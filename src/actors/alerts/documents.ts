@@ -7,6 +7,7 @@ import type { Rule } from '../../core/alerts/rule.ts';
 import { SERVICE_RULES } from '../../core/alerts/service-rules.ts';
 import type { Silence } from '../../core/alerts/silence.ts';
 import { THING_RULES } from '../../core/alerts/things/all.ts';
+import { cached } from '../../core/cached.ts';
 import { type Feature, FEATURES } from '../../core/control/features.ts';
 import { type DocumentPorts, openDocuments } from '../control/document-store.ts';
 
@@ -70,6 +71,10 @@ function* usableBuiltIn(has: (feature: Feature) => boolean): Iterable<[string, R
   }
 }
 
+const getsAlerts = ([, { kind }]: readonly [string, Receiver]): boolean => kind !== 'heartbeat';
+/** The rosters are cached for each map of receivers. */
+const withoutHeartbeats = new WeakMap<ReadonlyMap<string, Receiver>, ReadonlyMap<string, Receiver>>();
+
 export function createAlertDocuments(stores: AlertStores, has: (feature: Feature) => boolean): AlertDocuments {
   let before: readonly unknown[] = [];
   let builtIn: readonly [string, Rule][] = [];
@@ -84,7 +89,7 @@ export function createAlertDocuments(stores: AlertStores, has: (feature: Feature
       return all;
     },
     silences: stores.silences.all,
-    receivers: () => new Map([...allReceivers()].filter(([, { kind }]) => kind !== 'heartbeat')),
+    receivers: () => cached(withoutHeartbeats, allReceivers(), (map) => new Map([...map].filter(getsAlerts))),
     allReceivers,
   };
 }

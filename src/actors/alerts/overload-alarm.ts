@@ -5,7 +5,7 @@
 import { type AgreedAlert, alertKey, type AlertLog } from '../../core/alerts/alert-log.ts';
 import { builtInRules, OVERLOAD_METRIC, OVERLOAD_RULE } from '../../core/alerts/built-in.ts';
 import { levelOf } from '../../core/alerts/level.ts';
-import { DEFAULT_SEVERITY, isSentTo, type Rule } from '../../core/alerts/rule.ts';
+import { DEFAULT_SEVERITY, type Rule } from '../../core/alerts/rule.ts';
 import type { BrokerId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { ClusterTrouble } from './excuses.ts';
@@ -61,6 +61,7 @@ export function createOverloadAlarm(ports: OverloadAlarmPorts): OverloadAlarm {
       text: message,
       why,
       severity: () => ports.rules().get(OVERLOAD_RULE)?.severity ?? DEFAULT_SEVERITY,
+      ruleNow: rule,
       isSeen: isBreached,
       isConfirmed: async (hasFired) => hasFired || isUntold(),
       recordedBeganMs: () => recorded()?.beganMs,
@@ -69,7 +70,6 @@ export function createOverloadAlarm(ports: OverloadAlarmPorts): OverloadAlarm {
       ...ports,
       // The links between overloaded brokers are often not `up`.
       hasLowestId: () => trouble().heard[0] === self,
-      receivers: () => new Map([...ports.receivers()].filter(([name]) => isSentTo(rule(), name))),
     },
   );
 

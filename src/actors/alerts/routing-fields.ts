@@ -32,7 +32,7 @@ export function createRouter(dispatch: Dispatch, { labelsOf, hasJobs }: RouterPo
       const alert = withHost(watched, before);
       const { hostLabels, seriesLabels } = alert;
       const same = before?.beganMs === watched.beganMs ? before : undefined;
-      const { to = [], notified = [], raisedMs: raisedBefore = 0, acknowledged = null } = same ?? {};
+      const { to = [], notified = [], deliveries = [], raisedMs: raisedBefore = 0, acknowledged = null } = same ?? {};
       const waitsUntilMs = hasJobs ? dispatch.waitsUntil({ ...alert, waitsUntilMs: same?.waitsUntilMs ?? 0 }) : 0;
       const fields = { hostLabels, seriesLabels, waitsUntilMs };
       if (state === 'recovering') return { ...fields, to, raisedMs: raisedBefore };
@@ -40,8 +40,10 @@ export function createRouter(dispatch: Dispatch, { labelsOf, hasJobs }: RouterPo
       // Nobody can acknowledge an alert of which nobody was told. So its time for `after` begins anew.
       const raisedMs = isSent ? raisedBefore || dispatch.now : notified.length > 0 ? raisedBefore : 0;
       const receivers =
-        state === 'firing' ? dispatch.receiversOf({ ...alert, ...fields, raisedMs, acknowledged, notified }) : [];
-      return { ...fields, to: receivers, raisedMs };
+        state === 'firing' ? dispatch.receiversOf({ ...alert, ...fields, raisedMs, acknowledged, notified, deliveries }) : [];
+      const isUnheard = isSent && receivers.length + notified.length === 0 && acknowledged === null;
+      const next = isUnheard && dispatch.standIns.of(alert).length === 0 ? dispatch.duty.nextFor(alert) : undefined;
+      return { ...fields, to: next?.receivers ?? receivers, raisedMs };
     },
   };
 }

@@ -2,9 +2,12 @@
 // differently: of the brokers that still reach each other, the one with the lowest id sends it, and keeps its state in memory. If they are
 // split, each part sends one.
 import { ABOUT_CLUSTER, lateText, type NotifiedAlert } from '../../core/alerts/notification.ts';
+import { createDuty } from '../../core/alerts/on-call/duty.ts';
+import { membersOf } from '../../core/alerts/on-call/rotation.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
-import { isRoutedTo, routeOf } from '../../core/alerts/routing.ts';
-import { ofCluster } from '../../core/alerts/selection.ts';
+import { routeOf } from '../../core/alerts/routing.ts';
+import { isSentTo, type Rule } from '../../core/alerts/rule.ts';
+import { ofCluster, type Selectable } from '../../core/alerts/selection.ts';
 import { type Silence, silencer } from '../../core/alerts/silence.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -18,6 +21,8 @@ export interface UnrecordedProblem {
   readonly text: string;
   readonly why: string;
   readonly severity?: () => string;
+  /** The rule that names its receivers. By default, it goes to all. */
+  readonly ruleNow?: () => Pick<Rule, 'to'> | undefined;
   /** True while this broker sees the problem. */
   readonly isSeen: () => boolean;
   /** Called before people are notified. Resolves to false if the cluster can still record alerts. */
@@ -39,8 +44,27 @@ export interface UnrecordedAlarmPorts {
 const { unrecordedMs, resendMs } = limits.alerts;
 const CHECK_EVERY_MS = 5_000;
 
+/** If `match` and the hours leave nobody to tell, everybody is told. Nobody can acknowledge the alert, so `after` only delays it. */
+function chosen(
+  alert: Selectable,
+  rule: Pick<Rule, 'to'> | undefined,
+  lastedMs: Millis,
+  { receivers, clock }: UnrecordedAlarmPorts,
+): [string, Receiver][] {
+  const all = [...receivers()];
+  const duty = createDuty(receivers(), () => rule, clock.now());
+  const onDuty = all.filter(([name]) => duty.waysOf(alert, name).length > 0);
+  if (onDuty.length > 0) return onDuty.filter(([name]) => (duty.timingOf(alert, name)?.afterMs ?? 0) <= lastedMs);
+  const named = new Set(all.flatMap(([name]) => (isSentTo(rule, name) ? name : [])));
+  for (const name of named) {
+    const rotation = receivers().get(name)?.rotation;
+    for (const member of rotation === undefined ? [] : membersOf(rotation)) named.add(member);
+  }
+  return all.filter(([name, each]) => named.has(name) && !each.rotation && routeOf(each).afterMs <= lastedMs);
+}
+
 export function createUnrecordedAlarm(
-  { rule, text, why, severity = () => 'critical', isSeen, isConfirmed, recordedBeganMs }: UnrecordedProblem,
+  { rule, text, why, severity = () => 'critical', isSeen, isConfirmed, recordedBeganMs, ruleNow }: UnrecordedProblem,
   ports: UnrecordedAlarmPorts,
 ): { hasFired(): boolean; stop(): void } {
   const { clock, warn } = ports;
@@ -85,15 +109,6 @@ export function createUnrecordedAlarm(
     if (unsent.get(name) === message) unsent.delete(name);
   }
 
-  /** If `match` leaves nobody to tell, everybody is told. Nobody can acknowledge the alert, so `after` only delays it. */
-  function chosen(lastedMs: Millis): [string, Receiver][] {
-    const all = [...ports.receivers()];
-    const matching = all.filter((named) =>
-      isRoutedTo(ofCluster(rule, severity()), { to: [] }, named, ports.receivers()),
-    );
-    return (matching.length > 0 ? matching : all).filter(([, receiver]) => routeOf(receiver).afterMs <= lastedMs);
-  }
-
   function end(): void {
     for (const name of notified) enqueue(name, clock.now());
     notified.clear();
@@ -114,7 +129,8 @@ export function createUnrecordedAlarm(
     if (notified.size === 0) firedMs = recordedBeganMs?.() ?? clock.now();
     const isResent = clock.monotonic() >= resendAt;
     if (isResent) resendAt = clock.monotonic() + resendMs;
-    for (const [name, { kind }] of chosen(lastedMs)) {
+    const routed = ruleNow === undefined ? { to: [] } : ruleNow();
+    for (const [name, { kind }] of chosen(ofCluster(rule, severity()), routed, lastedMs, ports)) {
       if (!notified.has(name) || (isResent && kind === 'alertmanager')) enqueue(name, null);
       notified.add(name);
     }

@@ -8,6 +8,7 @@ import { hint } from '../common/process.ts';
 import { findBrokers } from '../common/ask-brokers.ts';
 import { acknowledge, end, list } from './active.ts';
 import { inhibitions, uninhibit } from './inhibitions.ts';
+import { drill, drillFlags } from './drill.ts';
 import { print } from './output.ts';
 import { apply, check, deleteRule, exportAll, printRules, test } from './rules.ts';
 import { silence, silenceFlags, silences, unsilence } from './silences.ts';
@@ -28,6 +29,7 @@ const ACTIONS = {
   unsilence,
   inhibitions,
   uninhibit,
+  drill,
   'notify-test': notifyTest,
 };
 
@@ -35,7 +37,7 @@ export const alertsCommand: Command = {
   name: 'alerts',
   summary: SUMMARIES.alerts,
   words:
-    'list | acknowledge ID | end ID | rules | export | check FILE… | apply FILE… | test FILE|RULE | delete RULE | silence HOST [RULE] | silences | unsilence ID | inhibitions | uninhibit NAME | notify-test [RECEIVER]',
+    'list | acknowledge ID | end ID | rules | export | check FILE… | apply FILE… | test FILE|RULE | delete RULE | silence HOST [RULE] | silences | unsilence ID | inhibitions | uninhibit NAME | drill [HOST] | notify-test [RECEIVER]',
   flags: {
     brokers: brokersFlag,
     ...credentialFlags,
@@ -51,6 +53,7 @@ export const alertsCommand: Command = {
       help: "apply: interval of Prometheus's recording rules whose group has none",
     },
     ...silenceFlags,
+    ...drillFlags,
     json: { help: 'print JSON, as the HTTP API does' },
   },
   run: runAction('alerts', ACTIONS),
@@ -61,7 +64,7 @@ async function notifyTest(values: Values, [name]: readonly string[]): Promise<nu
   const ask = await findBrokers(values);
   const { receivers, incompleteReason } = await ask('GET /api/v1/alerts/receivers');
   if (incompleteReason !== undefined) hint(`warning: ${incompleteReason}`);
-  const names = name === undefined ? receivers.map((receiver) => receiver.name) : [name];
+  const names = name === undefined ? receivers.flatMap((each) => (each.rotation ? [] : each.name)) : [name];
   if (names.length === 0) hint('there are no receivers: add one on the page Alerts, or with vedette alerts apply FILE');
   let failed = 0;
   for (const receiver of names) {

@@ -22,7 +22,7 @@ export const silenceFlags: Flags = {
     value: 'NAME=VALUE',
     repeats: true,
     variable: 'VEDETTE_SILENCE_LABEL',
-    help: 'silence: only alerts with this label, of their own or of their host',
+    help: 'silence: only alerts with this label, of their own or of their host. drill: a label of the alert',
   },
   matcher: {
     value: 'TEXT',
@@ -37,7 +37,7 @@ export const silenceFlags: Flags = {
   zone: {
     value: 'NAME',
     variable: 'VEDETTE_SILENCE_ZONE',
-    help: 'silence: the time zone of --weekly, such as Europe/Berlin; by default that of this host',
+    help: 'silence, drill: the time zone of --weekly or --at, such as Europe/Berlin; by default that of this host',
   },
   why: { value: 'TEXT', help: 'silence: a note for others' },
 };

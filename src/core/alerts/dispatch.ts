@@ -17,9 +17,10 @@ import { limits } from '../limits.ts';
 import { type AgreedAlert, alertKey, type AlertLog, awaitingEnd, type Delivery } from './alert-log.ts';
 import { formerTargetOf } from './former-keys.ts';
 import { createHolding, type Holding } from './holding.ts';
+import { createDuty, type Duty, type Handled } from './on-call/duty.ts';
 import { URGENCIES, urgencyOf } from './severity.ts';
 import type { Receiver } from './receiver.ts';
-import { isRoutedTo, routeOf } from './routing.ts';
+import { routeOf } from './routing.ts';
 import type { Rule } from './rule.ts';
 import type { Selectable } from './selection.ts';
 import { type Silence, silencer } from './silence.ts';
@@ -43,6 +44,7 @@ export interface Due {
 
 export interface Dispatch extends DispatchState, Omit<Holding, 'isEndHeld'>, Pick<StandIns, 'waitsUntil'> {
   readonly standIns: Pick<StandIns, 'of'>;
+  readonly duty: Duty;
   isSilenced(alert: Selectable): boolean;
   /** The receivers that must know of a firing alert now. */
   receiversOf(alert: Routable): string[];
@@ -54,7 +56,7 @@ export interface Dispatch extends DispatchState, Omit<Holding, 'isEndHeld'>, Pic
   knownTo(name: string): Due[];
 }
 
-type Routable = Timed & Pick<AgreedAlert, 'raisedMs' | 'acknowledged' | 'notified'>;
+type Routable = Timed & Handled & Pick<AgreedAlert, 'raisedMs'>;
 
 const { resendEndsMs, reminderSlack } = limits.alerts;
 
@@ -71,41 +73,42 @@ export function createDispatch(state: DispatchState): Dispatch {
     if (alert.state === 'firing' && heldBy(alert) !== undefined && !isSilenced(alert))
       cached(held, alert.host, () => []).push(alert);
 
-  const fits = (alert: Selectable, name: string, receiver: Receiver): boolean =>
-    isRoutedTo(alert, rules.get(alert.rule), [name, receiver], receivers);
+  const duty = createDuty(receivers, (rule) => rules.get(rule), now);
+  const fits = (alert: Selectable, name: string): boolean => duty.waysOf(alert, name).length > 0;
 
   function isChosen(alert: Routable, name: string, receiver: Receiver): boolean {
-    const isRouted = (other: Selectable) => fits(other, name, receiver);
+    const isRouted = (other: Selectable) => fits(other, name);
     if (!alert.notified.includes(name) && standIns.givesWay(alert, name, isRouted)) return false;
-    if (receiver.kind === 'alertmanager') return fits(alert, name, receiver);
-    if (!isAboutOffline(alert)) return heldBy(alert) === undefined && fits(alert, name, receiver);
-    if (fits(alert, name, receiver)) return true;
+    if (receiver.kind === 'alertmanager') return fits(alert, name);
+    if (!isAboutOffline(alert)) return heldBy(alert) === undefined && fits(alert, name);
+    if (fits(alert, name)) return true;
     const missed = (held.get(alert.host) ?? []).filter(
-      (other) => !other.notified.includes(name) && fits(other, name, receiver),
+      (other) => !other.notified.includes(name) && fits(other, name),
     );
     if (missed.some((other) => rankOf(other) >= rankOf(alert))) return true;
-    return missed.length > 0 && ![...receivers].some((each) => fits(alert, ...each));
+    return missed.length > 0 && ![...receivers.keys()].some((each) => fits(alert, each));
   }
 
   function mustKnow(alert: Routable, name: string, receiver: Receiver): boolean {
-    const { afterMs } = routeOf(receiver);
+    const { afterMs } = duty.timingOf(alert, name) ?? routeOf(receiver);
     const isTime = afterMs === 0 || (alert.acknowledged === null && now >= (alert.raisedMs || now) + afterMs);
-    return isTime && isChosen(alert, name, receiver);
+    return isTime && isChosen(alert, name, receiver) && !duty.isTakenBefore(alert, name);
   }
 
   /** @param share the part of `repeat` that must have passed for a reminder. */
   function occasionOf(alert: AgreedAlert, name: string, receiver: Receiver, share: number): Due['occasion'] | null {
-    const { afterMs, repeatMs } = routeOf(receiver);
+    const { afterMs, repeatMs } = duty.timingOf(alert, name) ?? routeOf(receiver);
     const { kind } = receiver;
     const { atMs } = deliveryOf(alert, name);
     const knows = isDealtWith(alert, name, receiver, state.versionOf(name));
     if (knows && alert.acknowledged !== null)
       return kind === 'pagerduty' && atMs < alert.acknowledged.atMs ? 'acknowledged' : null;
-    if (knows && (repeatMs === 0 || kind === 'alertmanager' || now - atMs < share * repeatMs)) return null;
+    const isRepeated = repeatMs > 0 && now - atMs >= share * repeatMs;
+    if (knows && (kind === 'alertmanager' || !(isRepeated || duty.isBackSince(alert, name, atMs)))) return null;
     if (alert.state !== 'firing' || isSilenced(alert)) return null;
     // A further series has failed, or the receiver has changed. An acknowledgement was not about that one.
     if (!knows && alert.deliveries.some((each) => each.receiver === name))
-      return isChosen(alert, name, receiver) ? 'fired' : null;
+      return isChosen(alert, name, receiver) && !duty.isTakenBefore(alert, name) ? 'fired' : null;
     if (!mustKnow(alert, name, receiver)) return null;
     return knows ? 'reminder' : afterMs > 0 ? 'escalation' : 'fired';
   }
@@ -122,6 +125,7 @@ export function createDispatch(state: DispatchState): Dispatch {
   return {
     ...state,
     ...{ isSilenced, standIns },
+    duty,
     isAboutOffline,
     offlineAlertOf,
     waitsUntil: standIns.waitsUntil,
@@ -130,7 +134,7 @@ export function createDispatch(state: DispatchState): Dispatch {
     escalationsOf(alert) {
       if (alert.state !== 'firing' || alert.acknowledged !== null || alert.raisedMs === 0) return [];
       return [...receivers].flatMap(([name, receiver]) => {
-        const { afterMs } = routeOf(receiver);
+        const { afterMs } = duty.timingOf(alert, name) ?? routeOf(receiver);
         const isAhead = afterMs > 0 && !alert.notified.includes(name) && isChosen(alert, name, receiver);
         return isAhead ? { receiver: name, atMs: alert.raisedMs + afterMs } : [];
       });
@@ -139,7 +143,7 @@ export function createDispatch(state: DispatchState): Dispatch {
       const receiver = receivers.get(name);
       if (receiver === undefined) return [];
       const ended = alerts.past
-        .filter((alert) => alert.sinceMs > endedSince && awaitingEnd(alert).includes(name))
+        .filter((alert) => awaitingEnd(alert).includes(name) && duty.isEndDue(alert, name, endedSince))
         .filter((alert) => receiver.kind === 'alertmanager' || !isEndHeld(alert));
       const firing = firingFor(name, receiver, 1);
       // Reminders that are nearly due go along, so that alerts that fired at different times share their messages.

@@ -80,19 +80,24 @@ export const receiverKind = documentKind({
   name: 'receiver',
   plural: 'receivers',
   path: '/api/v1/alerts/receivers',
-  onlyAnswered: ['matching'],
+  onlyAnswered: ['matching', 'duty', 'memberOf'],
   read: (_, stored) => parseStoredReceiver(stored),
   parse(name, written, { before }): Receiver {
     checkName(name);
     const receiver = parseReceiver(written);
     for (const field of ['url', 'proxy'] as const)
       if (receiver[field] !== before?.[field]) checkLogin(receiver[field] ?? '', field);
+    for (const { zone } of receiver.during ?? []) refuseUnclearZone(zone, undefined, 'during');
+    refuseUnclearZone(receiver.rotation?.zone, undefined, 'rotation.zone');
     return withFormerKeys(receiver, before);
   },
   stored: ({ former, ...receiver }: Receiver, has) => ({ ...receiver, ...(has('pagerduty-keys') && { former }) }),
   formats(receiver) {
     const ofLines: Format[] = receiver.logLines ? [{ feature: 'log-lines', field: 'logLines' }] : [];
-    return [...needsMatchers(matchersFieldOf(receiver)), ...ofLines];
+    const ofDuty = (['during', 'rotation'] as const).flatMap((field): Format[] =>
+      receiver[field] === undefined ? [] : [{ feature: 'release-0.4', field }],
+    );
+    return [...ofDuty, ...needsMatchers(matchersFieldOf(receiver)), ...ofLines];
   },
   shown: shownReceiver,
   secrets: receiverSecrets,

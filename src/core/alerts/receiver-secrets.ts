@@ -1,7 +1,7 @@
 // Answers hide the secrets of a receiver, so a change need not repeat them.
 import { type Fields, HIDDEN, refuseChangedHidden, type Secrets } from '../control/document-kind.ts';
 import { invalidArgument } from '../errors.ts';
-import { maskedUrl, type Receiver } from './receiver.ts';
+import { isRotation, maskedUrl, type Receiver } from './receiver.ts';
 import { isUrl } from '../url.ts';
 
 export const shownReceiver = ({ kind, url, secret, ca, former: _, proxy, ...open }: Receiver) => ({
@@ -39,7 +39,8 @@ function standInQuery({ url, kind, secret }: Fields): string {
 
 export const receiverSecrets: Secrets<Receiver> = {
   restore(written, before, isEdit) {
-    const whole = before === undefined ? written : withStored(written, before, isEdit);
+    if (isRotation(written)) return written;
+    const whole = before === undefined || before.rotation !== undefined ? written : withStored(written, before, isEdit);
     // Earlier releases stored such a URL. That receiver can still be changed.
     const changed = (['url', 'proxy', 'secret', 'ca'] as const).filter((field) => whole[field] !== before?.[field]);
     for (const field of changed) refuseChangedHidden(field, whole[field]);

@@ -8,11 +8,13 @@
 //   https://events.pagerduty.com/v2/enqueue         with the integration key as `secret`
 //   http://alertmanager:9093/api/v2/alerts
 //   https://example.com/hook                        anything else gets JSON
+import type { Fields } from '../control/document-kind.ts';
 import { didYouMean } from '../did-you-mean.ts';
 import { invalidArgument } from '../errors.ts';
 import { isObject } from '../is-object.ts';
 import { decoded, isHttp, isProxyUrl } from '../http-url.ts';
 import { checkLogin } from '../url-login.ts';
+import { parseRotation, type Rotation } from './on-call/rotation.ts';
 import { unusedFieldsOf } from './receiver-fields.ts';
 import { parseRouting, type Routing, ROUTING_FIELDS } from './routing.ts';
 import { checkFields, textOf } from './fields.ts';
@@ -32,12 +34,16 @@ export const RECEIVER_KINDS = [
   'ntfy',
   'pagerduty',
   'heartbeat',
+  'rotation',
 ] as const;
 export type ReceiverKind = (typeof RECEIVER_KINDS)[number];
 
 export interface Receiver extends Routing {
   readonly kind: ReceiverKind;
+  /** '' for a rotation. */
   readonly url: string;
+  /** Present if `kind` is `rotation`. Needs the format `release-0.4`. */
+  readonly rotation?: Rotation;
   /** The key with which DingTalk and Feishu sign, the integration key of PagerDuty, or a bearer token. '' for none. */
   readonly secret: string;
   /** The address of the dashboard for browsers. Without it, messages have no links. */
@@ -73,7 +79,7 @@ function kindOf({ protocol, hostname, pathname }: URL): ReceiverKind {
 }
 
 const SECRET_FIELDS = ['url', 'secret', 'proxy', 'ca'];
-const FIELDS = ['name', 'kind', 'url', 'secret', 'dashboard', 'proxy', 'ca', 'logLines', ...ROUTING_FIELDS];
+const FIELDS = ['name', 'kind', 'url', 'secret', 'dashboard', 'proxy', 'ca', 'logLines', 'rotation', ...ROUTING_FIELDS];
 
 /** The usual errors would quote the value. In YAML's braces, the rest of a password after a comma becomes a field without a value. */
 function checkSecretFields(written: unknown): void {
@@ -88,10 +94,23 @@ function checkSecretFields(written: unknown): void {
   }
 }
 
+export const isRotation = (json: Fields): boolean => (json['rotation'] ?? null) !== null || json['kind'] === 'rotation';
+
+function parseRotationReceiver(json: Fields): Receiver {
+  const allowed: readonly string[] = ['name', 'rotation', ...ROUTING_FIELDS];
+  const isSet = (field: string) => Boolean(json[field]) && !(field === 'kind' && json[field] === 'rotation');
+  const unused = Object.keys(json).find((field) => !allowed.includes(field) && isSet(field));
+  if (unused !== undefined)
+    throw invalidArgument(unused, `a rotation sends nothing itself: leave out ${unused}, and give it to its receivers`);
+  const rotation = parseRotation(json['rotation']);
+  return { kind: 'rotation', url: '', secret: '', dashboard: '', rotation, ...parseRouting(json) };
+}
+
 /** @throws VedetteError INVALID_ARGUMENT naming the field. The message never contains the URL, which has a secret. */
 export function parseReceiver(written: unknown): Receiver {
   checkSecretFields(written);
   const json = checkFields(written, FIELDS, 'receiver');
+  if (isRotation(json)) return parseRotationReceiver(json);
   const text = textOf(json, 'url');
   const dashboard = textOf(json, 'dashboard').replace(/\/+$/, '');
   if (dashboard !== '' && !isHttp(dashboard))
@@ -177,6 +196,7 @@ export function parseConnection(proxy: string, ca: string): Pick<Receiver, 'prox
 
 /** Problems that do not keep a receiver from being stored. */
 export function warningsAboutReceiver(receiver: Receiver): string[] {
+  if (receiver.rotation !== undefined) return [];
   const isConnector = /(\.webhook\.office|^outlook\.office(365)?)\.com$/.test(toUrl(receiver.url).hostname);
   const retired =
     'Microsoft has retired the connectors of Teams, so messages may not arrive: create a webhook with the app Workflows, and use its URL';
@@ -200,7 +220,7 @@ export function mailAddresses({ search }: URL, name: 'from' | 'to'): string {
 
 /** Returns the URL without the part that gives access: `https://hooks.slack.com/…`. */
 export function maskedUrl(url: string): string {
-  if (url === NO_PROXY) return url;
+  if (url === NO_PROXY || url === '') return url;
   const { protocol, host } = toUrl(url);
   return `${protocol}//${host}/…`;
 }

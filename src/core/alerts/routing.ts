@@ -9,8 +9,10 @@ import { matchNames } from '../names.ts';
 import { durationOf, durationText } from '../units.ts';
 import { checkFields, labelsOf, listOf } from './fields.ts';
 import { matchersOf } from './matchers.ts';
+import { parseDuring } from './on-call/hours.ts';
 import { isSentTo, type Rule, type RuleJson } from './rule.ts';
 import { type Labels, type Selectable, selectAlerts } from './selection.ts';
+import type { Weekly } from './weekly.ts';
 
 /** An alert must fit every field, and one item of each list. */
 export interface Match {
@@ -30,14 +32,17 @@ export interface Routing {
   readonly after?: string;
   /** The receiver gets an alert again at this interval, until somebody acknowledges it. */
   readonly repeat?: string;
+  /** The receiver gets alerts only at these times. Needs the format `release-0.4`. */
+  readonly during?: readonly Weekly[];
 }
 
-export const ROUTING_FIELDS = ['match', 'fallback', 'after', 'repeat'] as const;
+export const ROUTING_FIELDS = ['match', 'fallback', 'after', 'repeat', 'during'] as const;
 
 /** @throws VedetteError INVALID_ARGUMENT naming the field. */
 export function parseRouting(json: RuleJson): Routing {
   const match = parseMatch(json['match'] ?? {});
   const [afterMs, repeatMs] = [spanOf(json, 'after'), spanOf(json, 'repeat')];
+  const during = parseDuring(json['during'] ?? []);
   const fallback = json['fallback'] ?? false;
   if (typeof fallback !== 'boolean')
     throw invalidArgument(
@@ -49,6 +54,7 @@ export function parseRouting(json: RuleJson): Routing {
     ...(fallback && { fallback }),
     ...(afterMs > 0 && { after: durationText(afterMs) }),
     ...(repeatMs > 0 && { repeat: durationText(repeatMs) }),
+    ...(during.length > 0 && { during }),
   };
 }
 

@@ -156,6 +156,18 @@ export const alerts = {
   endsHeld: { minMs: 12_000, maxMs: 23 * 60 * 60 * 1000 },
   /** The longest `after` and `repeat` of a receiver. */
   routingMaxMs: 30 * 24 * 60 * 60 * 1000,
+  onCall: {
+    /** The windows in the `during` of a receiver, and the receivers and overrides of a rotation. More are refused. */
+    windowsMax: 100,
+    membersMax: 200,
+    overridesMax: 500,
+    /** The search for the next receiver on duty, and for hours that nobody covers, ends after this time or so many changes. */
+    aheadMs: 100 * 24 * 60 * 60 * 1000,
+    changesMax: 1_000,
+    /** A drill follows its alert to the next handover within this time, and through at most so many changes. */
+    drillAheadMs: 31 * 24 * 60 * 60 * 1000,
+    drillStepsMax: 200,
+  },
   /** A reminder may be early by this share of `repeat`, to share a message with another one. */
   reminderSlack: 0.1,
   /** Characters in the message of a rule, and in its reason. */

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { RECEIVER_KINDS } from '../../../core/alerts/receiver.ts';
 import { DAYS } from '../../../core/alerts/weekly.ts';
 import { Change, completeness, count, labels, mayBeOld, text, texts, time, value, version } from './common-schemas.ts';
+import { answeredOnCall, onCallSchemas, writtenOnCall } from './on-call-schemas.ts';
 
 const duration = text.describe('A duration such as 30s, 2m or 6h.');
 const replaced = version.exactOptional().describe('The version to replace. Without it, any version is replaced.');
@@ -181,11 +182,12 @@ const Receiver = z.object({
   name: text,
   version,
   kind: z.enum(RECEIVER_KINDS),
-  url: text.describe('The URL, with its secret part masked.'),
+  url: text.describe('The URL, with its secret part masked. Empty for a rotation.'),
   secret: text.exactOptional().describe('`…` if it has one.'),
   ca: text.exactOptional().describe('`…` if it has certificates of its own to trust.'),
   dashboard: text,
   ...routing,
+  ...answeredOnCall,
   logLines,
   proxy: text.exactOptional().describe('The proxy, without its user and password.'),
   warnings: texts,
@@ -196,6 +198,7 @@ const NewReceiver = z.strictObject({
   url: text.exactOptional().describe('Leave it out to keep the URL and the secrets of an existing receiver.'),
   version: replaced,
   ...routing,
+  ...writtenOnCall,
   logLines,
   kind: z.enum(RECEIVER_KINDS).exactOptional().describe('By default, the URL decides.'),
   secret: text
@@ -285,6 +288,7 @@ const RecordingRule = z.object({
 });
 
 export const alertSchemas = {
+  ...onCallSchemas,
   Rule,
   NewRule: writtenRule.extend({ version: replaced }),
   RuleAnswer,

@@ -33,6 +33,13 @@ export const alerts = {
     body: 'AlertToEnd',
     answer: 'Alert',
   },
+  'POST /api/v1/alerts/drill': {
+    summary: 'Says who would be told of an imagined alert, and when.',
+    ...read,
+    whyOpen: 'It sends and stores nothing.',
+    body: 'NewDrill',
+    answer: 'Drill',
+  },
   'POST /api/v1/alerts/test': {
     summary: 'Finds when a rule would have fired.',
     ...save,

@@ -224,6 +224,7 @@ export function payloadOf(receiver: Receiver, alerts: readonly NotifiedAlert[], 
       return json(oldestFirst(alerts).map((alert) => alertmanagerAlert(receiver, alert, now)));
     case 'heartbeat':
       return json({ heartbeat: 'vedette', atMs: now });
+    case 'rotation':
     case 'webhook': {
       const listed = oldestFirst(alerts).map((alert) => webhookAlert(receiver, alert));
       return json({ id: messageId(alerts), title: subject, alerts: listed });

@@ -1,0 +1,82 @@
+// Answers the request for a drill (drill.ts): finds the host, the rule and the time that it means.
+import type { Dispatch } from '../../core/alerts/dispatch.ts';
+import { momentIn, nextMomentOf } from '../../core/alerts/on-call/wall-clock.ts';
+import { refuseUnclearZone } from '../../core/alerts/unclear-zones.ts';
+import { checkZone } from '../../core/alerts/weekly.ts';
+import { checkKind } from '../../core/checks/stored-check.ts';
+import type { ControlState } from '../../core/control/control-state.ts';
+import { didYouMean } from '../../core/did-you-mean.ts';
+import { invalidArgument } from '../../core/errors.ts';
+import type { Millis } from '../../core/ids.ts';
+import { labelsOfHost } from '../../core/labels.ts';
+import { namesOfHost, OWN_HOSTS } from '../../core/own-hosts.ts';
+import { durationOf } from '../../core/units.ts';
+import type { Clock } from '../../streams/clock.ts';
+import { runWork } from '../../streams/run-work.ts';
+import type { QueryPool } from '../api/query-client.ts';
+import type { Json } from '../api/table/json.ts';
+import type { Completeness } from '../control/document-store.ts';
+import { createFetchHosts } from '../queries/fetch-hosts.ts';
+import type { Alerts } from './alerts.ts';
+import { runDrill } from './drill.ts';
+
+export interface DrillPorts {
+  readonly pool: QueryPool;
+  readonly clock: Clock;
+  readonly control: { readonly state: Pick<ControlState, 'documents'> };
+}
+
+function momentOfDrill({ at = 'now', zone = 'UTC' }: Json<'NewDrill'>, now: Millis): Millis {
+  refuseUnclearZone(checkZone(zone, 'zone'), undefined, 'zone');
+  const text = String(at).trim() || 'now';
+  const [, sign, span = ''] = /^(?:now)?([+-]?)(.*)$/.exec(text) ?? [];
+  const spanMs = text === 'now' ? 0 : durationOf(span);
+  const readings = [
+    spanMs === null ? Number.NaN : now + (sign === '-' ? -spanMs : spanMs),
+    momentIn(zone, /^\d{10,}$/.test(text) ? Number(text) : text),
+    nextMomentOf(zone, text, now),
+  ];
+  const moment = readings.find((each) => each >= 0 && each <= Date.UTC(9999, 0));
+  if (moment !== undefined) return Math.round(moment);
+  throw invalidArgument(
+    'at',
+    `at is ${JSON.stringify(at)}; it must be a time such as "sun 03:00", 2027-01-31T22:00, 2027-01-31T21:00Z or +2h`,
+  );
+}
+
+export function createDrill(
+  { pool, clock, control }: DrillPorts,
+  dispatch: () => Dispatch,
+  completeness: () => Promise<Completeness>,
+): Alerts['drill'] {
+  return async (request, signal) => {
+    const { host: named = '', labels = {} } = request;
+    const atMs = momentOfDrill(request, clock.now());
+    const { incompleteReason } = await completeness();
+    const list = named === '' ? undefined : await createFetchHosts(pool)(['*', OWN_HOSTS]);
+    const hosts = list?.hosts ?? [];
+    const host =
+      hosts.find(({ hostId }) => hostId === named) ?? hosts.find(({ hostId }) => namesOfHost(hostId).includes(named));
+    const isCheck = control.state.documents.get(checkKind.name, named) !== undefined;
+    const usual = named === '' ? 'drill' : isCheck && host === undefined ? 'check-down' : 'host-offline';
+    const name = request.rule || labels['alertname'] || usual;
+    const real = dispatch();
+    // The rules of Prometheus are stored under other names if several have the same.
+    const rule = real.rules.get(name) ?? [...real.rules.values()].find(({ prometheus }) => prometheus?.name === name);
+    const ids = hosts.map(({ hostId }) => hostId);
+    const warnings = [
+      incompleteReason,
+      list?.complete === false && 'the list of hosts is incomplete, so labels may be missing',
+      named !== '' &&
+        host === undefined &&
+        !isCheck &&
+        `there is no host ${JSON.stringify(named)}, so the alert has no labels of a host${didYouMean(named, ids, '')}`,
+      rule === undefined &&
+        name !== usual &&
+        `there is no rule ${JSON.stringify(name)}, so the drill imagines one${didYouMean(name, [...real.rules.keys()], '')}`,
+      rule?.off === true && `the rule ${rule.name} is switched off, so it raises no real alert`,
+    ].filter((text) => typeof text === 'string');
+    const imagined = { rule: rule?.name ?? name, host: host?.hostId ?? named, hostLabels: labelsOfHost(host) };
+    return { ...(await runWork(runDrill(real, { ...imagined, labels, atMs }), clock, signal)), warnings };
+  };
+}

@@ -1,0 +1,131 @@
+// A drill says who would be told of an imagined alert, and when. It steps through time with the router and the dispatch of real alerts, on
+// a copy of the alert log. Nobody acknowledges the alert, and the alerts that are active now stay so.
+import { type AgreedAlert, alertId, alertKey, createAlertLog } from '../../core/alerts/alert-log.ts';
+import { createDispatch, type Dispatch } from '../../core/alerts/dispatch.ts';
+import { type Imagined, imagineAlert } from '../../core/alerts/on-call/imagined-alert.ts';
+import { rostersOf } from '../../core/alerts/on-call/roster.ts';
+import { routeOf } from '../../core/alerts/routing.ts';
+import { isSentTo } from '../../core/alerts/rule.ts';
+import { isInEffect, selectionOf, windowOf } from '../../core/alerts/silence.ts';
+import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { MINUTE_MS } from '../../core/units.ts';
+import type { Work } from '../../core/work.ts';
+import type { Json } from '../api/table/json.ts';
+import { createRouter } from './routing-fields.ts';
+
+type Drill = Json<'Drill'>;
+type Told = Drill['receivers'][number];
+
+/** An alert may wait for a moment, to see whether another one explains it. */
+const SETTLED_MS: Millis = 5 * MINUTE_MS;
+const { drillAheadMs, drillStepsMax } = limits.alerts.onCall;
+
+/** The state at a time, with the alert as the evaluator would record it then. */
+function advance(real: Dispatch, before: AgreedAlert, now: Millis): { dispatch: Dispatch; alert: AgreedAlert } {
+  function dispatchWith(imagined: AgreedAlert): Dispatch {
+    const others = [...real.alerts.active.values()].filter((other) => alertKey(other) !== alertKey(imagined));
+    return createDispatch({ ...real, alerts: createAlertLog([...others, imagined]), now });
+  }
+  const router = createRouter(dispatchWith(before), { labelsOf: () => before.hostLabels, hasJobs: true });
+  const state = router.isSilenced(before, before) ? 'silenced' : 'firing';
+  const alert: AgreedAlert = { ...before, ...router.fieldsOf(before, state, before), state };
+  return { dispatch: dispatchWith(alert), alert };
+}
+
+/** The next time at which the answer can change. */
+function nextStep({ receivers, silences, now }: Dispatch, alert: AgreedAlert): Millis {
+  const ofSilences = [...silences.values()].flatMap((silence) => {
+    const window = selectionOf(silence)(alert) ? windowOf(silence, now) : null;
+    return window === null ? [] : [window.from, window.until];
+  });
+  const ofEscalations = [...receivers.values()].map((receiver) => alert.raisedMs + routeOf(receiver).afterMs);
+  const times = [...ofSilences, ...ofEscalations, alert.firedMs + SETTLED_MS, rostersOf(receivers).at(now).until];
+  return times.reduce((first, time) => (time > now ? Math.min(first, time) : first), Number.POSITIVE_INFINITY);
+}
+
+/** The reason why no receiver can get the alert; '' if there is none. */
+function obstacleOf(dispatch: Dispatch, alert: AgreedAlert): string {
+  const silences = [...dispatch.silences].filter(([, one]) => isInEffect(one, dispatch.now) && selectionOf(one)(alert));
+  if (silences.length > 0) return `it is silenced by ${silences.map(([id]) => id).join(', ')}`;
+  const cause = dispatch.heldBy(alert);
+  return cause === undefined ? '' : `it is held back by ${alertId(cause)}`;
+}
+
+function whyNotTold(dispatch: Dispatch, alert: AgreedAlert, name: string): string {
+  const { receivers, rules, duty, now } = dispatch;
+  const rosters = rostersOf(receivers);
+  const receiver = receivers.get(name) ?? {};
+  const rule = rules.get(alert.rule);
+  if (duty.waysOf(alert, name).length > 0)
+    return obstacleOf(dispatch, alert) || 'it gets another alert in its place, or goes off duty before its after';
+  if (rosters.onlyMembers.has(name) && !rule?.to.includes(name)) return 'it has no shift for this alert';
+  if (!routeOf(receiver).matches(alert)) return 'its match does not fit';
+  if (!isSentTo(rule, name) && !('fallback' in receiver)) return 'the rule names other receivers';
+  if (!rosters.at(now).ways.has(name)) return 'it is off duty';
+  return 'fallback' in receiver ? 'it is a fallback, and the alert goes to others' : 'the alert goes to others';
+}
+
+function whyNobody(dispatch: Dispatch, alert: AgreedAlert): string {
+  if (dispatch.receivers.size === 0) return 'there are no receivers';
+  const isWaiting = dispatch.duty.nextFor(alert) !== undefined;
+  return (
+    obstacleOf(dispatch, alert) ||
+    (isWaiting ? 'nobody is on duty, and no fallback takes the alert' : 'no receiver takes the alert')
+  );
+}
+
+function toldOf({ duty, now }: Dispatch, alert: AgreedAlert, name: string): Told {
+  const via = duty.waysOf(alert, name).flatMap(({ chooser }) => (chooser === name ? [] : chooser));
+  const repeatMs = duty.timingOf(alert, name)?.repeatMs ?? 0;
+  return { name, afterMs: now - alert.firedMs, via, repeatMs };
+}
+
+/** The receivers for which the imagined alert is due. */
+function* dueNow(dispatch: Dispatch, alert: AgreedAlert): Work<string[]> {
+  const names: string[] = [];
+  for (const name of dispatch.receivers.keys()) {
+    if (alert.notified.includes(name)) continue;
+    if (dispatch.dueFor(name, dispatch.now).some((due) => alertKey(due.alert) === alertKey(alert))) names.push(name);
+    yield 100 * dispatch.alerts.active.size;
+  }
+  return names;
+}
+
+export function* runDrill(real: Dispatch, imagined: Imagined): Work<Omit<Drill, 'warnings'>> {
+  const { atMs } = imagined;
+  const { alert: fired, rules } = imagineAlert(imagined, real.rules);
+  const state = { ...real, rules };
+  const first = advance(state, fired, atMs);
+  const receivers: Told[] = [];
+  const later: Told[] = [];
+  const afterMsMax = Math.max(SETTLED_MS, ...[...real.receivers.values()].map((each) => routeOf(each).afterMs));
+  let { dispatch, alert } = first;
+  for (let steps = 0; steps < drillStepsMax; steps++) {
+    const { now } = dispatch;
+    const names = yield* dueNow(dispatch, alert);
+    for (const name of names) {
+      const dueMs = atMs + (dispatch.duty.timingOf(alert, name)?.afterMs ?? 0);
+      const isSettled = now === atMs + SETTLED_MS && first.dispatch.duty.waysOf(alert, name).length > 0;
+      const isInTurn = first.alert.state === 'firing' && (now === dueMs || isSettled);
+      (isInTurn ? receivers : later).push(toldOf(dispatch, alert, name));
+    }
+    const next = nextStep(dispatch, alert);
+    const isEscalating = next <= Math.max(atMs, alert.raisedMs) + afterMsMax;
+    if (!isEscalating && (later.length > 0 || next > atMs + drillAheadMs)) break;
+    ({ dispatch, alert } = advance(state, { ...alert, notified: [...alert.notified, ...names] }, next));
+  }
+  const others = [...real.receivers].filter(([name, { rotation }]) => {
+    const isPassedOn = rotation !== undefined && receivers.some(({ via }) => via.includes(name));
+    return !isPassedOn && !receivers.some((told) => told.name === name);
+  });
+  const { rule, severity, labels, hostLabels } = fired;
+  return {
+    atMs,
+    alert: { rule, host: imagined.host, severity, labels, hostLabels },
+    receivers,
+    later,
+    others: others.map(([name]) => ({ name, why: whyNotTold(first.dispatch, first.alert, name) })),
+    why: receivers.length > 0 ? '' : whyNobody(first.dispatch, first.alert),
+  };
+}

@@ -1,0 +1,45 @@
+// Sends a receiver a message that says it is a test. That of a rotation goes to the receiver on duty.
+import { receiverKind } from '../../core/alerts/kinds.ts';
+import { ABOUT_CLUSTER, type NotifiedAlert, TEST_RULE } from '../../core/alerts/notification.ts';
+import { rostersOf } from '../../core/alerts/on-call/roster.ts';
+import { maskedUrl } from '../../core/alerts/receiver.ts';
+import { DEFAULT_SEVERITY } from '../../core/alerts/rule.ts';
+import { unavailable, VedetteError } from '../../core/errors.ts';
+import type { Clock } from '../../streams/clock.ts';
+import { missingDocument } from '../control/document-store.ts';
+import type { AlertDocuments } from './documents.ts';
+import type { SendAlerts } from './sender.ts';
+
+export interface TestMessagePorts {
+  readonly caughtUp: () => Promise<void>;
+  readonly documents: AlertDocuments;
+  readonly send: SendAlerts;
+  readonly clock: Clock;
+}
+
+export const createTestMessage =
+  ({ caughtUp, documents, send, clock }: TestMessagePorts) =>
+  async (name: string): Promise<void> => {
+    await caughtUp();
+    const now = clock.now();
+    const onDuty = rostersOf(documents.receivers()).at(now).ways.get(name)?.receiver ?? name;
+    const receiver = documents.allReceivers().get(onDuty);
+    if (receiver === undefined) throw missingDocument(receiverKind, name);
+    if (receiver.rotation !== undefined)
+      throw new VedetteError('FAILED_PRECONDITION', `nobody is on duty for ${name} now: test one of its receivers`);
+    const alert: NotifiedAlert = {
+      id: `test/${name}/${now}`,
+      rule: TEST_RULE,
+      ...ABOUT_CLUSTER,
+      severity: DEFAULT_SEVERITY,
+      severityLabel: DEFAULT_SEVERITY,
+      value: 0,
+      text: `This is a test of the receiver ${name}. Nothing is wrong.`,
+      why: '',
+      firedMs: now,
+      endedMs: null,
+    };
+    const outcome = await send(receiver, [alert]);
+    if (outcome.type !== 'sent')
+      throw unavailable(`${onDuty} (${maskedUrl(receiver.url)}) did not accept the message: ${outcome.reason}`);
+  };

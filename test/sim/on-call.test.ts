@@ -1,0 +1,107 @@
+// level: slow
+// watchdog: 120s
+// Hours, rotations and drills in a complete broker on virtual time. unit/on-call has the stories that last for weeks.
+import { rejects } from 'node:assert/strict';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
+import type { Json } from '../../src/actors/api/table/json.ts';
+import { FEATURES } from '../../src/core/control/features.ts';
+import type { BrokerId } from '../../src/core/ids.ts';
+import { HOUR_MS, MINUTE_MS } from '../../src/core/units.ts';
+import { allReady, answerOf, startAgent } from '../support/scenes.ts';
+
+const test = suite('on call');
+
+const BROKER = 'broker-1' as BrokerId;
+/** Fires for every host that reports. */
+const REPORTS = { metric: 'test.counter', fn: 'count', window: '5m', threshold: 0 };
+const OFFICE = [{ days: ['mon-fri'], from: '09:00', to: '17:00', zone: 'UTC' }];
+const WEEKLY = { receivers: ['ana', 'ben'], start: '2026-12-28T09:00', shift: '7d', zone: 'UTC' };
+
+/** The broker starts a minute before the office opens on a Monday, and Ana hands over to Ben. */
+async function alone(receivers: Readonly<Record<string, object>>, readsFormats = FEATURES.slice()) {
+  const messages: string[] = [];
+  const sendMessage: SendMessage = async ({ url }, { body }) => {
+    const { alerts } = JSON.parse(body) as { alerts: Record<string, string>[] };
+    for (const { rule, state } of alerts) messages.push(`${new URL(url).hostname}: ${rule} ${state}`);
+  };
+  const startMs = Date.parse('2027-01-04T08:59Z');
+  const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, sendMessage, startMs });
+  cluster.start(BROKER, { readsFormats });
+  await cluster.until('the broker is ready', allReady(cluster));
+  const alerts = () => cluster.broker(BROKER).alerts;
+  const done = <T>(call: Promise<T>) => answerOf(cluster, 'it is done', call);
+  const put = (name: string, fields: object) =>
+    done(alerts().putReceiver(name, { ...(!('rotation' in fields) && { url: `https://${name}/secret` }), ...fields }));
+  for (const [name, fields] of Object.entries(receivers)) await put(name, fields);
+  const drill = (request: Json<'NewDrill'>) => done(alerts().drill(request));
+  return { cluster, messages, alerts, done, put, drill };
+}
+
+const whoAndWhen = (told: Json<'Drill'>['receivers']) => told.map(({ name, afterMs }) => [name, afterMs]);
+
+test('at a handover the next person gets the alert, also after a restart, and both hear of its end', async () => {
+  const { cluster, messages, alerts, done } = await alone({ ana: {}, ben: {}, pager: { rotation: WEEKLY } });
+  startAgent(cluster, 'web', 0, 2_000);
+  await done(alerts().putRule('reports', { ...REPORTS, to: ['pager'] }, undefined));
+  await cluster.advance(30_000);
+  assert.equal(messages, ['ana: reports firing']);
+  cluster.crash(BROKER);
+  await cluster.advance(35_000);
+  cluster.start(BROKER);
+  await cluster.advance(20_000);
+  assert.equal(messages.splice(0), ['ana: reports firing', 'ben: reports firing']);
+  await done(alerts().deleteRule('reports'));
+  await cluster.advance(15_000);
+  assert.equal(messages.splice(0).sort(), ['ana: reports resolved', 'ben: reports resolved']);
+  await done(alerts().testReceiver('pager'));
+  assert.equal(messages, ['ben: notify-test firing']);
+});
+
+test('a drill follows hours, rotations, escalations and silences, and leaves no trace', async () => {
+  const { cluster, messages, alerts, done, drill } = await alone({
+    ana: {},
+    ben: {},
+    office: { during: OFFICE, match: { severity: 'warning' } },
+    pager: { rotation: WEEKLY, match: { labels: { role: 'db' }, severity: 'critical' }, repeat: '30m' },
+    manager: { match: { severity: 'critical' }, after: '15m' },
+    rest: { fallback: true },
+  });
+  startAgent(cluster, 'db-1', 0, 2_000, { labels: { role: 'db' } });
+  await cluster.advance(6_000);
+
+  const night = await drill({ host: 'db-1', at: 'sun 03:00' });
+  assert.equal(night.receivers, [
+    { name: 'ben', afterMs: 0, via: ['pager'], repeatMs: 30 * MINUTE_MS },
+    { name: 'manager', afterMs: 15 * MINUTE_MS, via: [], repeatMs: 0 },
+  ]);
+  assert.equal([whoAndWhen(night.later), night.warnings], [[['ana', 30 * HOUR_MS]], []]);
+
+  const imagined = await drill({ host: 'db-1', rule: 'NoSuchRule', at: 'sat 10:00', zone: 'Europe/Berlin' });
+  assert.equal(whoAndWhen(imagined.receivers), [['rest', 0]]);
+  assert.equal(whoAndWhen(imagined.later), [['office', 48 * HOUR_MS]]);
+  assert.is(imagined.others.find(({ name }) => name === 'office')?.why, 'it is off duty');
+  assert.match(imagined.warnings.join(), 'there is no rule "NoSuchRule"');
+
+  await done(alerts().putSilence('disks', { hosts: ['db-*'], from: '2027-01-05T10:00Z', for: '2h' }, undefined));
+  const silenced = await drill({ host: 'db-1', at: 'tue 11:00' });
+  assert.equal([silenced.receivers, silenced.why], [[], 'it is silenced by disks']);
+  assert.equal(whoAndWhen(silenced.later), [
+    ['ben', HOUR_MS],
+    ['manager', HOUR_MS + 15 * MINUTE_MS],
+  ]);
+
+  await rejects(drill({ at: 'someday' }), /at is "someday"; it must be a time such as "sun 03:00"/);
+  await cluster.advance(10_000);
+  assert.equal([messages, alerts().list()], [[], { alerts: [], past: [] }]);
+});
+
+test('hours and rotations are refused while their format is off', async () => {
+  const { put } = await alone({}, FEATURES.slice(0, -1));
+  await rejects(put('office', { during: OFFICE }), /during needs the new formats.*"release-0.4"/);
+  await rejects(put('pager', { rotation: WEEKLY }), /rotation needs the new formats.*"release-0.4"/);
+});
+
+test.run();
