@@ -1,5 +1,4 @@
-// level: slow
-// watchdog: 120s
+// level: full
 // Hours, rotations and drills in a complete broker on virtual time. unit/on-call has the stories that last for weeks.
 import { rejects } from 'node:assert/strict';
 import { suite } from 'uvu';
@@ -55,7 +54,7 @@ test('at a handover the next person gets the alert, also after a restart, and bo
   assert.equal(messages.splice(0), ['ana: reports firing', 'ben: reports firing']);
   await done(alerts().deleteRule('reports'));
   await cluster.advance(15_000);
-  assert.equal(messages.splice(0).sort(), ['ana: reports resolved', 'ben: reports resolved']);
+  assert.equal(messages.splice(0).sort(), ['ana: reports ended', 'ben: reports ended']);
   await done(alerts().testReceiver('pager'));
   assert.equal(messages, ['ben: notify-test firing']);
 });

@@ -40,7 +40,9 @@ export function createRouter(dispatch: Dispatch, { labelsOf, hasJobs }: RouterPo
       // Nobody can acknowledge an alert of which nobody was told. So its time for `after` begins anew.
       const raisedMs = isSent ? raisedBefore || dispatch.now : notified.length > 0 ? raisedBefore : 0;
       const receivers =
-        state === 'firing' ? dispatch.receiversOf({ ...alert, ...fields, raisedMs, acknowledged, notified, deliveries }) : [];
+        state === 'firing'
+          ? dispatch.receiversOf({ ...alert, ...fields, raisedMs, acknowledged, notified, deliveries })
+          : [];
       const isUnheard = isSent && receivers.length + notified.length === 0 && acknowledged === null;
       const next = isUnheard && dispatch.standIns.of(alert).length === 0 ? dispatch.duty.nextFor(alert) : undefined;
       return { ...fields, to: next?.receivers ?? receivers, raisedMs };

@@ -34,7 +34,8 @@ export async function drill(values: Values, [host = '', extra]: readonly string[
   const zone = values.optional('zone') ?? localZone();
   const written = values.optional('at') ?? 'now';
   // The broker reads the forms that need its clock or the zone.
-  const usual = values.optional('zone') === undefined && /^\d{4}-\d\d-\d\d./.test(written) ? timeOf(written) : Number.NaN;
+  const usual =
+    values.optional('zone') === undefined && /^\d{4}-\d\d-\d\d./.test(written) ? timeOf(written) : Number.NaN;
   // A comma that no further name follows is part of a value.
   const pairs = values.each('label').flatMap((text) => text.split(/,(?=\s*[\w.-]+=)/));
   const body = {

@@ -82,9 +82,7 @@ export function createDispatch(state: DispatchState): Dispatch {
     if (receiver.kind === 'alertmanager') return fits(alert, name);
     if (!isAboutOffline(alert)) return heldBy(alert) === undefined && fits(alert, name);
     if (fits(alert, name)) return true;
-    const missed = (held.get(alert.host) ?? []).filter(
-      (other) => !other.notified.includes(name) && fits(other, name),
-    );
+    const missed = (held.get(alert.host) ?? []).filter((other) => !other.notified.includes(name) && fits(other, name));
     if (missed.some((other) => rankOf(other) >= rankOf(alert))) return true;
     return missed.length > 0 && ![...receivers.keys()].some((each) => fits(alert, each));
   }

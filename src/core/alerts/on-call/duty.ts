@@ -29,7 +29,11 @@ export interface Duty {
   isEndDue(alert: AgreedAlert, name: string, givenUpMs: Millis): boolean;
 }
 
-export function createDuty(receivers: Receivers, ruleOf: (name: string) => Pick<Rule, 'to'> | undefined, now: Millis): Duty {
+export function createDuty(
+  receivers: Receivers,
+  ruleOf: (name: string) => Pick<Rule, 'to'> | undefined,
+  now: Millis,
+): Duty {
   const rosters = rostersOf(receivers);
   const current = rosters.at(now);
 

@@ -14,7 +14,7 @@ import {
 } from '../../parts/form-dialog.tsx';
 import type { Receiver } from './alerts-data.ts';
 
-type Kind = Receiver['kind'];
+type Kind = Exclude<Receiver['kind'], 'rotation'>;
 
 /** For each kind: its name, an example of its URL, and what its secret is, if it has one. */
 const KINDS: Readonly<Record<Kind, readonly [name: string, url: string, secret?: string]>> = {
