@@ -2,6 +2,8 @@
 // the pages are built again only if one of these changes (setup.mjs). The first page must stay below 150 kB of script.
 export const SHARED_WITH_PAGES = [
   'src/core/alerts/link-mark.ts',
+  'src/core/alerts/on-call/drill-text.ts',
+  'src/core/alerts/on-call/duty-text.ts',
   'src/core/alerts/severity.ts',
   'src/core/alerts/tested-text.ts',
   'src/core/cached.ts',

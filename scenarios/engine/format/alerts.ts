@@ -1,5 +1,6 @@
 // The alert rules, receivers and checks of a scenario. They are written as for the HTTP API, except that a receiver has no URL.
 import { withBuiltIn } from '../../../src/core/alerts/built-in.ts';
+import { parseRotation, type Rotation } from '../../../src/core/alerts/on-call/rotation.ts';
 import { parseRouting, type Routing, ROUTING_FIELDS } from '../../../src/core/alerts/routing.ts';
 import { checkFields } from '../../../src/core/alerts/fields.ts';
 import { checkName, parseRule } from '../../../src/core/alerts/rule.ts';
@@ -31,9 +32,10 @@ export const alertRules: Codec<Named<object>> = named((name, written) => {
   return written as object;
 });
 
-export const alertReceivers: Codec<Named<Routing>> = named((name, written) => {
+export const alertReceivers: Codec<Named<Routing & { readonly rotation?: Rotation }>> = named((name, written) => {
   checkName(name);
-  return parseRouting(checkFields(written, ROUTING_FIELDS, 'receiver of a scenario'));
+  const json = checkFields(written, [...ROUTING_FIELDS, 'rotation'], 'receiver of a scenario');
+  return { ...parseRouting(json), ...('rotation' in json && { rotation: parseRotation(json['rotation']) }) };
 });
 
 export const checks: Codec<Named<object>> = named((name, written) => {

@@ -3,10 +3,12 @@
 import type { Json } from '../../../src/actors/api/table/json.ts';
 import type { Millis } from '../../../src/core/ids.ts';
 import { builtInAlerts } from '../../../src/core/alerts/built-in.ts';
+import { membersOf } from '../../../src/core/alerts/on-call/rotation.ts';
 import { routeOf } from '../../../src/core/alerts/routing.ts';
 import { didYouMean } from '../../../src/core/did-you-mean.ts';
 import { describeError, VedetteError } from '../../../src/core/errors.ts';
 import { limits } from '../../../src/core/limits.ts';
+import { durationOf, MINUTE_MS } from '../../../src/core/units.ts';
 import type { ExpectationOf } from '../format/expectations.ts';
 import type { Scenario } from '../format/scenario.ts';
 import { beginOf, counted, type Facts, type Finding, inWords, met, missed } from './facts.ts';
@@ -96,7 +98,8 @@ export async function receiveAlerts(stage: Stage, scenario: Scenario): Promise<A
     for (const [name, routing] of Object.entries(scenario.receivers)) {
       const list: Notification[] = [];
       byReceiver.set(name, list);
-      await open(name, takeInto(list), { ...routing, version: 0 });
+      if (routing.rotation === undefined) await open(name, takeInto(list), { ...routing, version: 0 });
+      else await put('receiver', name, { ...routing, version: 0 });
     }
     for (const [name, rule] of Object.entries(scenario.rules)) await put('rule', name, { ...rule, version: 0 });
   } catch (error) {
@@ -141,11 +144,21 @@ export async function acknowledge(stage: Stage, rule: string, hosts: readonly st
   throw new Error(reason);
 }
 
+/** The least time between two messages about one alert; 0 if there is only one. A new shift brings one, too. */
+function leastRepeatOf(receivers: Scenario['receivers'], name: string): Millis {
+  const spans = Object.entries(receivers).flatMap(([other, routing]) => {
+    const { rotation } = routing;
+    if (other !== name && !(rotation && membersOf(rotation).includes(name))) return [];
+    return [routeOf(routing).repeatMs, durationOf(rotation?.shift ?? '') ?? 0, routing.during ? MINUTE_MS : 0];
+  });
+  return spans.some(Boolean) ? Math.min(...spans.filter(Boolean)) : 0;
+}
+
 export function told(facts: Facts, { receiver, alerts, times, notBeforeMs, after }: ExpectationOf<'told'>): Finding {
   const begin = beginOf(facts, after);
   const all = facts.alerts?.byReceiver.get(receiver) ?? [];
   const nameOf = ({ rule, host }: Notification): string => `${rule}/${host}`;
-  const { repeatMs } = routeOf(facts.scenario.receivers[receiver] ?? {});
+  const repeatMs = leastRepeatOf(facts.scenario.receivers, receiver);
   // A message may take a second longer on its way than the next one.
   const leastGapMs = repeatMs === 0 ? Number.POSITIVE_INFINITY : repeatMs * (1 - limits.alerts.reminderSlack) - 1_000;
   const early = all.find((one, at) =>

@@ -199,10 +199,11 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     ...createRules({ ...ports, documents, store: stores.rules, names }),
     ...createReceivers({
       state,
+      features: control.features,
       documents,
       store: stores.receivers,
       readNames: names.read,
-      features: control.features,
+      clock,
     }),
     inhibitions: createInhibitions({ state, documents, store: stores.inhibitions, readNames: names.read }),
     completeness: stores.rules.completeness,

@@ -71,7 +71,7 @@ function* usableBuiltIn(has: (feature: Feature) => boolean): Iterable<[string, R
   }
 }
 
-const getsAlerts = ([, { kind }]: readonly [string, Receiver]): boolean => kind !== 'heartbeat';
+export const getsAlerts = ([, { kind }]: readonly [string, Receiver]): boolean => kind !== 'heartbeat';
 /** The rosters are cached for each map of receivers. */
 const withoutHeartbeats = new WeakMap<ReadonlyMap<string, Receiver>, ReadonlyMap<string, Receiver>>();
 

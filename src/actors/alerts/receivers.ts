@@ -1,6 +1,9 @@
 // Lists, stores and deletes receivers.
 import { type AgreedAlert, hostOrSubject } from '../../core/alerts/alert-log.ts';
-import { type Receiver, warningsAboutReceiver } from '../../core/alerts/receiver.ts';
+import { type Receivers, rostersOf } from '../../core/alerts/on-call/roster.ts';
+import { standingOf } from '../../core/alerts/on-call/standing.ts';
+import { onCallWarnings, refuseCycle } from '../../core/alerts/on-call/warnings.ts';
+import { isRotation, parseReceiver, type Receiver, warningsAboutReceiver } from '../../core/alerts/receiver.ts';
 import { isRoutedTo } from '../../core/alerts/routing.ts';
 import { selectorWarnings } from '../../core/alerts/selection-warnings.ts';
 import {
@@ -17,9 +20,10 @@ import { foreignHint } from '../../core/foreign-patterns.ts';
 import { instanceName } from '../../core/instances.ts';
 import { matchNames } from '../../core/names.ts';
 import { shownName } from '../../core/own-hosts.ts';
+import type { Clock } from '../../streams/clock.ts';
 import type { Entry } from '../control/document-store.ts';
 import type { Alerts, ReceiverAnswer } from './alerts.ts';
-import type { AlertDocuments, AlertStores } from './documents.ts';
+import { type AlertDocuments, type AlertStores, getsAlerts } from './documents.ts';
 import { matching } from './matching.ts';
 
 export interface ReceiversPorts {
@@ -28,13 +32,14 @@ export interface ReceiversPorts {
   readonly store: AlertStores['receivers'];
   readonly readNames: () => Promise<KnownNames | null>;
   readonly features: Pick<ReadonlySet<Feature>, 'has'>;
+  readonly clock: Clock;
 }
 
 const NOT_MOVED =
   'the open incidents stay at the former key of PagerDuty, because the format "pagerduty-keys" is off: resolve them yourself. The new key gets only new alerts';
 
 export function createReceivers(ports: ReceiversPorts): Pick<Alerts, 'receivers' | 'putReceiver' | 'deleteReceiver'> {
-  const { documents, store } = ports;
+  const { documents, store, clock } = ports;
   const activeAlerts = () => [...ports.state.alerts.active.values()];
 
   function warningsAbout({ match }: Receiver): string[] {
@@ -66,32 +71,51 @@ export function createReceivers(ports: ReceiversPorts): Pick<Alerts, 'receivers'
     ];
   }
 
-  function fallbackWarnings({ fallback }: Receiver): string[] {
-    const [name] = (fallback && [...documents.receivers()].find(([, other]) => !other.fallback && !other.match)) || [];
+  function fallbackWarnings({ fallback }: Receiver, all: Receivers): string[] {
+    const { choosing } = rostersOf(all).at(clock.now());
+    const takesAll = ({ fallback: isFallback, match, during, rotation }: Receiver) =>
+      !(isFallback || match || during || rotation);
+    const [name] = (fallback && [...choosing].find(([, other]) => takesAll(other))) || [];
     return name === undefined ? [] : [`the receiver ${name} has no match, so it leaves no alerts for a fallback`];
   }
 
-  function matchingOf({ name, value }: Entry<Receiver>) {
-    const [rules, all] = [documents.rules(), new Map(documents.receivers()).set(name, value)];
-    const isSelected = (alert: AgreedAlert) => isRoutedTo(alert, rules.get(alert.rule), [name, value], all);
+  /** A receiver counts as on duty, because the answer is about its `match`. */
+  function matchingOf({ name, value }: Entry<Receiver>, all: Receivers) {
+    const rules = documents.rules();
+    const rosters = rostersOf(all);
+    const { onDuty, choosing } = rosters.at(clock.now());
+    function isSelected(alert: AgreedAlert): boolean {
+      const rule = rules.get(alert.rule);
+      if (rosters.onlyMembers.has(name) && !rule?.to.includes(name)) return false;
+      return isRoutedTo(alert, rule, [name, value], rule?.to.length ? onDuty : choosing);
+    }
     return matching(activeAlerts(), (alert) => value.kind !== 'heartbeat' && isSelected(alert));
   }
 
-  const answerOf = (entry: Entry<Receiver>): ReceiverAnswer => ({
+  const answerOf = (entry: Entry<Receiver>, all: Receivers): ReceiverAnswer => ({
     ...store.answerOf(entry),
-    warnings: [...warningsAboutReceiver(entry.value), ...warningsAbout(entry.value), ...fallbackWarnings(entry.value)],
+    ...standingOf(entry.name, all, clock.now()),
+    warnings: [
+      ...warningsAboutReceiver(entry.value),
+      ...warningsAbout(entry.value),
+      ...fallbackWarnings(entry.value, all),
+      ...onCallWarnings(entry.name, all, documents.rules().values(), clock.now()),
+    ],
   });
 
   return {
-    receivers: () => store.entries().map(answerOf),
+    receivers: () => store.entries().map((entry) => answerOf(entry, documents.receivers())),
     async putReceiver(name, written, version) {
+      if (isRotation(written)) refuseCycle(name, new Map(documents.receivers()).set(name, parseReceiver(written)));
       const saved = await store.save(name, written, version);
-      const { warnings, ...answer } = answerOf(saved);
+      // This broker may not have applied the change yet.
+      const all = new Map([...documents.receivers(), [name, saved.value] as const].filter(getsAlerts));
+      const { warnings, ...answer } = answerOf(saved, all);
       const unmoved = saved.value.former === undefined || ports.features.has('pagerduty-keys') ? [] : [NOT_MOVED];
       return {
         ...answer,
         warnings: [...warnings, ...unmoved, ...(await selectionWarnings(saved.value))],
-        matching: matchingOf(saved),
+        matching: matchingOf(saved, all),
       };
     },
     deleteReceiver: store.remove,

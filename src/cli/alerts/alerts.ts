@@ -9,6 +9,7 @@ import { findBrokers } from '../common/ask-brokers.ts';
 import { acknowledge, end, list } from './active.ts';
 import { inhibitions, uninhibit } from './inhibitions.ts';
 import { drill, drillFlags } from './drill.ts';
+import { receivers as listReceivers } from './on-call.ts';
 import { print } from './output.ts';
 import { apply, check, deleteRule, exportAll, printRules, test } from './rules.ts';
 import { silence, silenceFlags, silences, unsilence } from './silences.ts';
@@ -29,6 +30,7 @@ const ACTIONS = {
   unsilence,
   inhibitions,
   uninhibit,
+  receivers: listReceivers,
   drill,
   'notify-test': notifyTest,
 };
@@ -37,7 +39,7 @@ export const alertsCommand: Command = {
   name: 'alerts',
   summary: SUMMARIES.alerts,
   words:
-    'list | acknowledge ID | end ID | rules | export | check FILE… | apply FILE… | test FILE|RULE | delete RULE | silence HOST [RULE] | silences | unsilence ID | inhibitions | uninhibit NAME | drill [HOST] | notify-test [RECEIVER]',
+    'list | acknowledge ID | end ID | rules | export | check FILE… | apply FILE… | test FILE|RULE | delete RULE | silence HOST [RULE] | silences | unsilence ID | inhibitions | uninhibit NAME | receivers | drill [HOST] | notify-test [RECEIVER]',
   flags: {
     brokers: brokersFlag,
     ...credentialFlags,

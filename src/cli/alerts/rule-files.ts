@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import { describeError } from '../../core/errors.ts';
 import { type FileSearch, findFiles } from '../common/find-files.ts';
 import { readTextFile } from '../common/read-file.ts';
+import { checkOnCall } from './on-call.ts';
 import { emptyRuleFile, parseRuleFile, type RuleFile } from './rule-file.ts';
 
 /** @throws VedetteError INVALID_ARGUMENT if a file cannot be read, or a folder has no rule file. */
@@ -26,5 +27,6 @@ export function readRuleFiles(paths: readonly string[], recordEveryMs?: number):
   }
 
   for (const path of findFiles(paths, search)) read(path);
+  if (file.problems.length === 0) checkOnCall(file);
   return file;
 }

@@ -1,5 +1,6 @@
 // The actions of `vedette alerts` that check, store, print, test and delete rules.
 import { existsSync, statSync } from 'node:fs';
+import { dependsOnOthers } from '../../core/alerts/on-call/warnings.ts';
 import { testedText } from '../../core/alerts/tested-text.ts';
 import { hideSecrets } from '../../core/secrets.ts';
 import type { Json } from '../../actors/api/table/json.ts';
@@ -27,6 +28,7 @@ import {
 import { periodOf } from '../common/time-range.ts';
 import { warnOfFailingRules } from './active.ts';
 import { matchingText } from './matching.ts';
+import { rotationsFirst, warnOfGaps } from './on-call.ts';
 import { print, timeText } from './output.ts';
 import { KINDS, type RuleFile, type Section } from './rule-file.ts';
 import { readRuleFiles } from './rule-files.ts';
@@ -125,7 +127,16 @@ async function store(ask: AskBrokers, stored: StoredSection, name: string, body:
   // The name alone decides what a rule in vedette's own form replaces.
   if (before !== undefined && body['prometheus'] === undefined && watched(before) !== watched(body))
     hints.push(`warning: ${name}: it replaces a rule with this name that watched ${String(watched(before))}`);
-  return { outcome, hints: [...hints, ...warningsAbout(name, warnings)] };
+  return {
+    outcome,
+    hints: [
+      ...hints,
+      ...warningsAbout(
+        name,
+        warnings.filter((text) => !dependsOnOthers(text)),
+      ),
+    ],
+  };
 }
 
 export async function apply(values: Values, words: readonly string[]): Promise<number> {
@@ -145,7 +156,7 @@ export async function apply(values: Values, words: readonly string[]): Promise<n
   const stores = (section: Section, named: Stored): Step[] =>
     [...named].map(([name, body]) => ({ section, name, run: () => store(ask, stored[section], name, body) }));
   const stages = [
-    { steps: [...stores('receivers', file.receivers), ...stores('inhibitions', file.inhibitions)], atOnce: 1 },
+    { steps: [...stores('receivers', rotationsFirst(file)), ...stores('inhibitions', file.inhibitions)], atOnce: 1 },
   ];
   const remarks: string[] = [];
   for (const section of ['recording', 'rules'] as const) {
@@ -164,6 +175,7 @@ export async function apply(values: Values, words: readonly string[]): Promise<n
         remarks.push(`${name} is no longer in its file, but is still evaluated; --prune deletes it`);
   }
   await runSteps(values, { sections: Object.keys(stored), stages });
+  if (file.receivers.size + file.rules.size > 0) await warnOfGaps(ask);
   for (const remark of remarks) hint(`warning: ${remark}`);
   if (file.imported.length > 1) hint(`Applied: ${countsText(file)}.`);
   return 0;

@@ -1,0 +1,30 @@
+// The fields of a receiver's answer that say who is on duty now and next.
+import type { Millis } from '../../ids.ts';
+import { type Receivers, type Roster, rostersOf } from './roster.ts';
+import { membersOf } from './rotation.ts';
+
+export interface Standing {
+  /** '' stands for nobody. */
+  readonly duty?: { readonly now: string; readonly untilMs: Millis | null; readonly next: string };
+  readonly memberOf?: readonly string[];
+}
+
+function dutyOf(name: string, receivers: Receivers, at: Millis): NonNullable<Standing['duty']> {
+  const rosters = rostersOf(receivers);
+  const whoIn = ({ ways }: Roster): string => ways.get(name)?.receiver ?? '';
+  const now = whoIn(rosters.at(at));
+  for (const roster of rosters.from(at))
+    if (whoIn(roster) !== now) return { now, untilMs: roster.from, next: whoIn(roster) };
+  return { now, untilMs: null, next: now };
+}
+
+export function standingOf(name: string, receivers: Receivers, now: Millis): Standing {
+  const { during, rotation } = receivers.get(name) ?? {};
+  const memberOf = [...receivers].flatMap(([other, each]) =>
+    each.rotation !== undefined && membersOf(each.rotation).includes(name) ? other : [],
+  );
+  return {
+    ...((during ?? rotation) !== undefined && { duty: dutyOf(name, receivers, now) }),
+    ...(memberOf.length > 0 && { memberOf }),
+  };
+}

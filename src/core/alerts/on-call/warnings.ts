@@ -1,0 +1,88 @@
+// What is wrong with the hours and rotations of a set of receivers. Brokers say it about the stored ones, and `alerts check` about a file.
+import { didYouMean } from '../../did-you-mean.ts';
+import { invalidArgument } from '../../errors.ts';
+import type { Millis } from '../../ids.ts';
+import type { Receiver } from '../receiver.ts';
+import type { Rule } from '../rule.ts';
+import { zoneWarnings } from '../unclear-zones.ts';
+import { gapsOf, gapsText } from './gaps.ts';
+import { type Receivers, rostersOf } from './roster.ts';
+import { membersOf } from './rotation.ts';
+import { lacksOffset } from './wall-clock.ts';
+
+/** True for the warnings that another receiver can settle. `apply` asks for them when it has stored all. */
+export const dependsOnOthers = (warning: string): boolean =>
+  /^(?:nobody is on duty|the rotation names|the rotation contains)/.test(warning);
+
+const membersIn = (receiver: Receiver | undefined): string[] =>
+  receiver?.rotation === undefined ? [] : membersOf(receiver.rotation);
+
+/** The rotations through which one leads back to itself, with itself at the end; undefined if it does not. */
+function cycleOf(name: string, receivers: Receivers): string[] | undefined {
+  const paths = new Map(membersIn(receivers.get(name)).map((member) => [member, [member]]));
+  for (const [member, path] of paths)
+    for (const next of membersIn(receivers.get(member))) if (!paths.has(next)) paths.set(next, [...path, next]);
+  return paths.get(name);
+}
+
+const cycleText = (name: string, cycle: readonly string[]): string =>
+  `the rotation contains itself: ${[name, ...cycle].join(' → ')}. Take one of them out`;
+
+/** @throws VedetteError INVALID_ARGUMENT */
+export function refuseCycle(name: string, receivers: Receivers): void {
+  const cycle = cycleOf(name, receivers);
+  if (cycle !== undefined) throw invalidArgument('rotation', cycleText(name, cycle));
+}
+
+function rotationWarnings(name: string, receivers: Receivers): string[] {
+  const { rotation } = receivers.get(name) ?? {};
+  if (rotation === undefined) return [];
+  const cycle = cycleOf(name, receivers);
+  const others = [...receivers.keys()].filter((other) => other !== name);
+  const times = [rotation.start, ...(rotation.overrides ?? []).flatMap(({ from, until }) => [from, until])];
+  const isZoneMissing = rotation.zone === undefined && times.some(lacksOffset);
+  return [
+    ...membersOf(rotation)
+      .filter((member) => !receivers.has(member))
+      .map(
+        (member) =>
+          `the rotation names ${member}, which is no receiver of alerts, so it is skipped${didYouMean(member, others, '')}`,
+      ),
+    ...(cycle === undefined ? [] : [cycleText(name, cycle)]),
+    ...(isZoneMissing ? ['rotation has no zone, so its times are in UTC: add one, such as Europe/Berlin'] : []),
+    ...zoneWarnings(rotation.zone, 'rotation.zone'),
+  ];
+}
+
+function gapWarnings(name: string, receivers: Receivers, rules: Iterable<Rule>, now: Millis): string[] {
+  const { during, rotation } = receivers.get(name) ?? {};
+  if (during === undefined && rotation === undefined) return [];
+  const zone = during?.[0]?.zone ?? rotation?.zone ?? 'UTC';
+  // A rule that names its receivers has fewer that could step in.
+  const audiences = new Map<string, { readonly to: readonly string[]; readonly what: string }>();
+  if (!rostersOf(receivers).onlyMembers.has(name)) audiences.set('', { to: [], what: 'its alerts' });
+  for (const { name: rule, to, off } of rules)
+    if (!off && to.includes(name) && !audiences.has(to.join()))
+      audiences.set(to.join(), { to, what: `the alerts of the rule ${rule}` });
+  const byTimes = new Map<string, string>();
+  for (const { to, what } of audiences.values()) {
+    const gaps = gapsOf(name, receivers, to, now);
+    const times = gapsText(gaps, zone, now);
+    if (gaps.length === 0 || byTimes.has(times)) continue;
+    const outcome = gaps.every(({ fallbacks }) => fallbacks.length > 0)
+      ? `The fallback ${gaps[0]?.fallbacks[0]} gets them then`
+      : 'They wait for the next one on duty: add a receiver for these hours, or a fallback';
+    byTimes.set(times, `nobody is on duty for ${what}: ${times}. ${outcome}`);
+  }
+  return [...byTimes.values()];
+}
+
+/** @param receivers those of alerts, without heartbeats. */
+export function onCallWarnings(name: string, receivers: Receivers, rules: Iterable<Rule>, now: Millis): string[] {
+  const zones = new Set(receivers.get(name)?.during?.map(({ zone }) => zone));
+  return [
+    ...rotationWarnings(name, receivers),
+    ...[...zones].flatMap((zone) => zoneWarnings(zone, 'during: zone')),
+    ...gapWarnings(name, receivers, rules, now),
+  ];
+}
