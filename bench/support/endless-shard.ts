@@ -30,7 +30,6 @@ const METRICS =
 export function createSampleSource(): SampleSource {
   const sample = createProcCollector({
     clock: createRealClock(),
-    listContainers: async () => [],
     warn() {},
   }).collect(Date.now());
   const series = sample.series.filter(({ metric }) => METRICS.test(metric));

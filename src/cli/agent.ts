@@ -14,7 +14,6 @@ import { hasRecords } from '../actors/stores/queue-files.ts';
 import { openQueue } from '../actors/stores/queue.ts';
 import { createWaitingDisk } from '../actors/stores/waiting-disk.ts';
 import { isClockSynchronized, listFailedUnits } from '../actors/transports/systemd.ts';
-import { listContainers } from '../actors/transports/container-runtimes.ts';
 import { describeError, invalidArgument } from '../core/errors.ts';
 import { checkHostLabels } from '../core/frame-check.ts';
 import { parseHostName } from '../core/ids.ts';
@@ -23,6 +22,7 @@ import { splitSelectors } from '../core/names.ts';
 import { parseDuration } from '../core/units.ts';
 import { hasUnescapedLogin } from '../core/url-login.ts';
 import { repeat } from '../streams/repeat.ts';
+import { containersFlag, startContainers } from './common/containers.ts';
 import type { Command, Flag, Values } from './common/flags.ts';
 import { httpOptionsOf, scrapeHttpFlags } from './common/http-flags.ts';
 import { hostLabels } from './common/host-labels.ts';
@@ -47,7 +47,7 @@ export const programsFlag: Flag = {
 };
 
 export const journalFlag: Flag = {
-  help: "add the journal's last lines to the alerts about failed units and OOM kills; only admins and operators see them",
+  help: 'add the last log lines to the alerts about units, containers and OOM kills; only admins and operators see them',
 };
 
 export const agentCommand: Command = {
@@ -68,6 +68,7 @@ export const agentCommand: Command = {
     },
     interval: { value: 'DURATION', default: '1s', help: 'sampling interval' },
     programs: programsFlag,
+    containers: containersFlag,
     'host-root': { value: 'DIR', help: 'in a container: measure the host, whose / is mounted at this directory' },
     'kubernetes-node': kubernetesNodeFlag,
     ...serviceFlags,
@@ -103,15 +104,9 @@ async function runAgent(values: Values): Promise<number> {
   const labels = hostLabels(values.optional('label') ?? '');
   checkHostLabels(labels, '--label');
   const [hasPrograms, host] = [reportsPrograms(values), hostPorts(values)];
+  const hasContainers = isOn(values, 'containers');
   const [targets, options] = [scrapeTargets(values), httpOptionsOf(values, 'scrape')];
-  const textfile = values.optional('textfile');
-  if (textfile !== undefined && targets.some(({ job }) => job === TEXTFILE_JOB))
-    throw invalidArgument(
-      'scrape',
-      `--textfile uses the name ${TEXTFILE_JOB}; give the service of --scrape another one`,
-    );
-  // A running agent waits for the directory, because a script may create it later.
-  if (textfile !== undefined && values.switch('check')) checkTextfiles(textfile);
+  const textfile = textfileOf(values, targets);
   const scrapeMs = parseDuration(values.text('scrape-interval'), 'scrape-interval');
   if (scrapeMs < 1_000) throw invalidArgument('scrape-interval', '--scrape-interval must be at least 1s');
   const [group, watchConfig] = [scrapeGroupOf(values), await scrapeConfigOf(values)];
@@ -143,7 +138,10 @@ async function runAgent(values: Values): Promise<number> {
     // The lock of this queue also covers the schemas and the counters.
     const ownDisk = waitingDisk();
     const queue = queueIn(`${directory}/queue`, warn, ownDisk);
-    const found = services.start({ hostId, clock, warn, intervalMs: scrapeMs });
+    const mayWrite = () => !ownDisk.isWaiting();
+    const containers = hasContainers ? startContainers({ clock, warn, root: host.root, directory, mayWrite }) : null;
+    const naming = containers && { listContainers: containers.listContainers };
+    const found = services.start({ hostId, clock, warn, intervalMs: scrapeMs, ...naming });
     return createAgent({
       ...ports,
       hostId,
@@ -154,12 +152,13 @@ async function runAgent(values: Values): Promise<number> {
       collector: createProcCollector({
         clock,
         warn,
-        listContainers,
+        ...naming,
+        watchers: containers === null ? [] : [containers],
         ...host,
         hostNames: [values.text('host-id'), hostname()],
         isClockSynchronized,
         hasPrograms,
-        counterFile: counterFileAt(`${directory}/counters`, { mayWrite: () => !ownDisk.isWaiting(), warn }),
+        counterFile: counterFileAt(`${directory}/counters`, { mayWrite, warn }),
       }),
       ...(scraping && {
         startScraper: (broker) =>
@@ -183,7 +182,9 @@ async function runAgent(values: Values): Promise<number> {
             queue: queueIn(`${directory}/checks`, (message) => warn(`checks: ${message}`)),
           }),
       }),
-      ...(journal && { startLastWords: (broker) => journal({ ...ports, hostId, broker }) }),
+      ...(journal && {
+        startLastWords: (broker) => journal({ ...ports, hostId, broker, failingThings: containers?.failingThings }),
+      }),
       queue,
       schemas: openSchemaTable(ownDisk, directory, warn),
     });
@@ -205,6 +206,19 @@ function makeDataDirectory(disk: Disk, directory: string): void {
   }
 }
 
+/** @throws VedetteError INVALID_ARGUMENT */
+function textfileOf(values: Values, targets: readonly { readonly job: string }[]): string | undefined {
+  const textfile = values.optional('textfile');
+  if (textfile !== undefined && targets.some(({ job }) => job === TEXTFILE_JOB))
+    throw invalidArgument(
+      'scrape',
+      `--textfile uses the name ${TEXTFILE_JOB}; give the service of --scrape another one`,
+    );
+  // A running agent waits for the directory, because a script may create it later.
+  if (textfile !== undefined && values.switch('check')) checkTextfiles(textfile);
+  return textfile;
+}
+
 function checkTextfiles(directory: string): void {
   try {
     readdirSync(directory);
@@ -214,11 +228,13 @@ function checkTextfiles(directory: string): void {
 }
 
 /** @throws VedetteError INVALID_ARGUMENT */
-export function reportsPrograms(values: Values): boolean {
-  const text = values.text('programs');
+export const reportsPrograms = (values: Values): boolean => isOn(values, 'programs');
+
+function isOn(values: Values, flag: string): boolean {
+  const text = values.text(flag);
   // Tools that know YAML 1.1 write `off` in a configuration file as `false`.
   if (/^(?:on|off|true|false)$/i.test(text)) return /^(?:on|true)$/i.test(text);
-  throw invalidArgument('programs', `--programs must be on or off, not ${JSON.stringify(text)}`);
+  throw invalidArgument(flag, `--${flag} must be on or off, not ${JSON.stringify(text)}`);
 }
 
 async function loadChecks() {

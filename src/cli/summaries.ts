@@ -3,6 +3,8 @@ export const SUMMARIES = {
   up: 'start a whole cluster on this host: brokers, an agent and the dashboard',
   broker: 'run one broker of a cluster',
   agent: 'collect metrics of this host and send them to the cluster',
+  'engine-relay':
+    'answer the questions of an installed agent about containers, so that it needs no access to their engine',
   fleet: 'report synthetic hosts, to try a large cluster',
   dashboard: 'serve the web pages, the REST API and live streams',
   cluster: 'show and manage the cluster',

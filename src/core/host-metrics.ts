@@ -160,6 +160,26 @@ export const hostMetrics = {
   'container.cpu.usage': gauge('{cpu}', 3),
   /** A container's memory without the files that can be dropped from it, as `docker stats` shows it. Label: `container.name`. */
   'container.memory.usage': gauge('By', 0),
+  /** The used share of a container's memory limit, without the cache of files. Only with a limit, and not in a pod. Label: `container.name`. */
+  'container.memory.utilization': gauge('1', 3),
+  /** The used share of its limit on processes and threads; 1 if the kernel has just refused one. Only with a limit, and not in a pod. Label: `container.name`. */
+  'container.pids.utilization': gauge('1', 3),
+  /**
+   * 1 for each container of Docker or Podman. Labels: `container.name`, `container.image.name`, `container.state` (`created` `running`
+   * `paused` `restarting` `exited`), and if it has them, `container.health` (`starting` `healthy` `unhealthy`) and `container.project`.
+   */
+  'container.info': flag,
+  /** The restarts by its restart policy, as the engine counts them. Label: `container.name`. */
+  'container.restarts': gauge('{restart}', 0),
+  /** The exit code of a container that does not run. Label: `container.name`. */
+  'container.exit_code': gauge('', 0),
+  /**
+   * 1 while a container has a problem, and then 0 for five minutes. Labels: `container.name`, `container.problem` (`failed` `restarting`
+   * `unhealthy` `paused`), and if it has them, `container.project` and `reason`.
+   */
+  'container.problem': flag,
+  /** 1 if Docker or Podman answers, or has been stopped on purpose. Label: `container.runtime` (`docker` `podman`). */
+  'container.engine.ok': flag,
   /** The bytes of the busiest containers, counted from their first report. Labels: `disk.io.direction`, and those of the container in `process.cpu.usage`. */
   'container.disk.io': counter('By'),
   /** The bytes of the busiest units, counted from their first report. Labels: `systemd.unit`, `disk.io.direction`. */

@@ -4,6 +4,7 @@ import { assert } from './assert.ts';
 import { alerts } from './limits/alerts.ts';
 import { health, memory, moving, overload, peers, supervisor, transport } from './limits/brokers.ts';
 import { checks } from './limits/checks.ts';
+import { containers } from './limits/containers.ts';
 import { statusPages } from './limits/status-pages.ts';
 import { annotations, dashboards } from './limits/dashboards.ts';
 import { http, mcp } from './limits/http.ts';
@@ -261,6 +262,7 @@ export const limits = {
   checks,
   statusPages,
   agent,
+  containers,
   fleet,
   inspector: {
     /** The longest time for which transitions can be requested. Each statechart keeps only its latest ones. */

@@ -4,7 +4,6 @@ import { dirname, join, relative } from 'node:path';
 import * as assert from 'uvu/assert';
 import type { Sample } from '../../src/actors/agent/collector.ts';
 import { createProcCollector, type ProcCollectorPorts } from '../../src/actors/agent/proc-collector.ts';
-import { listContainers } from '../../src/actors/transports/container-runtimes.ts';
 import { tempDirectory } from './temp.ts';
 
 export const NOW = 1_700_000_000_000;
@@ -117,7 +116,6 @@ export const collectorOf = (
 ) =>
   createProcCollector({
     clock: { monotonic },
-    listContainers,
     listFailedUnits: async () => ['backup.service'],
     isClockSynchronized: async () => false,
     warn(message) {

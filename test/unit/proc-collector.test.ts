@@ -1,6 +1,4 @@
 // The real collector with a fake /proc and /sys, whose files may appear and disappear.
-import { createServer } from 'node:http';
-import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readInBackground } from '../../src/actors/agent/host/less-often.ts';
@@ -26,6 +24,17 @@ test('all documented metrics are reported, with their units, kinds and labels, e
   const rare = ['container.disk.io', 'systemd.unit.disk.io', 'system.filesystem.damaged'];
   // The agent counts its losses itself (losses.ts).
   const notOfHost = ['vedette.agent.dropping'];
+  // Only containers with limits have the first two, and an engine gives the others (containers.test.ts).
+  const ofContainers = [
+    'memory.utilization',
+    'pids.utilization',
+    'info',
+    'restarts',
+    'exit_code',
+    'problem',
+    'engine.ok',
+  ];
+  rare.push(...ofContainers.map((name) => `container.${name}`));
   assert.equal(
     [...namesOf(sample), ...rare, ...notOfHost].sort(),
     Object.keys(hostMetrics)
@@ -195,14 +204,9 @@ test('containers have their names in Docker or Kubernetes, and their CPU usage i
   writeGroup(host, `kubepods.slice/kubepods-pod1.slice/cri-containerd-${nginx}.scope`, 0);
   writeGroup(host, `kubepods.slice/kubepods-pod1.slice/cri-containerd-${pause}.scope`, 0);
   host.write(`var/log/containers/web-5d9f_default_nginx-${nginx}.log`, '');
-  host.write('run/x', '');
-  const docker = createServer((request, response) => {
-    assert.is(request.url, '/containers/json');
-    response.end(JSON.stringify([{ Id: shop, Names: ['/shop'] }]));
-  });
-  await new Promise<void>((done) => docker.listen(join(host.root, 'run/docker.sock'), done));
   let now = 0;
-  const collector = collectorOf(host.root, () => now);
+  let name = 'shop';
+  const collector = collectorOf(host.root, () => now, { listContainers: async () => [{ id: idOf('a'), name }] });
   let sample = collector.collect(NOW);
   await until('the names are known', () => {
     sample = collector.collect(NOW);
@@ -221,7 +225,33 @@ test('containers have their names in Docker or Kubernetes, and their CPU usage i
   writeGroup(host, scope, 600_000);
   now += 1_000;
   assert.is(usageOfShop(), 0.5);
-  docker.close();
+
+  name = 'shop-old';
+  now += 60_000;
+  await until('it has its new name', () => containersOf(collector.collect(NOW + now)).includes('shop-old'));
+});
+
+test('a container with limits has the used shares, without its cache, and is full when a fork is refused', () => {
+  const { root, write } = fakeHost();
+  const set = (file: string, text: string) => write(`sys/fs/cgroup/lxc.payload.mail/${file}`, `${text}\n`);
+  let now = 0;
+  const collector = collectorOf(root, () => (now += 10_000));
+  function shares() {
+    const values = valuesBySeries(collector.collect(NOW + now));
+    return ['memory', 'pids'].map((name) => values.get(`container.${name}.utilization{container.name=mail}`));
+  }
+  set('memory.max', 'max');
+  set('pids.max', 'max');
+  assert.equal(shares(), [undefined, undefined]);
+  set('memory.max', '5000000');
+  set('memory.stat', 'inactive_file 2000000\nactive_file 1000000');
+  set('pids.max', '10');
+  set('pids.current', '7');
+  set('pids.events', 'max 4');
+  assert.equal(shares(), [0.4, 0.7]);
+  set('pids.events', 'max 5');
+  assert.equal(shares(), [0.4, 1]);
+  assert.equal(shares(), [0.4, 0.7]);
 });
 
 test('the pause containers of 70 pods do not count toward the limit of 100 containers', async () => {

@@ -72,9 +72,12 @@ export function addReadings(builder: SampleBuilder, readings: HostReadings, befo
   if (readings.failedUnits !== undefined) builder.add('systemd.unit.failed', NONE, readings.failedUnits);
   for (const { sensor, celsius } of readings.temperatures) builder.add('hw.temperature', hardware(sensor), celsius);
   addCores(builder, readings.stat, before);
-  for (const { name, cpus, memoryBytes } of readings.containers) {
+  for (const { name, cpus, memoryBytes, shares } of readings.containers) {
     builder.add('container.cpu.usage', container(name), cpus);
     builder.add('container.memory.usage', container(name), memoryBytes);
+    if (shares === undefined) continue;
+    if (shares.memory >= 0) builder.add('container.memory.utilization', container(name), shares.memory);
+    if (shares.pids >= 0) builder.add('container.pids.utilization', container(name), shares.pids);
   }
   for (const { name, receive, transmit } of readings.interfaces.each) {
     addNetwork(builder, name, 'receive', receive);

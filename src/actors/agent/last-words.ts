@@ -1,6 +1,7 @@
-// With --journal: finds failures in the agent's samples, reads the journal's lines about each, and sends them until a broker has them.
+// With --journal: finds failures, reads the last log lines about each, and sends them until a broker has them.
 //
-//   sample ─▶ a unit has failed, or the OOM kills rise ─▶ journalctl ─▶ broker ─▶ control group (core/log-lines/excerpts.ts)
+//   sample ─▶ a unit has failed, or the OOM kills rise ─▶ journalctl ─┬▶ broker ─▶ control group (core/log-lines/excerpts.ts)
+//   a watcher has a thing that fails ─────────────────▶ its own log ──┘
 //
 // Invariants
 //   1. Sampling never waits for this, and sending never waits for `journalctl`.
@@ -21,11 +22,14 @@ import type { MonitorClient } from '../api/monitor-client.ts';
 import { type AnyBrokerPorts, createAnyBroker } from './any-broker.ts';
 import type { Sample } from './collector.ts';
 import { createProblemLog, LASTING_MS } from './problem-log.ts';
+import type { FailingThing } from './watcher.ts';
 
 export interface LastWordsPorts extends AnyBrokerPorts<Pick<MonitorClient, 'sendLogLines'>> {
   readonly hostId: HostId;
   /** Resolves to the output. The message of an error says what to do, and has no lines. */
   readonly journalctl: (args: readonly string[], signal: AbortSignal) => Promise<string>;
+  /** The things that fail now, and have a log of their own. */
+  readonly failingThings?: (() => readonly FailingThing[]) | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly warn: (message: string) => void;
@@ -39,6 +43,8 @@ export interface LastWords {
 /** Only `afterMs` is a time of the wall clock. */
 interface Failure {
   readonly afterMs: Millis;
+  /** Without it, the lines are in the journal. */
+  readonly thing: FailingThing | undefined;
   /** Null until they are read. */
   lines: Line[] | null;
   readonly beganAt: Millis;
@@ -107,34 +113,63 @@ function createOutbox(ports: LastWordsPorts, signal: AbortSignal) {
   };
 }
 
+/** Reads the journal about one unit at a time, and pauses after an error. */
+function createJournal(ports: LastWordsPorts, stopping: AbortSignal) {
+  const { clock } = ports;
+  let readAt = 0;
+  let problem = '';
+  return {
+    isReady: () => clock.monotonic() >= readAt,
+    /** Resolves to null if the journal cannot be read. */
+    async read(unit: string, afterMs: Millis): Promise<Line[] | null> {
+      readAt = NEVER;
+      const deadline = { timeoutMs: readMs, timedOut: () => unavailable(HANGS), signal: stopping };
+      try {
+        const output = await withDeadline(clock, deadline, (signal) =>
+          ports.journalctl(journalArguments(unit), signal),
+        );
+        readAt = 0;
+        problem = '';
+        return parseJournal(unit, output, afterMs);
+      } catch (error) {
+        if (problem === '' && !stopping.aborted) ports.warn(`alerts get no log lines: ${describeError(error)}`);
+        readAt = clock.monotonic() + readRetryMs;
+        problem = describeError(error);
+        return null;
+      }
+    },
+  };
+}
+
+/** An empty log is no news: a program need not print anything. */
+async function readOwnLog(thing: FailingThing, failure: Failure, ports: LastWordsPorts, signal: AbortSignal) {
+  const deadline = { timeoutMs: readMs, timedOut: () => unavailable(`no answer within ${readMs / 1000} s`), signal };
+  try {
+    const lines = await withDeadline(ports.clock, deadline, thing.readLines);
+    if (lines.length > 0) Object.assign(failure, { lines, repeatAt: 0 });
+  } catch (error) {
+    if (!failure.hasWarning && !signal.aborted)
+      ports.warn(`the alert about ${thing.name} gets no log lines: ${describeError(error)}`);
+    failure.hasWarning = true;
+    failure.readAt = ports.clock.monotonic() + readRetryMs;
+  }
+}
+
 export function startLastWords(ports: LastWordsPorts): LastWords {
   const { clock } = ports;
   const stopping = new AbortController();
   const outbox = createOutbox(ports, stopping.signal);
+  const journal = createJournal(ports, stopping.signal);
   const failures = new Map<string, Failure>();
   /** The time of the newest line of each unit's last failure. */
   const lastLineMs = new Map<string, Millis>();
   let before = { knowsUnits: false, kills: Number.NaN, timestamp: 0 };
-  let [killedAt, readAt, problem] = [0, 0, ''];
-
-  /** Resolves to null if the journal cannot be read. */
-  async function read(unit: string, afterMs: Millis): Promise<Line[] | null> {
-    readAt = NEVER;
-    const deadline = { timeoutMs: readMs, timedOut: () => unavailable(HANGS), signal: stopping.signal };
-    try {
-      const output = await withDeadline(clock, deadline, (signal) => ports.journalctl(journalArguments(unit), signal));
-      [readAt, problem] = [0, ''];
-      return parseJournal(unit, output, afterMs);
-    } catch (error) {
-      if (problem === '' && !stopping.signal.aborted) ports.warn(`alerts get no log lines: ${describeError(error)}`);
-      [readAt, problem] = [clock.monotonic() + readRetryMs, describeError(error)];
-      return null;
-    }
-  }
+  let killedAt = 0;
 
   async function readAbout(unit: string, failure: Failure): Promise<void> {
     failure.readAt = NEVER;
-    const lines = await read(unit, failure.afterMs);
+    if (failure.thing !== undefined) return readOwnLog(failure.thing, failure, ports, stopping.signal).then(tick);
+    const lines = await journal.read(unit, failure.afterMs);
     if (lines === null) failure.readAt = 0;
     else if (lines.length === 0 && clock.monotonic() - failure.beganAt < lateMs)
       failure.readAt = clock.monotonic() + lateEveryMs;
@@ -149,7 +184,7 @@ export function startLastWords(ports: LastWordsPorts): LastWords {
   function tick(): void {
     const now = clock.monotonic();
     for (const [unit, failure] of stopping.signal.aborted ? [] : failures) {
-      if (now >= Math.max(failure.readAt, readAt)) void readAbout(unit, failure);
+      if (now >= failure.readAt && (failure.thing !== undefined || journal.isReady())) void readAbout(unit, failure);
       if (now < failure.repeatAt) continue;
       // The alert may begin much later, or begin again. Brokers store a repeat only then.
       failure.repeatAt = failure.lines === null || unit === KERNEL ? NEVER : now + repeatMs;
@@ -159,9 +194,21 @@ export function startLastWords(ports: LastWordsPorts): LastWords {
   }
 
   /** @param isNew false if the brokers may have the lines from an earlier run of the agent. */
-  function begin(unit: string, afterMs: Millis, lagMs: Millis, isNew: boolean): void {
+  function begin(unit: string, afterMs: Millis, lagMs: Millis, isNew: boolean, thing?: FailingThing): void {
     const at = clock.monotonic() + lagMs;
-    failures.set(unit, { afterMs, lines: null, beganAt: at, readAt: at, repeatAt: isNew ? at + callGapMs : NEVER });
+    const repeatAt = isNew ? at + callGapMs : NEVER;
+    failures.set(unit, { afterMs, thing, lines: null, beganAt: at, readAt: at, repeatAt });
+  }
+
+  /** One place is kept for the kernel. */
+  const hasRoom = () => failures.size - Number(failures.has(KERNEL)) < perHostMax - 1;
+
+  function followThings(things: readonly FailingThing[]): void {
+    for (const [name, failure] of failures) {
+      const isSame = (thing: FailingThing) => thing.name === name && thing.failure === failure.thing?.failure;
+      if (failure.thing !== undefined && !things.some(isSame)) end(name, failure);
+    }
+    for (const thing of things) if (!failures.has(thing.name) && hasRoom()) begin(thing.name, 0, 0, thing.isNew, thing);
   }
 
   function end(unit: string, { afterMs, lines }: Failure): void {
@@ -173,13 +220,13 @@ export function startLastWords(ports: LastWordsPorts): LastWords {
   }
 
   // A journal that cannot be read gets its warning now, and not at the first failure.
-  void read('systemd-journald.service', 0);
+  void journal.read('systemd-journald.service', 0);
   const timer = repeat(clock, TICK_MS, tick);
   return {
     observe(sample) {
       const [{ failed, knowsUnits, kills }, now] = [factsOf(sample), clock.monotonic()];
       for (const [unit, failure] of failures)
-        if (unit === KERNEL ? now - killedAt > KILLS_APART_MS : knowsUnits && !failed.includes(unit))
+        if (unit === KERNEL ? now - killedAt > KILLS_APART_MS : knowsUnits && !failure.thing && !failed.includes(unit))
           end(unit, failure);
       if (kills > before.kills) {
         const failure = failures.get(KERNEL);
@@ -188,12 +235,12 @@ export function startLastWords(ports: LastWordsPorts): LastWords {
         killedAt = now;
       }
       for (const unit of failed) {
-        // One place is kept for the kernel.
-        if (failures.has(unit) || failures.size - Number(failures.has(KERNEL)) >= perHostMax - 1) continue;
+        if (failures.has(unit) || !hasRoom()) continue;
         // The clock may have been set back.
         const afterMs = lastLineMs.get(unit) ?? 0;
         begin(unit, afterMs < sample.timestamp ? afterMs : 0, 0, before.knowsUnits);
       }
+      followThings(ports.failingThings?.() ?? []);
       before = { knowsUnits, kills: kills >= 0 ? kills : before.kills, timestamp: sample.timestamp };
       tick();
     },

@@ -35,7 +35,7 @@ import type { Watcher } from './watcher.ts';
 
 export interface ProcCollectorPorts extends HealthPorts {
   readonly clock: Pick<Clock, 'monotonic'>;
-  readonly listContainers: ListContainers;
+  readonly listContainers?: ListContainers;
   readonly warn: (message: string) => void;
   /** Without it, counters start again at the kernel's values with each agent. */
   readonly counterFile?: CounterFile;
@@ -56,7 +56,7 @@ const SAVE_EVERY_MS = 60_000;
 
 /** @throws VedetteError FAILED_PRECONDITION if there is no /proc/stat. */
 export function createProcCollector(ports: ProcCollectorPorts): Collector {
-  const { clock, listContainers, warn, counterFile, reads = isolatedReads(), root = '' } = ports;
+  const { clock, listContainers = async () => [], warn, counterFile, reads = isolatedReads(), root = '' } = ports;
   const { isHostRoot = false, hostNames = [], watchers = [] } = ports;
   const path = (name: string) => `${root}/proc/${name}`;
   if (!existsSync(path('stat'))) {

@@ -6,7 +6,7 @@ import { type Feature, needsFormat } from '../../core/control/features.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { type Millis, parseHostId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import { lastLines, plainText } from '../../core/log-lines/lines.ts';
+import { lastLines, OF_CONTAINER, plainText } from '../../core/log-lines/lines.ts';
 import type { vedette } from '../../core/proto.ts';
 import { createSpareRoom, type TokenHosts, withSpare } from '../../core/spare-room.ts';
 import type { Clock } from '../../streams/clock.ts';
@@ -71,7 +71,9 @@ export function createLogLineIntake(ports: LogLineIntakePorts): MonitorService['
     if (calledAt.has(hostId) || busy.has(sender) || busy.size >= callsAtOnce)
       throw new VedetteError('RESOURCE_EXHAUSTED', 'too many log lines arrive at once', { retryAfterMs: callGapMs });
     calledAt.set(hostId, now);
-    const sent = excerpts.map(checked);
+    // A broker of 0.3.0 would give the lines of a container to other alerts.
+    const hasContainers = ports.features().has('release-0.4');
+    const sent = excerpts.map(checked).filter(({ unit }) => hasContainers || !unit.startsWith(OF_CONTAINER));
     busy.add(sender);
     return store(hostId, sent).finally(() => busy.delete(sender));
   };

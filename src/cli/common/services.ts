@@ -7,7 +7,6 @@ import { KNOWN_SERVICES } from '../../actors/agent/services/known-services.ts';
 import type { RunningServicePorts } from '../../actors/agent/services/running-service.ts';
 import { type Services, type ServicesPorts, watchServices } from '../../actors/agent/services/watch-services.ts';
 import { packageRoot } from '../../actors/stores/package-root.ts';
-import { listContainers } from '../../actors/transports/container-runtimes.ts';
 import { invalidArgument } from '../../core/errors.ts';
 import { isLoopbackHost } from '../../core/services/listeners.ts';
 import { parseServiceSettings } from '../../core/services/settings.ts';
@@ -74,7 +73,8 @@ function userName(): string {
   }
 }
 
-type Ports = Pick<RunningServicePorts, 'hostId' | 'clock' | 'warn' | 'intervalMs'>;
+type Ports = Pick<RunningServicePorts, 'hostId' | 'clock' | 'warn' | 'intervalMs'> &
+  Pick<ServicesPorts, 'listContainers'>;
 
 async function loadReading(directory: string): Promise<(ports: Ports) => ServicesPorts['reading']> {
   const { RunningService } = await import('../../actors/agent/services/running-service.ts');
@@ -102,7 +102,6 @@ export async function servicesOf(
       isLoopbackHost(host) || own.has(host) || names.includes(host.split('.')[0] ?? '');
     return watchServices({
       ...{ ...ports, root: '', services: KNOWN_SERVICES, settings, isOwnHost },
-      listContainers,
       ...{ consent: consentOf(values), reading: reading?.(ports) ?? null },
     });
   }

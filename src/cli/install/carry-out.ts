@@ -20,6 +20,7 @@ import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { namesIn } from '../common/names-in.ts';
 import { isArchiveInstalled } from './installed.ts';
 import { COMMAND_LINK, CONFIG_DIRECTORY, type Plan, PROGRAM_DIRECTORY, unitName } from './plan.ts';
+import { enableRelays, removeRelays, restartRelays } from './relays.ts';
 import type { Role } from './roles.ts';
 import { restartService, run } from './systemd.ts';
 import { serviceUser, STATE_DIRECTORY } from './unit.ts';
@@ -66,6 +67,7 @@ export async function carryOut(role: Role, plan: Plan, others: readonly Role[]):
     if (secret) onlyFor(user, path);
     report(`wrote ${path}`);
   }
+  if (role === 'agent' && !plan.hasRelays) for (const path of removeRelays()) report(`removed ${path}`);
   if (data !== null) {
     run('chown', ['-R', `${user}:`, data]);
     chmodSync(data, 0o750);
@@ -80,6 +82,8 @@ export async function carryOut(role: Role, plan: Plan, others: readonly Role[]):
 async function start(role: Role, others: readonly Role[]): Promise<void> {
   run('systemctl', ['daemon-reload']);
   run('systemctl', ['enable', '--quiet', unitName(role)]);
+  if (role === 'agent' || others.includes('agent')) restartRelays();
+  if (role === 'agent') enableRelays();
   // Services that the user has stopped stay stopped.
   if (others.length > 0) {
     report(`restarting ${others.map(unitName).join(' and ')} with the new program`);

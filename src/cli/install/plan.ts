@@ -1,6 +1,7 @@
 // The plan of `vedette install`: the files to write and the command to run. With --print, it is only printed.
 import { invalidArgument } from '../../core/errors.ts';
 import { isPlainWord } from '../common/yaml.ts';
+import { relayFiles } from './relays.ts';
 import { type Role, ROLES } from './roles.ts';
 import { dataDirectoryOf, JOURNAL_GROUP, serviceUser, STATE_DIRECTORY, unitText } from './unit.ts';
 
@@ -34,6 +35,8 @@ export interface Plan {
   /** Certificates and tokens to copy, as destination → source. The two are equal if a file is already in place. */
   readonly secrets: Readonly<Record<string, string>>;
   readonly files: readonly PlannedFile[];
+  /** True if `files` has the relays of containers. */
+  readonly hasRelays: boolean;
   readonly dataDirectory: string | null;
   /** The command that starts the process without systemd. */
   readonly command: readonly string[];
@@ -73,13 +76,16 @@ export function planInstall(role: Role, settings: ReadonlyMap<string, string>, p
   const listens = LISTEN_FLAGS.flatMap((flag) => config.get(flag) ?? []);
   const readsJournal = /^(?:true|1|yes|on)$/i.test(config.get('journal') ?? '');
   const groups = readsJournal ? `--groups=${JOURNAL_GROUP}` : '--clear-groups';
+  const hasRelays = role === 'agent' && !/^(?:off|false)$/i.test(config.get('containers') ?? '');
   return {
     copyFrom: isArchive && program.root !== PROGRAM_DIRECTORY ? program.root : null,
     secrets,
     files: [
       { path: configFile(role), text: yamlOf(config), secret: true },
       { path: unitFile(role), text: unitText({ role, command, dataDirectory, listens, readsJournal }), secret: false },
+      ...(hasRelays ? relayFiles(`${home}/bin/vedette`, readsJournal, CONFIG_DIRECTORY) : []),
     ],
+    hasRelays,
     dataDirectory,
     command: ['setpriv', `--reuid=${user}`, `--regid=${user}`, groups, ...command],
   };

@@ -13,6 +13,7 @@ import {
   unitFile,
   unitName,
 } from './plan.ts';
+import { removeRelays } from './relays.ts';
 import { checkRoot, CHOICES, isRole, noRole, type Role, SERVER } from './roles.ts';
 import { run } from './systemd.ts';
 import { serviceUser } from './unit.ts';
@@ -40,6 +41,7 @@ export const uninstallCommand: Command = {
 function uninstall(role: Role): void {
   const { data, certs } = installedSettings([role])[0] ?? {};
   if (isSystemdRunning()) run('systemctl', ['disable', '--now', '--quiet', unitName(role)]);
+  const relays = role === 'agent' ? removeRelays() : [];
   const removed = [unitFile(role), configFile(role), tokenFileOf(role)];
   // The program is removed with the last service, unless it came from npm or a checkout.
   const isLast = installedRoles().length === 1;
@@ -49,5 +51,5 @@ function uninstall(role: Role): void {
   if (isLast && existsSync(CONFIG_DIRECTORY) && readdirSync(CONFIG_DIRECTORY).length === 0) rmdirSync(CONFIG_DIRECTORY);
   if (isSystemdRunning()) run('systemctl', ['daemon-reload']);
   const kept = [`the user ${serviceUser(role)}`, data, certs].filter((each) => each !== undefined);
-  process.stdout.write(`removed ${existing.join(', ')}\nkept ${kept.join(', ')}\n`);
+  process.stdout.write(`removed ${[...existing, ...relays].join(', ')}\nkept ${kept.join(', ')}\n`);
 }

@@ -28,7 +28,20 @@ const HIDE_HOST = ['ProtectHome=yes', 'PrivateTmp=yes', 'PrivateDevices=yes', 'P
 /** Without CAP_SYS_TIME, these calls can only read. */
 const CLOCK_CALLS = ' adjtimex clock_adjtime clock_adjtime64';
 
-/** Code that V8 compiles needs memory that is writable and executable, so MemoryDenyWriteExecute cannot be set. */
+/** All services have these. Code that V8 compiles needs memory that is writable and executable, so MemoryDenyWriteExecute cannot be set. */
+export const SANDBOX = `SystemCallArchitectures=native
+SystemCallErrorNumber=EPERM
+ProtectControlGroups=yes
+ProtectHostname=yes
+ProtectKernelLogs=yes
+ProtectKernelModules=yes
+ProtectKernelTunables=yes
+NoNewPrivileges=yes
+LockPersonality=yes
+RestrictNamespaces=yes
+RestrictRealtime=yes
+RestrictSUIDSGID=yes`;
+
 export function unitText({ role, command, dataDirectory, listens, readsJournal }: UnitOptions): string {
   const needsPrivilege = listens.some((address) => splitAddress(address).port < 1024);
   const capability = needsPrivilege ? 'CAP_NET_BIND_SERVICE' : '';
@@ -52,22 +65,11 @@ StateDirectory=vedette/${role}
 StateDirectoryMode=0750
 ${isElsewhere ? `ReadWritePaths=${quoted(dataDirectory)}\n` : ''}ProtectSystem=strict
 ${(role === 'agent' ? ['ProtectHome=read-only'] : HIDE_HOST).join('\n')}
-ProtectControlGroups=yes
-ProtectHostname=yes
-ProtectKernelLogs=yes
-ProtectKernelModules=yes
-ProtectKernelTunables=yes
-NoNewPrivileges=yes
 CapabilityBoundingSet=${capability}
 AmbientCapabilities=${capability}
-LockPersonality=yes
 RestrictAddressFamilies=AF_INET AF_INET6 AF_NETLINK AF_UNIX
-RestrictNamespaces=yes
-RestrictRealtime=yes
-RestrictSUIDSGID=yes
-SystemCallArchitectures=native
 SystemCallFilter=@system-service${role === 'agent' ? CLOCK_CALLS : ''}
-SystemCallErrorNumber=EPERM
+${SANDBOX}
 UMask=0027
 
 [Install]
@@ -76,7 +78,7 @@ WantedBy=multi-user.target
 }
 
 /** systemd expands $ only in the arguments of a command. It refuses a program with quotes or backslashes in its path, so a shell runs that one. */
-function commandLine(command: readonly string[]): string {
+export function commandLine(command: readonly string[]): string {
   const [program = '', ...args] = /["'\\]/.test(command[0] ?? '') ? ['/bin/sh', ...command] : command;
   return [program, ...args.map((arg) => arg.replaceAll('$', '$$$$'))].map(quoted).join(' ');
 }

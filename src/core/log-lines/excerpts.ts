@@ -10,7 +10,7 @@ import { activeAlert, type Alert, alertId, type AlertLog, PAST_KEPT } from '../a
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import type { vedette } from '../proto.ts';
-import { KERNEL, type Line, type LogLine } from './lines.ts';
+import { KERNEL, type Line, type LogLine, OF_CONTAINER } from './lines.ts';
 
 interface Excerpt {
   readonly hostId: string;
@@ -37,7 +37,12 @@ export interface Excerpts {
 
 const { openMs, sharedMs } = limits.logLines;
 
-const unitOf = ({ labels }: Alert): string | undefined => labels['systemd.unit.name'] ?? labels['systemd_unit_name'];
+function unitOf({ labels }: Alert): string | undefined {
+  // The alerts about a container's use of resources get no lines.
+  if (labels['container.problem'] ?? labels['container_problem'])
+    return OF_CONTAINER + (labels['container.name'] ?? labels['container_name']);
+  return labels['systemd.unit.name'] ?? labels['systemd_unit_name'];
+}
 
 /** True for the alerts that may get lines. */
 export const isAboutFailure = (alert: Alert): boolean =>
@@ -48,7 +53,7 @@ function isAbout(alert: Alert, { hostId, unit }: Pick<Excerpt, 'hostId' | 'unit'
   if (alert.host !== hostId) return false;
   if (unit === KERNEL) return alert.rule === 'oom-kill';
   const named = unitOf(alert);
-  return named === undefined ? alert.rule === 'unit-failed' : named === unit;
+  return named === undefined ? alert.rule === 'unit-failed' && !unit.startsWith(OF_CONTAINER) : named === unit;
 }
 
 const linesIn = ({ lines }: vedette.v1.IExcerpt): Line[] =>

@@ -13,6 +13,8 @@ export interface LogLine extends Line {
 
 /** Stands for the unit in lines about OOM kills. The name of a real unit has a dot. */
 export const KERNEL = 'kernel';
+/** With the name of a container, it stands for the unit in that container's lines. The name of a real unit has no slash. */
+export const OF_CONTAINER = 'container/';
 
 const { linesMax, bytesMax, lineLengthMax } = limits.logLines;
 /** The last time that `Date` can show with four digits for the year. */

@@ -79,6 +79,8 @@ const OWN_LABELS: ReadonlyMap<string, string> = new Map(
     ...['system.paging.direction', 'system.paging.fault.type', 'system.pressure.kind', 'system.pressure.resource'],
     ...['hw.state', 'hw.type', 'system.raid.disk.state', 'system.network.bond.port.state'],
     ...['systemd.unit.active_state', 'systemd.unit.name', 'systemd.unit', PROGRAM_NAME],
+    ...['container.image.name', 'container.state', 'container.health', 'container.project'],
+    ...['container.problem', 'container.runtime'],
     ...['k8s.namespace.name', 'k8s.workload.name'],
   ].map((label) => [promqlLabel(label), label]),
 );

@@ -48,6 +48,7 @@ agent:
   - label
   - interval
   - programs
+  - containers
   - host-root
   - kubernetes-node
   - services

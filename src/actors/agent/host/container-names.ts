@@ -7,7 +7,7 @@ import { staticWorkloadOf, workloadOf } from '../../../core/programs/workloads.t
 import { targetOf } from './files.ts';
 
 /** Lists the id and the name of each container. */
-export type ListContainers = (root: string) => Promise<readonly { readonly id: string; readonly name: string }[]>;
+export type ListContainers = () => Promise<readonly { readonly id: string; readonly name: string }[]>;
 
 interface NamedContainer {
   /** In Kubernetes, `POD/CONTAINER`. */
@@ -70,11 +70,13 @@ export function findContainerNames({ root, listContainers, hostNames, report }: 
     // Look up all containers that are asked for in this turn of the event loop together.
     await Promise.resolve();
     const ids = [...pending];
-    const [inPods, listed] = await Promise.all([listLogs(), listContainers(root)]);
+    const [inPods, listed] = await Promise.all([listLogs(), listContainers()]);
     knowsPods ||= inPods.size > 0;
     // Docker's names for the containers of pods are of no use, and those that hold a pod's network must stay without one.
     const names = new Map(listed.map(({ id, name }) => [id, knowsPods && name.startsWith('k8s_') ? '' : name]));
-    for (const id of ids) {
+    // `docker rename` changes the name of a container that runs.
+    const renamed = [...names].filter(([id, name]) => name !== '' && (cache.get(id)?.name ?? name) !== name);
+    for (const id of [...ids, ...renamed.map(([one]) => one)]) {
       const [log, name] = [inPods.get(id.slice(0, SHORT_ID)), names.get(id)];
       if (log === undefined) cache.set(id, name ? { name, place: { [CONTAINER_NAME]: name } } : null);
       else {
@@ -97,9 +99,8 @@ export function findContainerNames({ root, listContainers, hostNames, report }: 
     knowsPods: () => knowsPods,
     of(id, now) {
       const name = cache.get(id);
-      if (name) return name;
-      pending.add(id);
-      if (!isLookingUp && (name === undefined || now - last.at >= last.pauseMs)) {
+      if (!name) pending.add(id);
+      if (!isLookingUp && (name === undefined || now - last.at >= (name ? RETRY_MAX_MS : last.pauseMs))) {
         last = { at: now, pauseMs: name === undefined ? RETRY_MIN_MS : Math.min(RETRY_MAX_MS, 2 * last.pauseMs) };
         isLookingUp = true;
         void lookUp().finally(() => {

@@ -1,10 +1,10 @@
-// Reads the CPU and memory usage of each container from its cgroup.
+// Reads the CPU and memory usage of each container from its cgroup, and how near it is to its limits.
 import { existsSync } from 'node:fs';
 import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { type ContainerCgroup, parseContainerCgroup, parseStatValue } from '../../../core/linux-containers.ts';
 import { type ContainerNames, SHORT_ID } from './container-names.ts';
-import { directoriesIn, readText } from './files.ts';
+import { directoriesIn, readNumber, readText } from './files.ts';
 
 export interface ContainerUsage {
   /** Unique on this host. */
@@ -13,6 +13,8 @@ export interface ContainerUsage {
   readonly cpus: number;
   /** The used memory, without file caches that the kernel can drop. */
   readonly memoryBytes: number;
+  /** The used shares of its limits; NaN without such a limit. */
+  readonly shares?: Readonly<Record<'memory' | 'pids', number>>;
 }
 
 export interface ContainerWatch {
@@ -28,8 +30,10 @@ interface Hierarchy {
   readonly cpuFile: string;
   readonly cpuSeconds: (text: string) => number;
   readonly memoryFile: string;
-  /** The field in memory.stat for file caches that can be dropped. */
-  readonly cache: string;
+  readonly memoryLimitFile: string;
+  readonly pidsRoot: string;
+  /** The prefix of the fields in memory.stat that include the cgroups below. */
+  readonly total: string;
 }
 
 interface Watched {
@@ -39,12 +43,21 @@ interface Watched {
   readonly reportedFrom: Millis;
   /** The CPU time at the last call of `usage`. */
   last: { readonly seconds: number; readonly at: Millis } | null;
-  /** Null if it is due. memory.stat is read once for each search, because the kernel computes all of its figures for each read. */
-  cacheBytes: number | null;
+  /** Null if it is due. It is read once for each search, because the kernel computes all figures of memory.stat for each read. */
+  slow: SlowFigures | null;
+  /** The forks that its limit had refused at that time. */
+  refusedForks: number;
+}
+
+interface SlowFigures extends Required<Pick<ContainerUsage, 'shares'>> {
+  /** File caches that can be dropped. */
+  readonly cacheBytes: number;
 }
 
 const SEARCH_EVERY_MS = 10_000;
 const DEPTH_MAX = 8;
+/** Version 1 of cgroups writes a huge number for no limit. */
+const NO_LIMIT = 2 ** 60;
 const { containersMax, cgroupsMax } = limits.agent;
 
 /** @param root the directory with /sys. */
@@ -52,7 +65,8 @@ export function watchContainers(root: string, names: ContainerNames, warn: (mess
   const hierarchy = findHierarchy(`${root}/sys/fs/cgroup`);
   // A system without cgroups has no containers.
   if (hierarchy === null) return { usage: () => [] };
-  const { cpuRoot, cpuFile, cpuSeconds, memoryRoot, memoryFile, cache } = hierarchy;
+  const { cpuRoot, cpuFile, cpuSeconds, memoryRoot, memoryFile } = hierarchy;
+  const readSlow = (container: Watched, usedBytes: number) => readSlowFigures(hierarchy, container, usedBytes);
   let watched = new Map<string, Watched>();
   let searchedAt = Number.NEGATIVE_INFINITY;
   let hasWarned = false;
@@ -64,7 +78,7 @@ export function watchContainers(root: string, names: ContainerNames, warn: (mess
     watched = new Map(
       findContainers(cpuRoot).map(({ path, cgroup }) => [
         path,
-        { path, cgroup, reportedFrom, last: null, ...previous.get(path), cacheBytes: null },
+        { path, cgroup, reportedFrom, last: null, refusedForks: Number.NaN, ...previous.get(path), slow: null },
       ]),
     );
   }
@@ -79,17 +93,14 @@ export function watchContainers(root: string, names: ContainerNames, warn: (mess
 
   function measure(container: Watched, now: Millis): Omit<ContainerUsage, 'name'> {
     const { last, path } = container;
-    const cacheBytes = (container.cacheBytes ??=
-      parseStatValue(readText(`${memoryRoot}${path}/memory.stat`), cache) || 0);
+    const usedBytes = readNumber(`${memoryRoot}${path}/${memoryFile}`);
+    const { cacheBytes, shares } = (container.slow ??= readSlow(container, usedBytes));
     const seconds = cpuSeconds(readText(`${cpuRoot}${path}/${cpuFile}`));
     container.last = { seconds, at: now };
     // When a container is restarted, its CPU time starts again from 0.
     const cpus =
       last === null || seconds < last.seconds ? Number.NaN : (seconds - last.seconds) / ((now - last.at) / 1_000);
-    return {
-      cpus,
-      memoryBytes: Math.max(0, Number.parseInt(readText(`${memoryRoot}${path}/${memoryFile}`), 10) - cacheBytes),
-    };
+    return { cpus, memoryBytes: Math.max(0, usedBytes - cacheBytes), shares };
   }
 
   return {
@@ -114,6 +125,26 @@ export function watchContainers(root: string, names: ContainerNames, warn: (mess
   };
 }
 
+function readSlowFigures(hierarchy: Hierarchy, container: Watched, usedBytes: number): SlowFigures {
+  const { memoryRoot, memoryLimitFile, pidsRoot, total } = hierarchy;
+  const { path, cgroup, refusedForks } = container;
+  const stat = readText(`${memoryRoot}${path}/memory.stat`);
+  const cacheBytes = parseStatValue(stat, `${total}inactive_file`) || 0;
+  // The names of pods change with each deployment, and Kubernetes has its own alerts about their limits.
+  if (cgroup.inPod) return { cacheBytes, shares: { memory: Number.NaN, pids: Number.NaN } };
+  // The kernel also drops the files that are in use before it kills a process.
+  const neededBytes = Math.max(0, usedBytes - cacheBytes - (parseStatValue(stat, `${total}active_file`) || 0));
+  const limit = readNumber(`${memoryRoot}${path}/${memoryLimitFile}`);
+  const pidsMax = readNumber(`${pidsRoot}${path}/pids.max`);
+  let pids = Number.NaN;
+  if (pidsMax > 0) {
+    // A program that is refused may give up some of its processes, so their number alone misses it.
+    container.refusedForks = parseStatValue(readText(`${pidsRoot}${path}/pids.events`), 'max');
+    pids = container.refusedForks > refusedForks ? 1 : readNumber(`${pidsRoot}${path}/pids.current`) / pidsMax;
+  }
+  return { cacheBytes, shares: { memory: limit < NO_LIMIT ? neededBytes / limit : Number.NaN, pids } };
+}
+
 function findHierarchy(mount: string): Hierarchy | null {
   if (existsSync(`${mount}/cgroup.controllers`))
     return {
@@ -122,7 +153,9 @@ function findHierarchy(mount: string): Hierarchy | null {
       cpuFile: 'cpu.stat',
       cpuSeconds: (text) => parseStatValue(text, 'usage_usec') / 1e6,
       memoryFile: 'memory.current',
-      cache: 'inactive_file',
+      memoryLimitFile: 'memory.max',
+      pidsRoot: mount,
+      total: '',
     };
   if (!existsSync(`${mount}/cpuacct`)) return null;
   return {
@@ -131,7 +164,9 @@ function findHierarchy(mount: string): Hierarchy | null {
     cpuFile: 'cpuacct.usage',
     cpuSeconds: (text) => Number.parseInt(text, 10) / 1e9,
     memoryFile: 'memory.usage_in_bytes',
-    cache: 'total_inactive_file',
+    memoryLimitFile: 'memory.limit_in_bytes',
+    pidsRoot: `${mount}/pids`,
+    total: 'total_',
   };
 }
 

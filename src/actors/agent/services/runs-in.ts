@@ -8,10 +8,10 @@ import { type ListContainers, SHORT_ID } from '../host/container-names.ts';
 import { readText } from '../host/files.ts';
 import type { Found } from './reader.ts';
 
-async function describe(root: string, cgroupText: string, listContainers: ListContainers): Promise<RunsIn> {
+async function describe(cgroupText: string, listContainers: ListContainers): Promise<RunsIn> {
   const { container = null, path = '' } = parseOwnerCgroup(cgroupText) ?? {};
   if (container === null) return path === '' ? {} : { unit: systemUnitOf(path) };
-  const listed = container.id === '' ? [] : await listContainers(root);
+  const listed = container.id === '' ? [] : await listContainers();
   const name = listed.find(({ id }) => id === container.id)?.name ?? container.name;
   return { container: name || container.id.slice(0, SHORT_ID) };
 }
@@ -39,7 +39,7 @@ export async function withRunsIn<Server extends Found>(
   for (const { text, members } of groups.values())
     places.push({
       servers: groups.size === 1 ? servers : find(members),
-      runsIn: await describe(root, text, listContainers),
+      runsIn: await describe(text, listContainers),
     });
   return servers.map((server) => {
     const [place, other] = places.filter((one) => one.servers.some(({ port }) => port === server.port));

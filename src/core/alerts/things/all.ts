@@ -1,4 +1,5 @@
 // The built-in rules about the things that an agent watches itself. Those about services are in ../service-rules.ts.
+import { OF_CONTAINERS } from './containers.ts';
 import type { Entry } from './entry.ts';
 
-export const THING_RULES: ReadonlyMap<string, Entry> = new Map(Object.entries<Entry>({}));
+export const THING_RULES: ReadonlyMap<string, Entry> = new Map(Object.entries<Entry>({ ...OF_CONTAINERS }));

@@ -1,0 +1,66 @@
+// Watches the containers of Docker and Podman. Only this file is loaded until the host has an engine.
+import { type Runtime, RUNTIMES } from '../../../core/containers/container.ts';
+import { describeError } from '../../../core/errors.ts';
+import { limits } from '../../../core/limits.ts';
+import type { Clock } from '../../../streams/clock.ts';
+import { repeat } from '../../../streams/repeat.ts';
+import type { ListContainers } from '../host/container-names.ts';
+import type { CounterFile } from '../host/counter-file.ts';
+import { createProblemLog, LASTING_MS } from '../problem-log.ts';
+import type { Watcher } from '../watcher.ts';
+import type { Engine } from './engine.ts';
+import type { EngineWatcher } from './watch-engine.ts';
+
+export interface ContainerPorts {
+  /** Resolves to null if the host has no such engine. Rejects if the agent may not ask it. */
+  readonly findEngine: (runtime: Runtime) => Promise<Engine | null>;
+  readonly fileOf: (runtime: Runtime) => CounterFile;
+  /** The id of this boot of the host. */
+  readonly boot: string;
+  readonly clock: Clock;
+  readonly warn: (message: string) => void;
+}
+
+export interface ContainerWatcher extends Required<Watcher> {
+  readonly listContainers: ListContainers;
+}
+
+export function watchEngines(ports: ContainerPorts): ContainerWatcher {
+  const watchers: EngineWatcher[] = [];
+  // The relay of an installed agent starts a moment after its engine.
+  const missing = new Map(RUNTIMES.map((one) => [one, createProblemLog(`looking for ${one}`, ports, LASTING_MS)]));
+  let isStopped = false;
+
+  async function lookForEngines(): Promise<void> {
+    for (const [runtime, report] of missing) {
+      try {
+        const engine = await ports.findEngine(runtime);
+        report('');
+        if (engine === null) continue;
+        const { watchEngine } = await import('./watch-engine.ts');
+        if (!isStopped) watchers.push(watchEngine({ ...ports, runtime, engine, file: ports.fileOf(runtime) }));
+        missing.delete(runtime);
+      } catch (error) {
+        report(describeError(error));
+      }
+    }
+  }
+
+  let looking = lookForEngines();
+  const timer = repeat(ports.clock, limits.containers.askEveryMs, () => {
+    looking = looking.then(lookForEngines);
+  });
+  return {
+    addTo: (builder, now) => watchers.forEach((watcher) => watcher.addTo(builder, now)),
+    failingThings: () => watchers.flatMap((watcher) => watcher.failingThings()),
+    async listContainers() {
+      await looking;
+      return (await Promise.all(watchers.map((watcher) => watcher.containers()))).flat();
+    },
+    stop() {
+      isStopped = true;
+      timer.cancel();
+      for (const watcher of watchers) watcher.stop();
+    },
+  };
+}

@@ -1,0 +1,17 @@
+// The questions that an agent asks Docker or Podman. transports/containers asks the engine itself, or the relay of an installed agent.
+import type { Container, ContainerEvent, Listed } from '../../../core/containers/container.ts';
+import type { Millis } from '../../../core/ids.ts';
+import type { Line } from '../../../core/log-lines/lines.ts';
+
+/** Each question rejects if the engine does not answer it. */
+export interface Engine {
+  /** Resolves to false if the engine has been stopped on purpose, or is on its way down or up. Ask nothing else then. */
+  isRunning(signal: AbortSignal): Promise<boolean>;
+  /** All containers, newest first. */
+  list(signal: AbortSignal): Promise<readonly Listed[]>;
+  /** Resolves to null if the container does not exist. */
+  inspect(id: string, signal: AbortSignal): Promise<Container | null>;
+  lastLines(id: string, signal: AbortSignal): Promise<Line[]>;
+  /** Passes on the events from this time on, as far as the engine still has them. Settles when the connection ends. */
+  follow(sinceMs: Millis, hear: (event: ContainerEvent) => void, signal: AbortSignal): Promise<void>;
+}

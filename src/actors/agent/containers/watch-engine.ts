@@ -1,0 +1,142 @@
+// Reports the containers of one engine as series, and saves what it knows for the next run of the agent.
+//
+// Invariant: while the engine does not answer, the states of its containers are unknown and have no series. Their problems stay, so that no
+// alert ends for lack of news.
+import { type Container, lastingName, type Runtime } from '../../../core/containers/container.ts';
+import { createTracker, type Judged } from '../../../core/containers/tracker.ts';
+import type { Millis } from '../../../core/ids.ts';
+import { limits } from '../../../core/limits.ts';
+import { OF_CONTAINER } from '../../../core/log-lines/lines.ts';
+import { sortedLabels } from '../../../core/names.ts';
+import type { Clock } from '../../../streams/clock.ts';
+import type { CounterFile } from '../host/counter-file.ts';
+import { createProblemLog } from '../problem-log.ts';
+import type { SampleBuilder } from '../sample-builder.ts';
+import type { FailingThing, Watcher } from '../watcher.ts';
+import type { Engine } from './engine.ts';
+import { type EngineStatus, followEngine } from './follow-engine.ts';
+
+export interface EnginePorts {
+  readonly runtime: Runtime;
+  readonly engine: Engine;
+  readonly file: CounterFile;
+  /** The id of this boot of the host. */
+  readonly boot: string;
+  readonly clock: Clock;
+  readonly warn: (message: string) => void;
+}
+
+export interface EngineWatcher extends Required<Watcher> {
+  containers(): Promise<readonly Container[]>;
+}
+
+type Labels = Readonly<Record<string, string>>;
+type Series = Parameters<SampleBuilder['add']>;
+
+/** It stands in the place of the boot's id, because the file outlives a reboot. */
+const FILE_FORMAT = 'containers 1';
+/** A problem that is over is reported as 0 for this time, so that its alert ends with a value. So long, a stopped engine may return. */
+const OVER_MS: Millis = 5 * 60_000;
+const SAVE_EVERY_MS: Millis = 60_000;
+const { containersMax } = limits.agent;
+const { problemsMax } = limits.containers;
+
+const withoutEmpty = (labels: Labels): Labels =>
+  sortedLabels(Object.fromEntries(Object.entries(labels).filter(([, value]) => value !== '')));
+
+function seriesOf({ name, image, project, state, health, restarts, exitCode }: Container): Series[] {
+  const labels = { 'container.name': lastingName(name) };
+  const more = {
+    'container.image.name': image,
+    'container.project': project,
+    'container.state': state,
+    'container.health': health,
+  };
+  const series: Series[] = [
+    ['container.info', withoutEmpty({ ...labels, ...more }), 1],
+    ['container.restarts', labels, restarts],
+  ];
+  if (state === 'exited' || state === 'restarting') series.push(['container.exit_code', labels, exitCode]);
+  return series;
+}
+
+const problemLabels = ({ container, problem }: Judged): Labels =>
+  withoutEmpty({
+    'container.name': lastingName(container.name),
+    'container.project': container.project,
+    'container.problem': problem?.kind ?? '',
+    reason: problem?.reason ?? '',
+  });
+
+export function watchEngine(ports: EnginePorts): EngineWatcher {
+  const { runtime, engine, file, clock } = ports;
+  const tracker = createTracker(file.load(FILE_FORMAT), ports.boot);
+  const report = createProblemLog(`watching the containers of ${runtime}`, ports);
+  const made = new WeakMap<Container, Series[]>();
+  /** By their labels. */
+  const problems = new Map<string, { readonly labels: Labels; readonly at: Millis }>();
+  let status: EngineStatus = 'unknown';
+  let activeAt = clock.monotonic();
+  let saved = { problems: '', at: Number.NEGATIVE_INFINITY };
+  let series: Series[] = [];
+  let things: FailingThing[] = [];
+
+  function problemSeries(troubled: readonly Judged[], now: Millis): Series[] {
+    const current = new Map(troubled.map(problemLabels).map((labels) => [JSON.stringify(labels), labels]));
+    for (const [key, labels] of current) problems.set(key, { labels, at: now });
+    for (const [key, { at }] of problems)
+      if (!current.has(key) && (now - at > OVER_MS || problems.size > 2 * problemsMax)) problems.delete(key);
+    return Array.from(problems, ([key, { labels }]) => ['container.problem', labels, Number(current.has(key)), true]);
+  }
+
+  function update(problem: string): void {
+    const now = clock.monotonic();
+    if (status !== 'stopped') activeAt = now;
+    const judged =
+      now - activeAt > OVER_MS ? [] : tracker.judge(status === 'running' ? clock.now() : tracker.heardMs());
+    const troubled = judged.filter((one) => one.problem !== null);
+    const shown = status === 'running' ? judged.slice(0, containersMax).map(({ container }) => container) : [];
+    for (const container of shown) if (!made.has(container)) made.set(container, seriesOf(container));
+    // The order stays, so that a change of one container moves few series.
+    shown.sort((a, b) => a.createdMs - b.createdMs);
+    series = [...problemSeries(troubled.slice(0, problemsMax), now), ...shown.flatMap((one) => made.get(one) ?? [])];
+    // A socket that has never answered is a leftover.
+    if (status !== 'unknown' && tracker.heardMs() > 0)
+      series.push(['container.engine.ok', { 'container.runtime': runtime }, Number(status !== 'failing'), true]);
+    things = troubled.map(({ container: { id, name }, problem: own }) => ({
+      name: OF_CONTAINER + lastingName(name),
+      failure: JSON.stringify(own),
+      isNew: status !== 'unknown',
+      readLines: (signal) => engine.lastLines(id, signal),
+    }));
+    const surplus = `${troubled.length} have a problem, but only ${problemsMax} raise alerts`;
+    report(problem || (troubled.length > problemsMax ? surplus : ''));
+    const summary = JSON.stringify([shown.length, things]);
+    if (status === 'running' && (summary !== saved.problems || now - saved.at >= SAVE_EVERY_MS)) {
+      saved = { problems: summary, at: now };
+      file.save(FILE_FORMAT, tracker.save());
+    }
+  }
+
+  update('');
+  const following = followEngine({
+    engine,
+    tracker,
+    clock,
+    asked(newStatus, problem) {
+      status = newStatus;
+      update(problem);
+    },
+  });
+  return {
+    addTo(builder) {
+      for (const one of series) builder.add(...one);
+    },
+    failingThings: () => things,
+    containers: () => following.settled().then(tracker.containers),
+    stop() {
+      following.stop();
+      file.save(FILE_FORMAT, tracker.save());
+    },
+  };
+}

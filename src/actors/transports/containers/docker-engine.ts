@@ -1,0 +1,95 @@
+// Asks Docker or Podman at its socket. All requests are GETs.
+//
+// Invariant: the agent does not start a Docker that somebody has stopped. systemd would do that for any new connection, also for one that is
+// made while Docker shuts down. So the questions share one connection, and no new one is made while Docker is leaving or gone.
+import { existsSync, lstatSync, statSync } from 'node:fs';
+import { EVENT_FILTERS, parseContainer, parseEvent, parseList } from '../../../core/containers/docker-api.ts';
+import { unavailable } from '../../../core/errors.ts';
+import { limits } from '../../../core/limits.ts';
+import type { Engine } from '../../agent/containers/engine.ts';
+import { readWord } from '../../agent/host/files.ts';
+import { ENGINE_SOCKETS } from './find-engine.ts';
+import { jsonOf, socketHttp } from './socket-http.ts';
+
+const { answerMs, changeMs, logLines } = limits.containers;
+
+/** True if systemd waits for a connection to start Docker. */
+const isOnDemand = (root: string): boolean =>
+  existsSync(`${root}/run/systemd/system`) &&
+  existsSync(`${root}/lib/systemd/system/docker.socket`) &&
+  lstatSync(`${root}/run/systemd/units/invocation:docker.service`, { throwIfNoEntry: false }) === undefined;
+
+/** @param root the directory with /run and /proc. */
+export function askEngine(socket: string, root: string): Engine {
+  // Docker removes this file when it ends in good order.
+  const pidFile = `${socket.replace(/\.sock$/, '')}.pid`;
+  /** The present run of the engine. */
+  let run = { id: '', pid: '', beganMs: 0, hasAnswered: false, hungUpAt: Number.NEGATIVE_INFINITY };
+  let isPodman = false;
+  const { get, follow } = socketHttp(socket, () => {
+    run.hungUpAt = performance.now();
+  });
+
+  function isStopped(): boolean {
+    const file = statSync(socket, { throwIfNoEntry: false });
+    if (file === undefined) return true;
+    const pid = existsSync(pidFile) ? readWord(pidFile) : '';
+    if (pid === '' && (run.pid !== '' || (socket === root + ENGINE_SOCKETS.docker && isOnDemand(root)))) return true;
+    const id = `${pid} ${file.ctimeMs}`;
+    const beganMs = () => Math.max(file.ctimeMs, statSync(pidFile, { throwIfNoEntry: false })?.ctimeMs ?? 0);
+    if (id !== run.id) run = { id, pid, beganMs: beganMs(), hasAnswered: false, hungUpAt: Number.NEGATIVE_INFINITY };
+    return pid !== '' && performance.now() - run.hungUpAt < changeMs && existsSync(`${root}/proc/${pid}`);
+  }
+
+  const isStarting = () => !run.hasAnswered && Math.abs(Date.now() - run.beganMs) < changeMs;
+
+  async function ping(signal: AbortSignal): Promise<void> {
+    const { status, headers } = await get('/_ping', signal);
+    if (status !== 200) throw unavailable(`the answer has the status ${status}`);
+    isPodman = 'libpod-api-version' in headers;
+    run.hasAnswered = true;
+  }
+
+  async function describe(id: string, signal: AbortSignal): Promise<unknown> {
+    const answer = await get(`/containers/${id}/json`, signal);
+    return answer.status === 404 ? null : jsonOf(answer);
+  }
+
+  return {
+    async isRunning(signal) {
+      if (isStopped()) return false;
+      try {
+        // An engine that is starting takes connections long before it answers. The caller's timeout would be a failure.
+        await ping(isStarting() ? AbortSignal.timeout(answerMs / 2) : signal);
+        return true;
+      } catch (error) {
+        if (isStopped() || isStarting()) return false;
+        // systemd leaves the socket behind, and Podman's containers do not need its service.
+        if (isPodman && (error as NodeJS.ErrnoException).code === 'ECONNREFUSED') return false;
+        throw error;
+      }
+    },
+    list: async (signal) => parseList(jsonOf(await get('/containers/json?all=1', signal))),
+    async inspect(id, signal) {
+      const json = await describe(id, signal);
+      return json === null ? null : parseContainer(json, isPodman);
+    },
+    async lastLines(id, signal) {
+      const json = await describe(id, signal);
+      if (json === null) return [];
+      const log = await get(`/containers/${id}/logs?stdout=1&stderr=1&timestamps=1&tail=${logLines}`, signal);
+      const { lastLinesOf } = await import('../../../core/containers/last-lines.ts');
+      // Some drivers keep no log that can be read.
+      return lastLinesOf(json, log.status === 200 ? log.body : new Uint8Array());
+    },
+    follow: (sinceMs, hear, signal) =>
+      follow(
+        `/events?since=${Math.floor(sinceMs / 1000)}&filters=${encodeURIComponent(EVENT_FILTERS)}`,
+        (json) => {
+          const event = parseEvent(json);
+          if (event !== null) hear(event);
+        },
+        signal,
+      ),
+  };
+}

@@ -1,0 +1,41 @@
+// Finds the socket at which an agent can ask Docker or Podman: that of the engine, or that of its relay (relay.ts).
+import { accessSync, constants, existsSync, realpathSync } from 'node:fs';
+import type { Runtime } from '../../../core/containers/container.ts';
+import { unavailable } from '../../../core/errors.ts';
+import type { Engine } from '../../agent/containers/engine.ts';
+
+export const ENGINE_SOCKETS: Readonly<Record<Runtime, string>> = {
+  docker: '/run/docker.sock',
+  podman: '/run/podman/podman.sock',
+};
+export const relaySocket = (runtime: Runtime): string => `/run/vedette-${runtime}/relay.sock`;
+
+/** The engines' own clients read these. */
+const VARIABLES: Readonly<Record<Runtime, string>> = { docker: 'DOCKER_HOST', podman: 'CONTAINER_HOST' };
+
+function mayUse(path: string): boolean {
+  try {
+    accessSync(path, constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** @param root the directory with /run. @throws VedetteError UNAVAILABLE if this user may not use the engine's socket. */
+export async function findEngine(runtime: Runtime, root: string, env: NodeJS.ProcessEnv): Promise<Engine | null> {
+  const named = (one: Runtime) => /^unix:\/\/(.+)/.exec(env[VARIABLES[one]] ?? '')?.[1];
+  const socketOf = (one: Runtime) => named(one) ?? root + ENGINE_SOCKETS[one];
+  const relay = root + relaySocket(runtime);
+  if (named(runtime) === undefined && existsSync(relay) && mayUse(relay))
+    return (await import('./relay.ts')).askRelay(relay);
+  const socket = socketOf(runtime);
+  if (!existsSync(socket)) return null;
+  // Podman can stand in for Docker, with a link to its own socket.
+  const podman = socketOf('podman');
+  if (runtime === 'docker' && existsSync(podman) && realpathSync(podman) === realpathSync(socket)) return null;
+  if (mayUse(socket)) return (await import('./docker-engine.ts')).askEngine(socket, root);
+  throw unavailable(
+    `this user may not use ${socket}, so containers have no names and no alerts. Run "vedette install agent", or use --containers off`,
+  );
+}

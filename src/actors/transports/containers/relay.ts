@@ -1,0 +1,87 @@
+// The relay stands between an installed agent and the socket of an engine, which gives root to whoever can use it.
+//
+//   agent ── five questions ──▶ relay ── GET ──▶ Docker or Podman
+//
+// Invariants
+//   1. No text of a request reaches the engine, but a number, and the id of a container that the engine has named to the relay.
+//   2. An answer has only the fields of core/containers/container.ts. It has log lines only if they are allowed.
+import { existsSync, rmSync } from 'node:fs';
+import type { Server, ServerResponse } from 'node:http';
+import type { Container, ContainerEvent, Listed } from '../../../core/containers/container.ts';
+import { describeError, unavailable } from '../../../core/errors.ts';
+import { limits } from '../../../core/limits.ts';
+import type { Line } from '../../../core/log-lines/lines.ts';
+import type { Engine } from '../../agent/containers/engine.ts';
+import { http } from '../node-http.ts';
+import { jsonOf, socketHttp } from './socket-http.ts';
+
+const QUESTION = /^\/(?:running|list|(?:inspect|lines)\/[0-9a-f]{64}|events\/\d{1,15})$/;
+const CONNECTIONS_MAX = 16;
+/** An agent that does not read its events is cut off. */
+const UNSENT_BYTES_MAX = limits.containers.eventBytesMax;
+const FAILED = 502;
+
+export async function serveRelay(engine: Engine, socket: string, hasLines: boolean): Promise<Server> {
+  let listed = new Set<string>();
+  /** The containers of the last events, oldest first. */
+  const heard = new Set<string>();
+
+  function passOn(event: ContainerEvent, response: ServerResponse): void {
+    heard.delete(event.id);
+    heard.add(event.id);
+    if (heard.size > limits.containers.followedMax) heard.delete(heard.values().next().value ?? '');
+    if (response.writableLength > UNSENT_BYTES_MAX) response.destroy();
+    else response.write(`${JSON.stringify(event)}\n`);
+  }
+
+  async function answer(path: string, response: ServerResponse, signal: AbortSignal): Promise<unknown> {
+    const [, question, word = ''] = path.split('/');
+    if (question === 'running') return engine.isRunning(signal);
+    if (question === 'events') return engine.follow(Number(word), (event) => passOn(event, response), signal);
+    if (question === 'list') {
+      const list = await engine.list(signal);
+      listed = new Set(list.map(({ id }) => id));
+      return list;
+    }
+    // After a restart of the relay, the agent must not take its containers for removed.
+    if (listed.size === 0) await answer('/list', response, signal);
+    const isKnown = listed.has(word) || heard.has(word);
+    if (question === 'inspect') return isKnown ? engine.inspect(word, signal) : null;
+    return isKnown && hasLines ? engine.lastLines(word, signal) : [];
+  }
+
+  const server = http.createServer({ keepAliveTimeout: 0 }, ({ method, url = '' }, response) => {
+    if (method !== 'GET' || !QUESTION.test(url)) return void response.writeHead(404).end();
+    const leaving = new AbortController();
+    response.on('close', () => response.writableEnded || leaving.abort());
+    answer(url, response, leaving.signal).then(
+      (json) => response.end(JSON.stringify(json)),
+      (error: unknown) =>
+        url.startsWith('/events') ? response.end() : response.writeHead(FAILED).end(describeError(error)),
+    );
+  });
+  server.maxConnections = CONNECTIONS_MAX;
+  rmSync(socket, { force: true });
+  await new Promise<void>((resolve, reject) => server.once('error', reject).listen(socket, resolve));
+  return server;
+}
+
+export function askRelay(socket: string): Engine {
+  const { get, follow } = socketHttp(socket);
+
+  async function ask<T>(path: string, signal: AbortSignal): Promise<T> {
+    const answer = await get(path, signal);
+    if (answer.status === FAILED) throw unavailable(answer.body.toString());
+    return jsonOf(answer) as T;
+  }
+
+  return {
+    // systemd removes the socket when somebody stops the relay.
+    isRunning: async (signal) => existsSync(socket) && ask<boolean>('/running', signal),
+    list: (signal) => ask<Listed[]>('/list', signal),
+    inspect: (id, signal) => ask<Container | null>(`/inspect/${id}`, signal),
+    lastLines: (id, signal) => ask<Line[]>(`/lines/${id}`, signal),
+    follow: (sinceMs, hear, signal) =>
+      follow(`/events/${Math.floor(sinceMs)}`, (json) => hear(json as ContainerEvent), signal),
+  };
+}

@@ -1,0 +1,29 @@
+// Connects an agent to the container engines of its host.
+import { type ContainerPorts, type ContainerWatcher, watchEngines } from '../../actors/agent/containers/containers.ts';
+import { counterFileAt } from '../../actors/agent/host/counter-file.ts';
+import { readWord } from '../../actors/agent/host/files.ts';
+import { findEngine } from '../../actors/transports/containers/find-engine.ts';
+import type { Flag } from './flags.ts';
+
+export const containersFlag: Flag = {
+  value: 'on|off',
+  default: 'on',
+  help: 'ask Docker and Podman for the names, states and crashes of their containers',
+};
+
+interface Ports extends Pick<ContainerPorts, 'clock' | 'warn'> {
+  /** The directory with /proc and /run. */
+  readonly root?: string | undefined;
+  /** The agent's data directory. */
+  readonly directory: string;
+  readonly mayWrite: () => boolean;
+}
+
+export const startContainers = ({ clock, warn, root = '', directory, mayWrite }: Ports): ContainerWatcher =>
+  watchEngines({
+    clock,
+    warn,
+    boot: readWord(`${root}/proc/sys/kernel/random/boot_id`),
+    findEngine: (runtime) => findEngine(runtime, root, process.env),
+    fileOf: (runtime) => counterFileAt(`${directory}/containers-${runtime}`, { mayWrite }),
+  });

@@ -1,0 +1,28 @@
+// `vedette engine-relay`: the service through which an installed agent asks Docker or Podman (transports/containers/relay.ts).
+import { askEngine } from '../actors/transports/containers/docker-engine.ts';
+import { ENGINE_SOCKETS, relaySocket } from '../actors/transports/containers/find-engine.ts';
+import { serveRelay } from '../actors/transports/containers/relay.ts';
+import { RUNTIMES } from '../core/containers/container.ts';
+import { invalidArgument } from '../core/errors.ts';
+import type { Command } from './common/flags.ts';
+import { say } from './common/log.ts';
+import { stopSignal } from './common/process.ts';
+import { SUMMARIES } from './summaries.ts';
+
+export const engineRelayCommand: Command = {
+  name: 'engine-relay',
+  summary: SUMMARIES['engine-relay'],
+  words: RUNTIMES.join('|'),
+  flags: { journal: { help: 'also pass on the last log lines of containers' } },
+  async run(values) {
+    const runtime = RUNTIMES.find((one) => one === values.words.join(' '));
+    if (runtime === undefined) throw invalidArgument('words', `say which engine: ${RUNTIMES.join(' or ')}`);
+    const engine = askEngine(ENGINE_SOCKETS[runtime], '');
+    const server = await serveRelay(engine, relaySocket(runtime), values.switch('journal'));
+    say(`the relay of ${runtime} is ready at ${relaySocket(runtime)}`);
+    await stopSignal();
+    server.close();
+    server.closeAllConnections();
+    return 0;
+  },
+};

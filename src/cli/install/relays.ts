@@ -1,0 +1,99 @@
+// The relays through which an installed agent asks Docker and Podman (transports/containers/relay.ts). Each has a path unit, which starts
+// it when the engine's socket appears. So a host without that engine runs nothing.
+import { existsSync, rmSync, statSync } from 'node:fs';
+import { ENGINE_SOCKETS } from '../../actors/transports/containers/find-engine.ts';
+import { isSystemdRunning } from '../../actors/transports/systemd.ts';
+import { type Runtime, RUNTIMES } from '../../core/containers/container.ts';
+import { run } from './systemd.ts';
+import { commandLine, SANDBOX, serviceUser, STATE_DIRECTORY } from './unit.ts';
+
+const UNIT_DIRECTORY = '/etc/systemd/system';
+const UNITS = RUNTIMES.flatMap((runtime) => [`vedette-${runtime}.path`, `vedette-${runtime}.service`]);
+const GROUP_MAY_WRITE = 0o020;
+
+/** The group that may use the engine's socket; null if only root may. Podman's is in a directory that only root can enter. */
+function groupOf(runtime: Runtime): string | null {
+  if (runtime === 'podman') return null;
+  const socket = statSync(ENGINE_SOCKETS.docker, { throwIfNoEntry: false });
+  if (socket === undefined) return 'docker';
+  return (socket.mode & GROUP_MAY_WRITE) === 0 ? null : String(socket.gid);
+}
+
+/** Docker's socket is a link if Podman stands in for it. */
+const pathText = (runtime: Runtime): string => `[Unit]
+Description=vedette waits for ${runtime}
+ConditionPathIsSymbolicLink=!${ENGINE_SOCKETS[runtime]}
+
+[Path]
+PathExists=${ENGINE_SOCKETS[runtime]}
+
+[Install]
+WantedBy=multi-user.target
+`;
+
+/** It has the agent's group, so that only the agent can reach its socket. That group may also read the agent's token, which is hidden. */
+function serviceText(runtime: Runtime, command: readonly string[], configDirectory: string): string {
+  const group = groupOf(runtime);
+  return `[Unit]
+Description=vedette relay of ${runtime}
+StartLimitIntervalSec=0
+
+[Service]
+ExecStart=${commandLine(command)}
+${group === null ? 'User=root' : `DynamicUser=yes\nSupplementaryGroups=${group}`}
+Group=${serviceUser('agent')}
+Restart=on-failure
+RestartSec=3
+
+RuntimeDirectory=vedette-${runtime}
+RuntimeDirectoryMode=0750
+RuntimeDirectoryPreserve=restart
+UMask=0007
+InaccessiblePaths=-${configDirectory} -${STATE_DIRECTORY}
+PrivateNetwork=yes
+IPAddressDeny=any
+RestrictAddressFamilies=AF_UNIX
+ProtectSystem=strict
+ProtectHome=yes
+PrivateTmp=yes
+PrivateDevices=yes
+ProtectClock=yes
+CapabilityBoundingSet=
+SystemCallFilter=@system-service
+${SANDBOX}
+`;
+}
+
+/** @param program the path of `vedette`. */
+export const relayFiles = (program: string, hasLines: boolean, configDirectory: string) =>
+  RUNTIMES.flatMap((runtime) => {
+    const command = [program, 'engine-relay', runtime, ...(hasLines ? ['--journal'] : [])];
+    const base = `${UNIT_DIRECTORY}/vedette-${runtime}`;
+    return [
+      { path: `${base}.path`, text: pathText(runtime), secret: false },
+      { path: `${base}.service`, text: serviceText(runtime, command, configDirectory), secret: false },
+    ];
+  });
+
+const installedUnits = (): string[] => UNITS.filter((unit) => existsSync(`${UNIT_DIRECTORY}/${unit}`));
+
+/** Those that run start again, with their new program and flags. */
+export function restartRelays(): void {
+  const services = installedUnits().filter((unit) => unit.endsWith('.service'));
+  if (services.length > 0) run('systemctl', ['try-restart', ...services]);
+}
+
+export function enableRelays(): void {
+  const paths = installedUnits().filter((unit) => unit.endsWith('.path'));
+  if (paths.length > 0) run('systemctl', ['enable', '--now', '--quiet', ...paths]);
+}
+
+/** Returns the files that it has removed. */
+export function removeRelays(): string[] {
+  const units = installedUnits();
+  // A path unit comes before its service, which it would start again.
+  if (isSystemdRunning()) for (const unit of units) run('systemctl', ['disable', '--now', '--quiet', unit]);
+  const files = units.map((unit) => `${UNIT_DIRECTORY}/${unit}`);
+  for (const file of files) rmSync(file);
+  return files;
+}

@@ -1,0 +1,49 @@
+// What the agent learns about a container. These fields are all that leaves the parser of an engine's answers: no environment, no command,
+// no mounts. Times are those of the host's wall clock, and 0 for never.
+import type { Millis } from '../ids.ts';
+
+export const RUNTIMES = ['docker', 'podman'] as const;
+export type Runtime = (typeof RUNTIMES)[number];
+
+export type State = 'created' | 'running' | 'paused' | 'restarting' | 'exited';
+
+/** An entry in the list of all containers. */
+export interface Listed {
+  readonly id: string;
+  readonly state: State;
+  readonly exitCode: number;
+}
+
+export interface Container extends Listed {
+  readonly name: string;
+  readonly image: string;
+  /** Its project of Compose, or its stack of Swarm; '' if it has none. */
+  readonly project: string;
+  /** '' without a health check, and while it does not run. */
+  readonly health: '' | 'starting' | 'healthy' | 'unhealthy';
+  readonly restarts: number;
+  readonly createdMs: Millis;
+  readonly startedMs: Millis;
+  readonly finishedMs: Millis;
+  readonly cannotStart: boolean;
+  readonly isOomKilled: boolean;
+  /** True with `--rm`. */
+  readonly isAutoRemoved: boolean;
+  /** What its settings say that it is for. `attached` was made for a client that waits for it, and a `pod` is the kubelet's business. */
+  readonly use: 'service' | 'job' | 'attached' | 'pod' | 'unknown';
+  readonly isOfPodman: boolean;
+}
+
+export interface ContainerEvent {
+  readonly id: string;
+  readonly kind: 'attached' | 'started' | 'stopAsked' | 'outOfMemory' | 'died' | 'cleaned' | 'changed';
+  /** It has a fraction, so that two events of a container never have the same time. */
+  readonly atMs: Millis;
+  /** Only `died` has one. */
+  readonly exitCode: number;
+}
+
+export const isContainerId = (text: string): boolean => /^[0-9a-f]{64}$/.test(text);
+
+/** Swarm gives each attempt to run a task a new container, whose name ends with the task's id. */
+export const lastingName = (name: string): string => name.replace(/\.[0-9a-z]{25}$/, '');

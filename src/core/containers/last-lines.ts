@@ -1,0 +1,47 @@
+// The lines that the alert about a container gets: from its log, and what the engine says about its start or its health check.
+import { limits } from '../limits.ts';
+import { chooseLines } from '../log-lines/choose-lines.ts';
+import { type Line, plainLine } from '../log-lines/lines.ts';
+import { fieldOf, parseContainer, timeOf } from './docker-api.ts';
+
+const HEADER_BYTES = 8;
+
+/** Without a terminal, each piece has a header with its stream and its length. With one, the log is plain, and begins with a time. */
+function withoutHeaders(bytes: Uint8Array): string {
+  const decoder = new TextDecoder();
+  if ((bytes[0] ?? 0) > 3) return decoder.decode(bytes);
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  let text = '';
+  for (let at = 0; at + HEADER_BYTES <= bytes.length; ) {
+    const end = at + HEADER_BYTES + view.getUint32(at + 4);
+    text += decoder.decode(bytes.subarray(at + HEADER_BYTES, end), { stream: true });
+    at = end;
+  }
+  return text;
+}
+
+function parseLog(bytes: Uint8Array): Line[] {
+  const lines = withoutHeaders(bytes).split('\n');
+  return lines.slice(-limits.containers.logLines - 1).map((line) => {
+    const [time = ''] = line.split(' ', 1);
+    return { atMs: timeOf(time), text: line.slice(time.length + 1) };
+  });
+}
+
+/** @param inspected the engine's description of the container. @param log with a time in each line. @throws VedetteError UNAVAILABLE */
+export function lastLinesOf(inspected: unknown, log: Uint8Array): Line[] {
+  const { health, cannotStart, restarts, createdMs, startedMs, finishedMs } = parseContainer(inspected, false);
+  const checks = fieldOf(inspected, 'State', 'Health', 'Log');
+  const check: unknown = Array.isArray(checks) ? checks.at(-1) : undefined;
+  const said = (atMs: number, subject: string, text: unknown) =>
+    typeof text === 'string' ? [{ atMs, text: `${subject}: ${text.trim() || '(no output)'}` }] : [];
+  if (cannotStart)
+    return said(finishedMs || createdMs, 'cannot start', fieldOf(inspected, 'State', 'Error')).map(plainLine);
+  // A program may print before the engine notes its start. In a loop, the newest run may have printed nothing yet.
+  const fromMs = restarts > 0 ? 0 : startedMs - 1_000;
+  const lines = [
+    ...parseLog(log).filter(({ atMs, text }) => atMs >= fromMs && text.trim() !== ''),
+    ...(health === 'unhealthy' ? said(timeOf(fieldOf(check, 'End')), 'health check', fieldOf(check, 'Output')) : []),
+  ];
+  return chooseLines(lines.map((line) => ({ ...plainLine(line), isOfSystemd: false, isError: false })));
+}

@@ -1,0 +1,155 @@
+// Decides whether a container has a problem. Its state alone does not tell: `docker stop` and a crash may leave the same exit code. Events
+// do, and where they are lost, a code that a stop would leave counts as a stop.
+//
+// Invariant: a container has one problem at a time. A restart loop stays one, also between two runs and after the engine has given up.
+import type { Millis } from '../ids.ts';
+import { limits } from '../limits.ts';
+import type { Container, ContainerEvent } from './container.ts';
+
+/** What is known about a container beside its state. The agent saves it. */
+export interface History {
+  /** The time of the last event of each kind. */
+  readonly heard: Partial<Record<ContainerEvent['kind'], Millis>>;
+  /** The code in the last event `died`. The engine forgets it when it restarts the container. */
+  exitCode: number | null;
+  /** The run (`runOf`) whose end or pause is no news: it was before the first watch, or the host has rebooted. */
+  excused: string;
+  /** The run during which the engine went away. It may have stopped the container unheard. */
+  interrupted: string;
+  /** The last ones, oldest first. */
+  crashes: readonly { readonly atMs: Millis; readonly runMs: Millis; readonly reason: string }[];
+  /** The reason with which its restart loop began; null outside of one. */
+  loop: string | null;
+  isUnhealthy: boolean;
+}
+
+export interface Problem {
+  readonly kind: 'failed' | 'restarting' | 'unhealthy' | 'paused';
+  /** It stays the same while the problem lasts, because it is a label of the alert. */
+  readonly reason: string;
+}
+
+const { youngMs, loopCrashes, loopWithinMs, loopSpanMs, burstMs, plannedRunMs, stableMs } = limits.containers;
+/** The events and the engine's own times of one change may differ by this much. */
+const SKEW_MS: Millis = 2_000;
+/** A container that ends this long after a signal has not ended because of it. */
+const STOP_MS: Millis = 2 * 60_000;
+/** A container may be between two runs for this long. */
+const BETWEEN_MS: Millis = 10_000;
+/** 128 and the signal. */
+const KILLED = 137;
+const INTERRUPTED_OR_TERMINATED = [130, 143];
+/** Docker gives it to the containers that it has lost in its own crash. */
+const LOST = 255;
+
+export const newHistory = (): History => ({
+  heard: {},
+  exitCode: null,
+  excused: '',
+  interrupted: '',
+  crashes: [],
+  loop: null,
+  isUnhealthy: false,
+});
+
+export const runOf = ({ startedMs, cannotStart }: Container): string => `${startedMs} ${cannotStart}`;
+
+export function hear(history: History, { kind, atMs, exitCode }: ContainerEvent): void {
+  const { heard } = history;
+  // After a gap, the engine repeats events.
+  if (atMs <= (heard[kind] ?? 0)) return;
+  // Podman 4.3 has no event for `podman stop`. But that cleans up once more than a crash does.
+  if (kind === 'cleaned' && (heard.cleaned ?? 0) > (heard.died ?? atMs) && atMs - (heard.died ?? 0) < BETWEEN_MS)
+    heard.stopAsked = atMs;
+  if (kind === 'died') history.exitCode = exitCode;
+  heard[kind] = atMs;
+}
+
+/** True if whoever has started the container waits for it, and so gets its exit code. */
+export function isJob({ use, startedMs, createdMs }: Container, { heard }: History): boolean {
+  if (use !== 'attached' && use !== 'unknown') return use !== 'service';
+  const { attached = 0, started } = heard;
+  // `docker create` also prepares for a client, so only the events are certain.
+  if (started === undefined) return use === 'attached';
+  return attached > Math.max(createdMs, startedMs - STOP_MS) && attached < started + SKEW_MS;
+}
+
+const wasOutOfMemory = ({ isOomKilled, finishedMs }: Container, { heard }: History): boolean =>
+  isOomKilled || Math.abs((heard.outOfMemory ?? 0) - finishedMs) < SKEW_MS;
+
+function wasStopped(container: Container, history: History): boolean {
+  const { exitCode, startedMs, finishedMs, isOfPodman, isAutoRemoved } = container;
+  const { stopAsked = 0, died = 0 } = history.heard;
+  if (stopAsked > Math.max(startedMs, finishedMs - STOP_MS)) return true;
+  if (wasOutOfMemory(container, history)) return false;
+  const hasEvents = died >= Math.max(startedMs, finishedMs - SKEW_MS);
+  if (!hasEvents && history.interrupted === runOf(container)) return exitCode !== LOST;
+  if (INTERRUPTED_OR_TERMINATED.includes(exitCode)) return !hasEvents || isOfPodman;
+  return exitCode === KILLED && (!hasEvents || (isOfPodman && isAutoRemoved));
+}
+
+function reasonOf(container: Container, history: History, exitCode: number | null): string {
+  if (exitCode === null) return '';
+  if (exitCode !== 0 && wasOutOfMemory(container, history)) return 'out of memory';
+  return exitCode === KILLED ? `killed (exit code ${KILLED})` : `exit code ${exitCode}`;
+}
+
+/** The reason why the container is down against its owner's will; null if it is not. */
+export function failureOf(container: Container, history: History): string | null {
+  const { state, exitCode, startedMs, finishedMs, isAutoRemoved } = container;
+  if (history.excused === runOf(container) || isJob(container, history)) return null;
+  if (container.cannotStart) return 'it cannot start';
+  if (state !== 'exited' || exitCode === 0 || wasStopped(container, history)) return null;
+  return isAutoRemoved && finishedMs - startedMs < youngMs ? null : reasonOf(container, history, exitCode);
+}
+
+function addCrash(history: History, crash: History['crashes'][number]): void {
+  if (Math.abs(crash.atMs - (history.crashes.at(-1)?.atMs ?? 0)) < burstMs) return;
+  const recent = history.crashes.filter(({ atMs }) => Math.abs(crash.atMs - atMs) < loopWithinMs);
+  history.crashes = [...recent.slice(-loopSpanMs / burstMs), crash];
+  if (history.crashes.length >= loopCrashes && crash.atMs - (history.crashes[0]?.atMs ?? 0) >= loopSpanMs)
+    history.loop ??= crash.reason;
+}
+
+/** Call this with each new state of a container. */
+export function noteChange(before: Container, after: Container, history: History): void {
+  if (after.state === 'running') {
+    history.excused = '';
+    history.interrupted = '';
+  }
+  const count = after.restarts - before.restarts;
+  if (count <= 0) return;
+  const isBetweenRuns = after.finishedMs >= after.startedMs;
+  const runMs = isBetweenRuns ? after.finishedMs - after.startedMs : (after.finishedMs - before.startedMs) / count;
+  const exitCode = isBetweenRuns ? after.exitCode : history.exitCode;
+  if (exitCode !== 0 || runMs < plannedRunMs)
+    addCrash(history, { atMs: after.finishedMs, runMs, reason: reasonOf(after, history, exitCode) });
+}
+
+/** Also notes in `history` when a problem begins or ends by the passing of time. */
+export function judge(container: Container, history: History, nowMs: Millis): Problem | null {
+  const { state, health, startedMs, finishedMs } = container;
+  const failure = state === 'running' ? null : failureOf(container, history);
+  const downMs = state === 'exited' || state === 'restarting' ? nowMs - finishedMs : 0;
+  const isLeftDown = state === 'exited' && downMs > BETWEEN_MS;
+  // Somebody other than the engine may restart it, such as Swarm.
+  if (failure !== null && downMs > SKEW_MS)
+    addCrash(history, { atMs: finishedMs, runMs: finishedMs - startedMs, reason: failure });
+  // Docker waits so long only after many crashes, which may have been before the first watch.
+  if (state === 'restarting' && downMs >= loopSpanMs) history.loop ??= reasonOf(container, history, container.exitCode);
+  if (history.loop !== null) {
+    const neededMs = Math.max(stableMs, ...history.crashes.slice(-2).map(({ runMs }) => 2 * runMs));
+    const isUp = state === 'running' || state === 'paused';
+    const isOver = isUp ? nowMs - startedMs > neededMs : failure === null && isLeftDown;
+    if (!isOver) return { kind: 'restarting', reason: history.loop };
+    history.loop = null;
+    history.crashes = [];
+  }
+  // A restart is no cure until a check has passed.
+  if (health !== 'starting' && (state === 'running' || isLeftDown)) history.isUnhealthy = health === 'unhealthy';
+  if (failure !== null) return { kind: 'failed', reason: failure };
+  if (state === 'paused' && history.excused !== runOf(container)) return { kind: 'paused', reason: '' };
+  return state === 'running' && history.isUnhealthy && !isJob(container, history)
+    ? { kind: 'unhealthy', reason: '' }
+    : null;
+}
