@@ -41,6 +41,8 @@ export const QUERIES: readonly string[] = [
   'ended',
   'timestamp(temperature)',
   'timestamp(temperature offset 1m)',
+  'temperature > temperature offset 5m * 1.01',
+  'temperature - temperature @ start() / 2',
   ...COUNTER_FUNCTIONS.flatMap((fn) => ['1m', '5m', '13m'].map((range) => `${fn}(requests_total[${range}])`)),
   ...OVER_TIME.flatMap((fn) => ['1m', '10m'].map((range) => `${fn}_over_time(temperature[${range}])`)),
   ...['changes', 'deriv', 'idelta'].map((fn) => `${fn}(temperature[5m])`),

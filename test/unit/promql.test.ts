@@ -24,6 +24,7 @@ import { hostMetrics } from '../../src/core/host-metrics.ts';
 import { promqlName } from '../../src/core/prometheus/names.ts';
 import { formatPromql } from '../../src/core/promql/format.ts';
 import { parsePromql } from '../../src/core/promql/parse.ts';
+import type { Expr } from '../../src/core/promql/syntax.ts';
 import { finish } from '../../src/core/work.ts';
 import { runPromqlScript } from '../support/promql-script.ts';
 import { createPromqlStore } from '../support/promql-store.ts';
@@ -64,6 +65,26 @@ test('a formatted query means the same', () => {
   for (const [written, expected] of table) {
     assert.is(formatPromql(parsePromql(written)), expected);
     assert.is(formatPromql(parsePromql(expected)), expected);
+  }
+});
+
+test('`offset` and `@` change the order of no operators', () => {
+  const shape = (expr: Expr): string => {
+    if (expr.type === 'binary') return `(${shape(expr.left)} ${expr.op} ${shape(expr.right)})`;
+    return expr.type === 'unary' ? `(-${shape(expr.expr)})` : 'x';
+  };
+  const operators = ['or', 'and', 'unless', '>', '+', '-', '*', 'atan2', '^'];
+  const queries = operators.flatMap((first) =>
+    operators.flatMap((second) => [
+      `a ${first} b§ ${second} c`,
+      `-a§ ${first} -b§ ${second} c§`,
+      `a or b ${first} c§ ${second} d§ * e`,
+    ]),
+  );
+  for (const query of queries) {
+    const plain = shape(parsePromql(query.replaceAll('§', '')));
+    for (const suffix of [' offset 1d', ' @ 5', ' @ end() offset -1m'])
+      assert.is(shape(parsePromql(query.replaceAll('§', suffix))), plain, query.replaceAll('§', suffix));
   }
 });
 

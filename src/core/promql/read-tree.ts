@@ -189,7 +189,7 @@ export function createReader(text: string, times: QueryTimes) {
       };
       return { type: 'unary', op: sign, expr: power, ...place };
     }
-    return { type: 'binary', op, left, right, bool, matching, ...place };
+    return inOrder({ type: 'binary', op, left, right, bool, matching, ...place });
   }
 
   function* readAll(body: Node | null): Work<Expr[]> {
@@ -302,6 +302,21 @@ function withLast(expr: Expr, apply: (last: Expr) => Expr): Expr {
   if (expr.type === 'binary') return { ...expr, right: withLast(expr.right, apply) };
   if (expr.type === 'unary') return { ...expr, expr: withLast(expr.expr, apply) };
   return apply(expr);
+}
+
+/** From the loosest to the tightest. A sign binds like `*`. */
+const PRECEDENCE = [['or'], ['and', 'unless'], [...COMPARISONS], ['+', '-'], ['*', '/', '%', 'atan2'], ['^']];
+const rankOf = (op: string): number => PRECEDENCE.findIndex((ops) => ops.includes(op));
+
+/** For the same reason, it reads `a + b offset 5m * 2` as `(a + b offset 5m) * 2`. This moves the operator to the operand that it binds. */
+function inOrder(expr: Binary): Expr {
+  const { left, op, to } = expr;
+  const after = (operand: Expr) => inOrder({ ...expr, left: operand, from: operand.from });
+  if (left.type === 'unary' && op === '^') return { ...left, expr: after(left.expr), to };
+  // Only `^` groups to the right.
+  if (left.type === 'binary' && (op === '^' || rankOf(left.op) < rankOf(op)))
+    return { ...left, right: after(left.right), to };
+  return expr;
 }
 
 const PARAMETRIC: ReadonlySet<string> = new Set([
