@@ -238,6 +238,19 @@ test('alerts end if their Pushgateway group is deleted, but not if a few scrapes
   assert.equal(await news(11 * MINUTE), ends);
 });
 
+test('the alert of a pushed group stays while its Pushgateway is down', async () => {
+  const { keepOnly, load, add, news } = await scrapedBroker();
+  await keepOnly();
+  await load('Failed', { expr: 'failed > 0' });
+  const gateway = add('gateway', 'pushgateway', {});
+  const group = add('db', 'backup', { failed: 1 }, { hasUp: false });
+  assert.equal(await news(2 * MINUTE), ['Failed db firing']);
+  gateway.state = group.state = 'fails';
+  assert.equal(await news(70 * MINUTE), []);
+  gateway.state = 'works';
+  assert.equal(await news(7 * MINUTE), ['Failed db ended']);
+});
+
 test('alerts end after a single push, a federated result of a rule, and a stale marker of long ago', async () => {
   const { keepOnly, load, add, news } = await scrapedBroker();
   await keepOnly();

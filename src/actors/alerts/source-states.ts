@@ -10,7 +10,7 @@ import type { Labels } from '../../core/promql/samples.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import type { HostList } from './host-list.ts';
 import { goingOn, hasAgent, isReporting } from './silent-jobs.ts';
-import { jobTracksOf, type Scope, type Source, type TrackPorts, upTracksOf } from './source-tracks.ts';
+import { failedAt, jobTracksOf, type Scope, type Source, type TrackPorts, upTracksOf } from './source-tracks.ts';
 
 export interface SourceStates {
   /** Long enough to show the rhythm of every source. */
@@ -21,7 +21,7 @@ export interface SourceStates {
   witnessesOf(source: Labels): Promise<readonly Track[] | 'gone'>;
   /**
    * The time after which a source without `up` seems to have stopped on purpose; infinite if nothing suggests that. A failed scrape of a
-   * Pushgateway leaves the same stale markers as a deleted group, and a single report may be the first of an hourly job.
+   * Pushgateway leaves the same stale markers as a deleted group, so it has not stopped while that is down. A single report may be the first of an hourly job.
    * @param own the track of the series that the rule reads. @throws VedetteError
    */
   stoppedAfterMs(source: Source, own: Track | undefined, lookbackMs: Millis): Promise<Millis>;
@@ -73,6 +73,7 @@ export function createSourceStates(
   const youngest = once(() => goingOn(list.hosts().values(), ports.clock.now()));
   const ups = once(() => upTracksOf(ports, scope).then(byInstance));
   const parts = new Map<number, Promise<Map<string, Track[]>>>();
+  const failures = new Map<Millis, Promise<Labels[]>>();
 
   async function jobTracks(instance: string): Promise<Track[] | undefined> {
     const part = Math.floor(instances.indexOf(instance) / instancesMax);
@@ -106,6 +107,10 @@ export function createSourceStates(
       const host = hostOf(labels);
       if (isOfAgent(labels, host) || ofSource(labels, host, (await ups()).get(instanceOf(labels))).length > 0)
         return NEVER;
+      const ended = jobsOf(labels).find(({ state }) => state === 'ended');
+      if (ended !== undefined)
+        source.failedWith ??= await cached(failures, ended.sinceMs, () => failedAt(ports, ended.sinceMs));
+      if (source.failedWith?.some((target) => jobsOf(target).some(({ isDown }) => isDown))) return NEVER;
       if (own?.isEnded === true) return LOOKBACK_MS;
       if (host !== undefined) {
         const jobs = labels['job'] === undefined ? host.jobs : jobsOf(labels);

@@ -46,6 +46,8 @@ export interface Source {
   readonly intervalMaxMs: Millis;
   /** True if the list of hosts last said that its job has ended. The source may leave that list while its alert still waits. */
   hasEnded?: boolean;
+  /** The targets whose scrapes began to fail when it ended. */
+  failedWith?: readonly Labels[];
 }
 
 const SOURCE_LABELS = ['instance', 'job', 'port'];
@@ -183,6 +185,14 @@ export function upTracksOf(ports: TrackPorts, scope: Scope): Promise<Track[]> {
   const ups = selectorText([{ label: '__name__', op: '=~', value: UPS }], scope);
   const sign = `2 * (min by (${groupText([])}) (${ups}) > bool 0) - 1`;
   return queryTracks(ports, `(${sign}) * max by (${groupText([])}) (timestamp(${ups}))`, scope);
+}
+
+/** The targets whose first failed scrape was within a second of this time. The stale markers of such a scrape have its time. */
+export async function failedAt(ports: TrackPorts, atMs: Millis): Promise<Labels[]> {
+  const endMs = Math.ceil(atMs) + 1_000;
+  const text = 'up == 0 and up offset 2s == 1';
+  const { value } = await ports.promql.query(text, { startMs: endMs, endMs, stepMs: 0 }, { isRule: true });
+  return resultSeries(value).map(({ labels }) => labels);
 }
 
 /** The tracks of all series of each job. Use it only for named instances. */

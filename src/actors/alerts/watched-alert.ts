@@ -83,7 +83,12 @@ export function settleTimes(alert: WatchedAlert, clock: Clock, intervalMs: Milli
  * An end without a value is no recovery, and its text must say so. An end keeps the recorded text, so this change goes before it.
  * `endText` does the same for a rule with `metric`.
  */
-export function notesOfEnd({ doubt }: WatchedAlert, end: Alert, before: AgreedAlert | undefined, rule: Rule | undefined): Alert[] {
+export function notesOfEnd(
+  { doubt }: WatchedAlert,
+  end: Alert,
+  before: AgreedAlert | undefined,
+  rule: Rule | undefined,
+): Alert[] {
   if (end.state !== 'ended' || before === undefined || doubt.lost.size === 0) return [];
   if (!rule?.promql || builtInRules.has(rule.name)) return [];
   const text = `${end.text} (no data: ${[...doubt.lost].join(', ')} is no longer reported)`;
