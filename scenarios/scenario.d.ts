@@ -406,6 +406,8 @@ export interface Scenario {
     readonly 'retention-bytes'?: number;
     /** The free space on the disk of each broker */
     readonly 'free-bytes'?: number;
+    /** The brokers send their rows on to a system that refuses so many requests */
+    readonly 'remote-write-refusals'?: number;
     /** History files of shard 0 that every broker has lost */
     readonly 'lost-files'?: number;
     /** Each replica takes a snapshot after this many bytes of entries, and keeps no more of its log than it must */

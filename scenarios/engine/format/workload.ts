@@ -55,6 +55,12 @@ export const simulation = record({
     null as number | null,
     'The free space on the disk of each broker',
   ),
+  refusals: field(
+    'remote-write-refusals',
+    orNull(whole(0, 2 ** 30)),
+    null as number | null,
+    'The brokers send their rows on to a system that refuses so many requests',
+  ),
   lostFiles: field('lost-files', whole(0, 100), 0, 'History files of shard 0 that every broker has lost'),
   logBytes: field(
     'log-bytes',

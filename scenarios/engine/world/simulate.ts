@@ -24,6 +24,14 @@ export function checkSimulated(scenario: Scenario, file: string): void {
     );
 }
 
+function refusingTarget(refusals: number): NonNullable<WorldOptions['remoteWrite']> {
+  let requests = 0;
+  return {
+    name: 'https://example.com/write',
+    send: () => (++requests > refusals ? Promise.resolve() : Promise.reject(invalidArgument('body', 'HTTP 400'))),
+  };
+}
+
 /** Runs a scenario in simulated time: the same program, file and seed give the same report. */
 export async function simulate(
   scenario: Scenario,
@@ -31,7 +39,7 @@ export async function simulate(
     Pick<WorldOptions, 'aroundHistory' | 'onStart'> & { readonly recorder?: Recorder | undefined } = {},
 ): Promise<Report> {
   const { cluster, seed, steps, expect } = scenario;
-  const { startMs, heartbeatMs, retentionMs, logBytes, freeBytes, lostFiles } = scenario.simulation;
+  const { startMs, heartbeatMs, retentionMs, logBytes, freeBytes, lostFiles, refusals } = scenario.simulation;
   const added = steps.filter((step) => step.fault === 'membership' && step.kind === 'add');
   const webhooks: Webhooks = new Map();
   const world = createWorld({
@@ -50,6 +58,7 @@ export async function simulate(
     retentionBytes: scenario.simulation.retentionBytes ?? undefined,
     ...(freeBytes === null ? {} : { freeBytes }),
     ...(logBytes === null ? {} : { snapshots: { everyBytes: logBytes, tailBytesMin: 0, tailBytesMax: logBytes } }),
+    ...(refusals === null ? {} : { remoteWrite: refusingTarget(refusals) }),
     redis: cluster.storage === 'redis',
     // Some alerts are about the brokers' own metrics.
     ownRows: expect.some((one) => one.expect === 'alert-once' || one.expect === 'only-alerts'),

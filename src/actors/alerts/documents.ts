@@ -57,6 +57,7 @@ const FORMAT_OF_RULE: ReadonlyMap<string, Feature> = new Map<string, Feature>([
   ['history-missing', 'built-in-alerts'],
   ['history-removed-early', 'release-0.4'],
   ['oom-kill', 'built-in-alerts'],
+  ['remote-write-failing', 'release-0.4'],
   ['rule-blind', 'release-0.4'],
   ['rule-failing', 'built-in-alerts'],
   ['samples-dropped', 'release-0.4'],

@@ -254,6 +254,12 @@ function remoteWriteMetrics(broker: Broker): readonly Metric[] {
       'Age of the oldest log entry that is not sent yet.',
       figures.lagMs / 1000,
     ],
+    [
+      'vedette_remote_write_failing',
+      'gauge',
+      '1 while requests fail, and for a minute after one was refused.',
+      Number(figures.isFailing),
+    ],
   ];
 }
 

@@ -36,6 +36,8 @@ export interface RemoteWriteFigures {
   readonly rowsSent: number;
   /** The age of the oldest log entry that is not sent yet; 0 if all are. */
   readonly lagMs: number;
+  /** True while requests fail, and for a minute after one was refused. */
+  readonly isFailing: boolean;
 }
 
 export interface RemoteWrite {
@@ -44,6 +46,7 @@ export interface RemoteWrite {
 }
 
 const REPORT_EVERY_MS = 1_000;
+const FAILING_MS: Millis = 60_000;
 
 export function createRemoteWrite({ target, state, change, ...ports }: RemoteWritePorts): RemoteWrite {
   const { directory, clock, warn } = ports;
@@ -70,12 +73,14 @@ export function createRemoteWrite({ target, state, change, ...ports }: RemoteWri
 
   /** The receiver's last request to wait. It holds for all shards. */
   let pause: { readonly until: Millis; readonly error: VedetteError } | null = null;
+  let failedAt = Number.NEGATIVE_INFINITY;
 
   async function send(body: Uint8Array): Promise<void> {
     if (pause !== null && clock.monotonic() < pause.until) throw pause.error;
     try {
       await target.send(body);
     } catch (error) {
+      failedAt = clock.monotonic();
       if (error instanceof VedetteError && error.retryAfterMs !== undefined) {
         const until = clock.monotonic() + Math.min(error.retryAfterMs, limits.remoteWrite.retryAfterMaxMs);
         if (until > (pause?.until ?? 0)) pause = { until, error };
@@ -113,7 +118,11 @@ export function createRemoteWrite({ target, state, change, ...ports }: RemoteWri
   });
 
   return {
-    figures: () => ({ rowsSent: writers.rows(), lagMs: writers.lagMs() }),
+    figures: () => ({
+      rowsSent: writers.rows(),
+      lagMs: writers.lagMs(),
+      isFailing: reportedProblem !== '' || clock.monotonic() - failedAt < FAILING_MS,
+    }),
     stop() {
       reportTimer.cancel();
       writers.stop();

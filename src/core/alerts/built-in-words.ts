@@ -58,6 +58,7 @@ const WORDS: Readonly<Record<string, string>> = {
   'more-rows': "Rows arrive at more than {n} times the last hour's highest rate",
   'more-queries': "Queries arrive at more than {n} times the last hour's highest rate",
   'redis-away': "The brokers' Redis accepts no rows",
+  'remote-write-failing': 'The system of --remote-write fails, or keeps refusing samples',
   'redis-full': "The brokers' Redis uses more than {share} of its memory",
   'too-many-series': 'A broker refuses samples because of a limit on series',
   'history-fills-disk': 'The history of a broker will fill its disk within {n} days',

@@ -276,6 +276,18 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     message: 'Redis does not accept rows',
     why: 'It is down, refuses commands or is too slow. The brokers keep the rows, and write them when it is back.',
   },
+  'remote-write-failing': {
+    metric: 'vedette_remote_write_failing',
+    hosts: OWN,
+    together: true,
+    fn: 'max',
+    window: '1m',
+    threshold: 0.5,
+    // After an election, a request may be refused once, because it repeats rows.
+    for: '5m',
+    message: 'The system of --remote-write does not accept samples',
+    why: "It is down, or refuses them. Samples that it refuses as invalid are not sent again. The brokers' logs have its answer.",
+  },
   'redis-full': {
     metric: 'vedette_storage_memory_ratio',
     hosts: OWN,
