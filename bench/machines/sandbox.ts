@@ -3,7 +3,7 @@
 //   this process ──stdin──▶ keeper ─▶ unshare ─▶ process 1 of the namespaces ─▶ the script
 //
 // Invariants
-//   1. The network has only a loopback. Mounts are private, and /run is empty.
+//   1. The network has only a loopback, or is that of another sandbox. Mounts are private, and /run is empty.
 //   2. The script writes only to its directory, and makes control groups only below its own folders.
 //   3. Process 1 ends when its stdin closes, so also when this process gets SIGKILL. The kernel then ends all processes inside, and the keeper
 //      removes the directory and the control groups. It has its own session, so a signal to our process group misses it.
@@ -34,6 +34,8 @@ export interface SandboxOptions {
   readonly hierarchies?: readonly string[];
   /** If true, the script sees its folders as the roots of the hierarchies. */
   readonly hidesOtherGroups?: boolean;
+  /** Another sandbox, whose network it shares. */
+  readonly networkOf?: Pick<Sandbox, 'pid'> | undefined;
 }
 
 export const GROUPS = '/sys/fs/cgroup';
@@ -110,8 +112,10 @@ export async function openSandbox(options: SandboxOptions): Promise<Sandbox> {
   const directory = ownDirectory(tmpdir());
   const name = basename(directory);
   const groups = (options.hierarchies ?? []).map((path) => join(path, name));
-  const namespaces = ['--net', '--mount', '--pid', '--uts', '--ipc', ...(options.hidesOtherGroups ? ['--cgroup'] : [])];
-  const unshare = ['unshare', ...namespaces, '--propagation=private', '--fork', '--kill-child'];
+  const namespaces = ['--mount', '--pid', '--uts', '--ipc', ...(options.hidesOtherGroups ? ['--cgroup'] : [])];
+  const { networkOf } = options;
+  const network = networkOf ? ['nsenter', `--target=${networkOf.pid}`, '--net', 'unshare'] : ['unshare', '--net'];
+  const unshare = [...network, ...namespaces, '--propagation=private', '--fork', '--kill-child'];
   const command = [...unshare, 'bash', '-ec', FIRST_PROCESS, options.script, ...(options.args ?? [])];
   const keeper = spawn('bash', ['-c', KEEPER, 'keeper', directory, ...groups, '--', ...command], {
     stdio: ['pipe', 'pipe', 'pipe', 'pipe'],

@@ -14,6 +14,10 @@ export interface SystemdOptions {
   readonly packages?: readonly string[];
   /** Files, directories or sockets of this host, by their paths in the machine. They are read-only, but a socket takes connections. */
   readonly shared?: Readonly<Record<string, string>>;
+  /** Units of the packages that must not start. */
+  readonly masked?: readonly string[];
+  /** Another machine, such as a Docker engine, whose addresses and ports it shares. */
+  readonly networkOf?: Pick<Sandbox, 'pid'> | undefined;
 }
 
 export interface SystemdMachine extends Commands, Pick<Sandbox, 'pid' | 'stop'> {
@@ -56,11 +60,12 @@ function findSystemd({ name }: Sandbox): string | undefined {
 
 /** Resolves when systemd has started its units. */
 export async function bootSystemd(options: SystemdOptions = {}): Promise<SystemdMachine> {
-  const { hostname = 'machine', packages = [], shared = {} } = options;
+  const { hostname = 'machine', packages = [], shared = {}, masked = [], networkOf } = options;
   const binds = Object.entries(shared).map(([inside, outside]) => `--bind-ro=${outside}:${inside}`);
   const sandbox = await openSandbox({
     script: BOOT,
-    args: [await debianRoot(packages), hostname, ...binds],
+    args: [await debianRoot(packages), hostname, ...binds, ...masked.map((unit) => `systemd.mask=${unit}`)],
+    networkOf,
     hierarchies: mountedHierarchies(['.', 'systemd', 'unified']),
   });
   let systemd: string | undefined;

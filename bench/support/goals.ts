@@ -31,6 +31,7 @@ const GOALS: Readonly<Record<string, readonly string[]>> = {
   programs: ["programs cost at most 0.5 % of a core, and add up to the host's CPU time within 3 %"],
   explain: ['one host within 100 ms; with --faults, an Avg@5 of 0.98'],
   culprits: ['the culprit is among the first three in 90 % of the faults; at most 5 % of quiet ranges name something'],
+  outages: ['95 % are told, each in one message, with a median under a minute, and no false alarm'],
 };
 
 export function printGoals(name: string): void {

@@ -29,7 +29,8 @@ const BENCHES: Readonly<Record<string, string>> = {
   programs: 'cost and accuracy of the record of programs, with 500 processes',
   idle: 'memory and processor time of a small server, and of the command line',
   culprits: 'whether Explain names real faults, and nothing on a quiet host',
-  // This one is last, because it fails without root, and a failure stops the run.
+  // These are last, because they fail without root, and a failure stops the run.
+  outages: 'which outages of real servers are told, how soon, and in how many messages',
   'weak-network': 'live rows over a network that loses packets',
 };
 
@@ -82,6 +83,9 @@ const CULPRIT_FLAGS: Flags = {
   trials: { value: 'N', help: 'culprits: faults (default 20)' },
   quiet: { value: 'N', help: 'culprits: ranges without a fault (default 20)' },
 };
+const OUTAGE_FLAGS: Flags = {
+  cases: { value: 'PATTERN', help: 'outages: only the cases whose names fit this regular expression' },
+};
 /** Flags that only some benchmarks take. */
 const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   agents: { shards: CLUSTER_FLAGS.shards, ...AGENT_FLAGS },
@@ -95,13 +99,21 @@ const OWN_FLAGS: Readonly<Record<string, Flags>> = {
     ...{ hours: EXPORTER_FLAGS.hours, port: EXPORTER_FLAGS.port, ...DAY_FLAGS },
   },
   culprits: CULPRIT_FLAGS,
+  outages: OUTAGE_FLAGS,
   query: CLUSTER_FLAGS,
   explain: { hosts: CLUSTER_FLAGS.hosts, metrics: CLUSTER_FLAGS.metrics, ...EXPLAIN_FLAGS },
   history: CLUSTER_FLAGS,
   push: { ...CLUSTER_FLAGS, ...PUSH_FLAGS },
 };
 const NUMBER_FLAGS: Flags = { ...CLUSTER_FLAGS, ...INGEST_FLAGS, ...PUSH_FLAGS, ...EXPORTER_FLAGS, ...CULPRIT_FLAGS };
-const SOME_FLAGS: Flags = { ...NUMBER_FLAGS, ...AGENT_FLAGS, ...OVERLOAD_FLAGS, ...EXPLAIN_FLAGS, ...DAY_FLAGS };
+const SOME_FLAGS: Flags = {
+  ...NUMBER_FLAGS,
+  ...AGENT_FLAGS,
+  ...OVERLOAD_FLAGS,
+  ...EXPLAIN_FLAGS,
+  ...DAY_FLAGS,
+  ...OUTAGE_FLAGS,
+};
 
 export const benchCommand: Command = {
   name: 'bench',

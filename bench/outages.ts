@@ -1,0 +1,56 @@
+// Whether vedette tells of outages on real servers with no rule from its user, and stays quiet about harmless events. All cases run at the
+// same time, in namespaces. outages/cases has them.
+//
+//   sudo vedette bench outages [--cases=PATTERN] [--seconds=300] [--json]
+import { spawnSync } from 'node:child_process';
+import { benchFlags } from './flags.ts';
+import type { Host } from './outages/case.ts';
+import { HOSTS } from './outages/cases/all.ts';
+import { runOutages, WATCHED_SECONDS } from './outages/run.ts';
+import { tableOf } from './outages/table.ts';
+import { createReport } from './support/figures.ts';
+
+/** The programs of this host, with their Debian packages. The servers come with the files of the machines. */
+const FOR_MACHINES = { debootstrap: 'debootstrap', 'systemd-nspawn': 'systemd-container', ip: 'iproute2' };
+const FOR_DOCKER = { dockerd: 'docker.io', busybox: 'busybox-static', curl: 'curl' };
+/** The slowest proofs need three restarts of 25 seconds each. */
+const SECONDS_MIN = 100;
+
+function chooseHosts(pattern: string): Host[] {
+  const wanted = new RegExp(pattern);
+  const hosts = HOSTS.map((host) => ({ ...host, cases: host.cases.filter(({ name }) => wanted.test(name)) }));
+  if (hosts.some(({ cases }) => cases.length > 0)) return hosts.filter(({ cases }) => cases.length > 0);
+  const names = HOSTS.flatMap(({ cases }) => cases.map(({ name }) => name));
+  throw new Error(`--cases ${pattern} fits no case; there are ${names.join(', ')}`);
+}
+
+function isMissing(program: string): boolean {
+  const path = process.env[`VEDETTE_${program.toUpperCase().replace('-', '_')}`] ?? program;
+  return spawnSync('sh', ['-c', 'PATH=$PATH:/usr/sbin:/sbin command -v "$0"', path]).status !== 0;
+}
+
+function checkNeeds(hosts: readonly Host[]): void {
+  if (process.getuid?.() !== 0) throw new Error('it needs root to create namespaces. Run it again with sudo');
+  const needs = { ...FOR_MACHINES, ...(hosts.some(({ hasDocker }) => hasDocker) ? FOR_DOCKER : {}) };
+  const missing = Object.entries(needs).filter(([program]) => isMissing(program));
+  if (missing.length === 0) return;
+  const programs = missing.map(([program]) => program).join(', ');
+  throw new Error(`it needs ${programs}. On Debian: apt-get install ${missing.map(([, name]) => name).join(' ')}`);
+}
+
+try {
+  const flags = benchFlags('outages', { seconds: WATCHED_SECONDS, cases: '' });
+  if (flags.seconds < SECONDS_MIN) throw new Error(`--seconds must be at least ${SECONDS_MIN}, not ${flags.seconds}`);
+  const hosts = chooseHosts(flags.cases);
+  checkNeeds(hosts);
+  const report = createReport('outages', flags);
+  const progress = (text: string) => process.stderr.write(`  ${process.uptime().toFixed(0).padStart(4)} s  ${text}\n`);
+  const outcome = await runOutages(hosts, flags, progress);
+  if (flags.json) for (const [name, value] of Object.entries(outcome)) report.row(name, '', value);
+  else process.stdout.write(`\n${tableOf(outcome)}`);
+  report.end();
+  process.exit(outcome.errors.length > 0 ? 1 : 0);
+} catch (error) {
+  process.stderr.write(`vedette bench outages: ${(error as Error).message}\n`);
+  process.exit(1);
+}

@@ -1,0 +1,26 @@
+// The hosts of the benchmark, with their cases.
+import type { Host } from '../case.ts';
+import { containers } from './containers.ts';
+import { disks } from './disks.ts';
+import { doomed, patched } from './hosts.ts';
+import { mariadb } from './mariadb.ts';
+import { nginx } from './nginx.ts';
+import { postgresql } from './postgresql.ts';
+import { programs } from './programs.ts';
+import { redis } from './redis.ts';
+import { sites } from './sites.ts';
+import { units } from './units.ts';
+
+export const HOSTS: readonly Host[] = [
+  postgresql,
+  mariadb,
+  redis,
+  nginx,
+  containers,
+  units,
+  programs,
+  disks,
+  sites,
+  doomed,
+  patched,
+];

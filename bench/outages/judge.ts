@@ -1,0 +1,133 @@
+// Decides which outage each message is about. It reads the labels of alerts, and knows no rule.
+import { median } from '../flags.ts';
+import type { Names, Question } from './case.ts';
+import { EVERYTHING, type Message, type SentAlert } from './messages.ts';
+import type { Trial } from './proof.ts';
+
+export interface Announcement {
+  /** Since the cause began. */
+  readonly seconds: number;
+  readonly alerts: readonly Pick<SentAlert, 'rule' | 'text' | 'labels'>[];
+}
+
+export interface OutageVerdict {
+  readonly name: string;
+  readonly kind: Question;
+  readonly proof: string;
+  /** The messages with a new alert about it. It was told if there is one. */
+  readonly messages: readonly Announcement[];
+  /** True if all its alerts had ended while it lasted. */
+  readonly isCalledResolved: boolean;
+}
+
+export interface StrayAlert extends Pick<SentAlert, 'rule' | 'host' | 'text' | 'labels'> {
+  /** The harmless event that it names, or the outage that had not begun. */
+  readonly about: string | null;
+}
+
+export interface Verdict {
+  readonly outages: readonly OutageVerdict[];
+  readonly harmless: readonly string[];
+  readonly falseAlarms: readonly StrayAlert[];
+  /** True alerts about the machine that all hosts share. */
+  readonly aboutMachine: readonly StrayAlert[];
+  /** The cases without a proof. They count nowhere else. */
+  readonly errors: readonly { readonly name: string; readonly error: string }[];
+  readonly toldShare: number;
+  readonly medianSeconds: number;
+}
+
+/** The labels that can hold each sort of name. `job="nginx"` names no program. */
+const LABELS: Readonly<Record<Exclude<keyof Names, 'host'>, RegExp>> = {
+  port: /(?:^|[._])port$/,
+  unit: /unit/,
+  container: /container|^name$/,
+  program: /program|process/,
+  mount: /mount/,
+  check: /^check$/,
+};
+
+/** An alert about several series has their values with commas between them. */
+function isNamed(names: Names, { host, labels }: SentAlert): boolean {
+  const isIn = (sort: keyof typeof LABELS, values: string) =>
+    values.split(/, ?/).some((value) => names[sort]?.includes(value));
+  return (
+    (names.host?.includes(host) ?? false) ||
+    Object.entries(labels).some(([label, values]) =>
+      (Object.keys(LABELS) as (keyof typeof LABELS)[]).some((sort) => LABELS[sort].test(label) && isIn(sort, values)),
+    )
+  );
+}
+
+const keyOf = ({ id, firedMs }: SentAlert): string => `${id} ${firedMs}`;
+const isNews = ({ state, occasion }: SentAlert): boolean => state === 'firing' && occasion === null;
+const isAbout = (trial: Trial, alert: SentAlert, atMs: number): boolean =>
+  atMs >= trial.beganMs && isNamed(trial.case.names, alert);
+
+/** The messages to its own receiver count, and those to the common one for alerts that its own never got. */
+function judgeOutage(trial: Trial, kind: Question, all: readonly Message[], watchedMs: number): OutageVerdict {
+  const { name } = trial.case;
+  const inTime = all.filter(({ atMs }) => atMs <= trial.beganMs + watchedMs);
+  const ownKeys = new Set(all.flatMap(({ receiver, alerts }) => (receiver === name ? alerts.map(keyOf) : [])));
+  const isLastFiring = new Map<string, boolean>();
+  const messages: Announcement[] = [];
+  for (const { receiver, atMs, alerts } of inTime) {
+    const counts = (alert: SentAlert) => receiver === (ownKeys.has(keyOf(alert)) ? name : EVERYTHING);
+    const own = alerts.filter((alert) => counts(alert) && isAbout(trial, alert, atMs));
+    const news = own.filter((alert) => isNews(alert) && !isLastFiring.has(keyOf(alert)));
+    for (const alert of own) isLastFiring.set(keyOf(alert), alert.state === 'firing');
+    if (news.length === 0) continue;
+    messages.push({
+      seconds: Math.round((atMs - trial.beganMs) / 1000),
+      alerts: news.map(({ rule, text, labels }) => ({ rule, text, labels })),
+    });
+  }
+  const isCalledResolved = messages.length > 0 && ![...isLastFiring.values()].includes(true);
+  return { name, kind, proof: trial.proof, messages, isCalledResolved };
+}
+
+/** The first announcement of each alert that belongs to no outage. */
+function strayAlerts(trials: readonly Trial[], messages: readonly Message[]): SentAlert[] {
+  const outages = trials.filter((trial) => trial.case.kind !== 'harmless' || trial.error !== undefined);
+  const first = new Map<string, { alert: SentAlert; atMs: number }>();
+  for (const { atMs, alerts } of messages)
+    for (const alert of alerts) if (isNews(alert) && !first.has(keyOf(alert))) first.set(keyOf(alert), { alert, atMs });
+  return [...first.values()].flatMap(({ alert, atMs }) =>
+    outages.some((trial) => isAbout(trial, alert, atMs)) ? [] : alert,
+  );
+}
+
+/** @param watchedMs A later message does not tell an outage. */
+export function judge(
+  trials: readonly Trial[],
+  messages: readonly Message[],
+  watchedMs: number,
+  isTrueOfMachine: (rule: string, atMs: number) => boolean,
+): Verdict {
+  const proved = trials.filter(({ error }) => error === undefined);
+  // An alert about the busy machine must not pass for the message about a dead host.
+  const aboutHosts = messages.map((message) => ({
+    ...message,
+    alerts: message.alerts.filter(({ rule, firedMs }) => !isTrueOfMachine(rule, firedMs)),
+  }));
+  const outages = proved.flatMap((trial) =>
+    trial.case.kind === 'harmless' ? [] : judgeOutage(trial, trial.case.kind, aboutHosts, watchedMs),
+  );
+  const falseAlarms: StrayAlert[] = [];
+  const aboutMachine: StrayAlert[] = [];
+  for (const alert of strayAlerts(trials, messages)) {
+    const { rule, host, text, labels } = alert;
+    const about = trials.find((trial) => isNamed(trial.case.names, alert))?.case.name ?? null;
+    (isTrueOfMachine(rule, alert.firedMs) ? aboutMachine : falseAlarms).push({ rule, host, text, labels, about });
+  }
+  const times = outages.flatMap(({ messages: [first] }) => first?.seconds ?? []);
+  return {
+    outages,
+    harmless: proved.flatMap((trial) => (trial.case.kind === 'harmless' ? trial.case.name : [])),
+    falseAlarms,
+    aboutMachine,
+    errors: trials.flatMap((trial) => (trial.error === undefined ? [] : { name: trial.case.name, error: trial.error })),
+    toldShare: times.length / outages.length,
+    medianSeconds: median(times),
+  };
+}

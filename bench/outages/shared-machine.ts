@@ -1,0 +1,64 @@
+// All hosts of the benchmark share one kernel with each other, and with whatever else runs here. So each agent reports the processors, the
+// memory and the clock of the whole machine. An alert about these is no false alarm if it is true, which the benchmark measures by itself.
+import { readFileSync } from 'node:fs';
+import { cpus } from 'node:os';
+import type { Commands } from '../machines/commands.ts';
+
+export interface SharedMachine {
+  /** Asks the kernel about its clock, through any machine with systemd. */
+  readClock(systemd: Commands): Promise<void>;
+  /** Whether this rule is about the machine, and the machine had that trouble shortly before this time. */
+  explains(rule: string, atMs: number): boolean;
+  /** The share of the time since then in which the processors were busy. */
+  busySince(sinceMs: number): number;
+  stop(): void;
+}
+
+interface Reading {
+  readonly atMs: number;
+  readonly idle: number;
+  readonly total: number;
+  readonly kills: number;
+}
+
+const EVERY_MS = 5_000;
+const RECENT_MS = 120_000;
+const BUSY = 0.85;
+const ABOUT_PROCESSORS = ['cpu-high', 'brokers-overloaded'];
+
+function read(): Reading {
+  const times = cpus().map((cpu) => cpu.times);
+  return {
+    atMs: Date.now(),
+    idle: times.reduce((sum, { idle }) => sum + idle, 0),
+    total: times.reduce((sum, { user, nice, sys, idle, irq }) => sum + user + nice + sys + idle + irq, 0),
+    kills: Number(/^oom_kill (\d+)/m.exec(readFileSync('/proc/vmstat', 'utf8'))?.[1] ?? 0),
+  };
+}
+
+export function watchSharedMachine(): SharedMachine {
+  const readings = [read()];
+  let isClockAdrift = false;
+  const timer = setInterval(() => readings.push(read()), EVERY_MS);
+
+  function changeBetween(fromMs: number, toMs: number): { busy: number; kills: number } {
+    const within = readings.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs + EVERY_MS);
+    const first = within[0];
+    const last = within.at(-1);
+    if (first === undefined || last === undefined || first === last) return { busy: 0, kills: 0 };
+    return { busy: 1 - (last.idle - first.idle) / (last.total - first.total), kills: last.kills - first.kills };
+  }
+
+  return {
+    async readClock(systemd) {
+      isClockAdrift = await systemd.succeeds('timedatectl show | grep -qx NTPSynchronized=no');
+    },
+    explains(rule, atMs) {
+      if (rule === 'clock-not-synchronized') return isClockAdrift;
+      const { busy, kills } = changeBetween(atMs - RECENT_MS, atMs);
+      return rule === 'oom-kill' ? kills > 0 : ABOUT_PROCESSORS.includes(rule) && busy > BUSY;
+    },
+    busySince: (sinceMs) => changeBetween(sinceMs, Date.now()).busy,
+    stop: () => clearInterval(timer),
+  };
+}

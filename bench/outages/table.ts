@@ -1,0 +1,45 @@
+// The result of the benchmark as text.
+import type { OutageVerdict, StrayAlert } from './judge.ts';
+import type { Outcome } from './run.ts';
+
+const percent = (share: number): string => `${Math.round(100 * share)} %`;
+const firstLine = (text: string): string => text.split('\n')[0] ?? '';
+const columns = (name: string, told: string, seconds: string, count: string, text: string): string =>
+  `${name.padEnd(32)} ${told.padEnd(5)} ${seconds.padStart(7)} ${count.padStart(8)}  ${text}`.trimEnd();
+
+/** Each further alert has a line of its own, with the seconds of its message. */
+function linesOf({ name, messages, proof, isCalledResolved }: OutageVerdict): string[] {
+  if (messages.length === 0) return [columns(name, 'NO', '', '0', `(its users get: ${proof.slice(0, 100)})`)];
+  const alerts = messages.flatMap(({ seconds, alerts }) => alerts.map(({ text }) => ({ seconds, text })));
+  const lines = alerts.map(({ seconds, text }, index) =>
+    index === 0
+      ? columns(name, 'yes', `${seconds}`, `${messages.length}`, firstLine(text))
+      : columns('', '', `${seconds}`, '', firstLine(text)),
+  );
+  return isCalledResolved ? [...lines, columns('', '', '', '', '(it was called resolved while it lasted)')] : lines;
+}
+
+const strayLine = ({ about, rule, text }: StrayAlert): string => `  ${about ?? 'no case'}: ${rule}: ${firstLine(text)}`;
+
+export function tableOf(outcome: Outcome): string {
+  const { outages, harmless, falseAlarms, aboutMachine, errors, toldShare, medianSeconds, busyShare } = outcome;
+  const told = outages.filter(({ messages }) => messages.length > 0);
+  const rules = [...new Set(aboutMachine.map(({ rule }) => rule))].join(', ');
+  const lines = [
+    columns('outage', 'told', 'seconds', 'messages', 'text'),
+    ...outages.flatMap(linesOf),
+    '',
+    `harmless events: ${harmless.length} (${harmless.join(', ')})`,
+    `false alarms: ${falseAlarms.length}`,
+    ...falseAlarms.map(strayLine),
+    `told: ${told.length} of ${outages.length}${outages.length > 0 ? ` (${percent(toldShare)})` : ''}`,
+    `in one message: ${told.filter(({ messages }) => messages.length === 1).length} of ${told.length}`,
+    ...(told.length > 0 ? [`median: ${medianSeconds} s`] : []),
+    `the processors were busy for ${percent(busyShare)} of the time`,
+    ...(rules === ''
+      ? []
+      : [`true alerts about this machine, which are not counted: ${aboutMachine.length} (${rules})`]),
+    ...errors.map(({ name, error }) => `ERROR: ${name} has no proof. ${error}`),
+  ];
+  return lines.map((line) => `${`  ${line}`.trimEnd()}\n`).join('');
+}
