@@ -57,7 +57,8 @@ import { parseSharedPages, programName } from '../../src/core/programs/process-f
 import { KNOWN_SERVICES } from '../../src/actors/agent/services/known-services.ts';
 import { isLoopbackHost, parseListeners, parseSocketPaths } from '../../src/core/services/listeners.ts';
 import { parseNginxConfig } from '../../src/core/services/nginx-config.ts';
-import { redisPage } from '../../src/core/services/redis-info.ts';
+import { redisFields, redisPage } from '../../src/core/services/redis-info.ts';
+import { RedisRefusals } from '../../src/core/services/redis-refusals.ts';
 import { parseServiceSettings } from '../../src/core/services/settings.ts';
 import { parseStorageUrl } from '../../src/core/storage-url.ts';
 import { parseAddresses, parseDuration, parseHostNames, parsePeers, parseSize } from '../../src/core/units.ts';
@@ -238,7 +239,10 @@ export const diskParsers: readonly Parser[] = [
     [
       'role:slave\r\nused_memory:1\r\ndb1:keys=1,expires=0\r\nslave0:ip=::1,port=1,lag=0\r\ncmdstat_a|b:calls=1,usec=2\r\n',
     ],
-    redisPage,
+    (text) => {
+      const page = redisPage(redisFields(text));
+      new RedisRefusals().addTo(page, redisFields(text), { isMisconfigured: false, clients: text }, 0);
+    },
   ),
   ofText('services: settings', ['redis:6380.address=[::1]:80,caddy=off,nginx.address=http://localhost/s'], (text) =>
     parseServiceSettings(text, KNOWN_SERVICES, isLoopbackHost),

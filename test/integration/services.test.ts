@@ -147,6 +147,8 @@ test("an idle server shows neither the agent's own query nor its locks", async (
 /** Debian's exporters are older than these names. */
 const NEWER =
   /^(?:pg_(?:wal|postmaster|database_wraparound|stat_checkpointer)_|pg_replication_(?:is|la)|redis_(?:max_clients|total_system))/;
+/** No exporter has these. */
+const OWN = /_(?:connections_ratio|checkpointer_start|replication_stopped|restarts_total|worker)/;
 /** Time passes between two readings, and the readers themselves change these. */
 const MOVING =
   /^redis_(?:uptime|cpu|mem|net|comm|conn|master_repl)|^nginx_|^pg_stat_(?:activity|bgwriter|database_(?:xact|blks|tup|numb|sess|active|idle))|^pg_locks|lsn_diff/;
@@ -187,7 +189,9 @@ test("the series have the names, labels and values of Debian's exporters, which 
           : keyOf(other) === keyOf(labels);
       const other = theirs.find((one) => isSame(one.labels))?.value ?? Number.NaN;
       const slack = MOVING.test(name) ? 20 + other / 2 : 0;
-      return NEWER.test(name) || Math.abs(value - other) <= slack ? [] : [`${keyOf(labels)}: ${value}, not ${other}`];
+      return NEWER.test(name) || OWN.test(name) || Math.abs(value - other) <= slack
+        ? []
+        : [`${keyOf(labels)}: ${value}, not ${other}`];
     });
   }
   await becomes('the differences', differences, []);
@@ -213,6 +217,97 @@ test("the series have the names, labels and values of Debian's exporters, which 
   await restartAgent('--services auto --service postgres_exporter=off,redis_exporter=off,nginx_exporter=off');
   await valuesBecome('count({__name__=~"(pg|redis|nginx)_up",job=~"postgresql|redis|nginx"} == 1)', 5);
   for (const name of ['pg', 'redis', 'nginx']) await host.stop(name);
+});
+
+const causesBecome = (metric: string, ...wanted: string[]) =>
+  becomes(metric, async () => (await query(metric)).map(({ labels }) => labels['cause']), wanted);
+
+/** Begins a request every 50 ms, and ends none. */
+const SLOW_CLIENTS = `setInterval(() => net.connect(80, '127.0.0.1').on('error', () => {}).write('GET / HTTP/1.1\\r\\n'), 50)`;
+
+const set = (setting: string) => host.run(`${PSQL} -c "ALTER SYSTEM ${setting}" -c 'SELECT pg_reload_conf()'`);
+const session = (name: string, sql: string) =>
+  host.start(name, `${PSQL} -c ${shellWord(sql)} -c 'SELECT pg_sleep(99)'`);
+const endSessions = () =>
+  host.run(
+    `${PSQL} -c "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'psql' AND pid <> pg_backend_pid()"`,
+  );
+
+test('PostgreSQL tells why it does not do its work', async () => {
+  await causesBecome('pg_replication_stopped', 'its replay is paused');
+  await set("SET synchronous_standby_names = 'gone'");
+  await causesBecome('pg_refusing_writes', 'commits wait for a synchronous standby');
+  await set('RESET synchronous_standby_names');
+  await host.run(`${PSQL} -c 'ALTER DATABASE "a ""shop""" SET default_transaction_read_only = on'`);
+  await causesBecome('pg_refusing_writes', 'the database a "shop" has become read-only');
+
+  await session('migration', 'BEGIN; LOCK a');
+  await valuesBecome('sum(pg_locks_count{port="5432",mode="accessexclusivelock"})', 1);
+  await session('reader', 'SELECT FROM a');
+  await valuesBecome('pg_lock_wait_seconds > bool 0', 1);
+  await endSessions();
+
+  await host.run(`${PSQL} -c 'ALTER DATABASE template1 CONNECTION LIMIT 2'`);
+  for (const name of ['one', 'two']) await host.start(name, `${PSQL} -d template1 -c 'SELECT pg_sleep(99)'`);
+  await valuesBecome('pg_connections_ratio{datname="template1"}', 1);
+  await causesBecome('pg_refusing_connections', 'it has reached the limit of the database template1');
+  await endSessions();
+  await causesBecome('pg_refusing_connections');
+  assert.not.match(await host.run('cat /var/log/agent.log'), /left out|MaxListeners/);
+});
+
+test('WAL that waits for a missing program shows, although PostgreSQL counts no failure; so does a crash', async () => {
+  await set("SET archive_command = 'wal-g wal-push %p'");
+  await set('SET archive_mode = on');
+  await host.run(`pg_ctlcluster ${MAIN} restart; ${PSQL} -c 'CREATE TABLE e ()' -c 'SELECT pg_switch_wal()'`);
+  await valuesBecome('pg_archiver_stalled_seconds > bool 1', 1);
+  await valuesBecome('pg_stat_archiver_failed_count{port="5432"}', 0);
+  const crashedAt = Date.now() / 1000;
+  await host.run(`kill -KILL $(${PSQL} -c "SELECT pid FROM pg_stat_activity WHERE backend_type = 'walwriter'")`);
+  await valuesBecome(`pg_checkpointer_start_time_seconds{port="5432"} > bool ${crashedAt}`, 1);
+});
+
+test('Redis tells why it refuses, and workers that wait for jobs are no reason', async () => {
+  await host.start('worker', 'redis-cli blpop jobs 0');
+  for (const [cause, begin, end] of [
+    ['it has reached maxmemory', 'config set maxmemory 100kb', 'config set maxmemory 0'],
+    [
+      'it has too few replicas',
+      'config set min-replicas-to-write 9; kill -STOP $(cat /run/replica.job); redis-cli client kill type replica',
+      'config set min-replicas-to-write 0; kill -CONT $(cat /run/replica.job)',
+    ],
+    [
+      'it cannot save its data',
+      'ping; chmod 500 /var/lib/redis; redis-cli bgsave',
+      'config set stop-writes-on-bgsave-error no',
+    ],
+    ['its clients are paused', 'client pause 99000 write; redis-cli set a 1 >/dev/null 2>&1 &', 'client unpause'],
+  ] as const) {
+    await host.run(`redis-cli ${begin}`);
+    await causesBecome('redis_refusing_writes', cause);
+    await host.run(`redis-cli ${end}`);
+    await causesBecome('redis_refusing_writes');
+  }
+  await host.stop('worker');
+});
+
+test('a full nginx is not down, also for an agent that starts then; a crash of its workers counts, and a reload does not', async () => {
+  const workers = '$(cat /proc/$(cat /run/nginx.pid)/task/*/children)';
+  await host.run(`sed -i 's/worker_processes .*/worker_processes 1;/; s/worker_connections .*/worker_connections 20;/' /etc/nginx/nginx.conf
+    w=${workers}; nginx -s reload; for p in $w; do tail --pid $p -s 0.1 -f /dev/null; done`);
+  await valuesBecome(`timestamp(nginx_worker_crashes_total) > bool ${Date.now() / 1000}`, 1);
+  await valuesBecome('nginx_worker_crashes_total', 0);
+  await host.run(`kill -KILL ${workers}`);
+  await valuesBecome('nginx_worker_crashes_total', 1);
+  await host.stop('agent');
+  await host.run('rm /run/agent/services/nginx-80');
+  await host.start('slow', `node -e ${shellWord(SLOW_CLIENTS)}`);
+  await becomes('nginx is full', () => host.run('curl -so /dev/null 127.0.0.1 || echo full'), 'full\n');
+  await startAgent('--services auto');
+  await causesBecome('nginx_refusing_connections', 'its workers have reached worker_connections');
+  await valuesBecome('nginx_up{job="nginx"}', 1);
+  await host.stop('slow');
+  await becomes('nginx is remembered', () => host.run('cd /run/agent/services; echo nginx-80*'), 'nginx-80\n');
 });
 
 test('a server without free connections is still read, and one that hangs delays no other', async () => {

@@ -1,7 +1,6 @@
 // level: slow
 // watchdog: 180s
 // The built-in alerts about PostgreSQL, Redis and nginx: a whole broker on virtual time, and a Prometheus that sends the series of exporters.
-import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
@@ -10,7 +9,7 @@ import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
 import { FEATURES } from '../../src/core/control/features.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { parseSelector } from '../../src/core/names.ts';
-import { prometheus } from '../../src/core/proto.ts';
+import { STALE, writeBody } from '../support/exporters.ts';
 import { allReady, answerOf } from '../support/scenes.ts';
 
 const test = suite('alerts about services');
@@ -49,7 +48,7 @@ async function watched(pages: Record<string, Page>, { receivers = ['ops'], reads
         };
       }),
     );
-    const body = SnappyJS.compress(Buffer.from(prometheus.WriteRequest.encode({ timeseries }).finish()));
+    const body = writeBody(timeseries);
     return ask(cluster.broker(id).service.write({ body }, { forwarded: false, remoteAddress: '' }));
   }
 
@@ -154,6 +153,77 @@ test('each trouble has a plain message, and servers that only look troubled have
     'ops: nginx on web drops connections',
   ]);
   assert.is(alerts().list().alerts.length, 13);
+});
+
+test('what refuses work is told within a minute, with its cause, and a burst is not', async () => {
+  const db: Page = { pg_up: 1, redis_up: 1, nginx_up: 1 };
+  const { news } = await watched({ db });
+  await news(MINUTE);
+  const troubles = [
+    'pg_refusing_connections{cause=full}',
+    'pg_refusing_writes{cause=read-only}',
+    'redis_refusing_clients{cause=busy}',
+    'redis_refusing_writes{cause=paused,port=6380}',
+    'nginx_refusing_connections{cause=files}',
+  ];
+  for (const name of troubles) db[name] = 1;
+  await news(EVERY_MS);
+  for (const name of troubles) db[name] = STALE;
+  assert.equal(await news(MINUTE), []);
+  for (const name of troubles) db[name] = 1;
+  assert.equal(await news(3 * EVERY_MS), [
+    'ops: PostgreSQL on db refuses connections: full',
+    'ops: PostgreSQL on db takes no writes: read-only',
+    'ops: Redis 6380 on db refuses writes: paused',
+    'ops: Redis on db refuses clients: busy',
+    'ops: nginx on db is full, and refuses connections: files',
+  ]);
+});
+
+test('the series of the exporters also tell of limits, refusals and restarts', async () => {
+  const cluster = { redis_cluster_state: 1, redis_cluster_slots_assigned: 16_384, redis_cluster_slots_fail: 0 };
+  const { news } = await watched({
+    limits: {
+      pg_up: 1,
+      'pg_stat_database_numbackends{datid=5,datname=shop}': 5,
+      'pg_stat_database_numbackends{datid=6,datname=mail}': 4,
+      'pg_database_connection_limit{datname=shop}': 5,
+      'pg_database_connection_limit{datname=mail}': -1,
+      'pg_settings_max_connections{server=a}': 13,
+      'pg_settings_superuser_reserved_connections{server=a}': 3,
+    },
+    queue: { redis_up: 1, 'redis_errors_total{err=OOM}': (s) => s },
+    holes: { ...cluster, redis_cluster_slots_fail: 100 },
+    loop: { redis_uptime_in_seconds: (s) => s % 45, pg_postmaster_start_time_seconds: (s) => Math.floor(s / 45) },
+    copies: { redis_replica_resyncs_full: (s) => Math.floor(s / 30), redis_connected_slaves: 1 },
+    whole: { ...cluster, redis_uptime_in_seconds: (s) => (s + 500) % 600 },
+    failover: { 'redis_errors_total{err=READONLY}': (s) => Math.min(9, Math.max(0, s - 55)) },
+    growing: {
+      redis_replica_resyncs_full: (s) => Math.floor(s / 30),
+      redis_connected_slaves: (s) => Math.floor(s / 30),
+    },
+  });
+  assert.equal(await news(5 * MINUTE), [
+    'ops: PostgreSQL on limits uses 100 % of its connections: the limit of the database shop',
+    'ops: PostgreSQL on limits uses 90 % of its connections',
+    'ops: PostgreSQL on loop restarts again and again',
+    'ops: Redis on copies sends all its data to a replica again and again',
+    'ops: Redis on holes refuses commands: its cluster is down, or has slots that no node serves',
+    'ops: Redis on loop restarts again and again',
+    'ops: Redis on queue refuses writes: OOM',
+  ]);
+});
+
+test('a threshold that was changed under release 0.3.0 applies to all limits after the upgrade', async () => {
+  const role = 'pg_connections_ratio{limit=app}';
+  const db: Page = { pg_up: 1, pg_stat_database_numbackends: 60, pg_settings_max_connections: 100, [role]: 0.7 };
+  const { news, cluster, id, alerts, ask } = await watched({ db }, { readsFormats: FEATURES.slice(0, -1) });
+  await ask(alerts().putRule('postgresql-connections-full', { threshold: 0.5 }, undefined));
+  assert.equal(await news(3 * MINUTE), ['ops: PostgreSQL on db uses 60 % of its connections']);
+  cluster.crash(id);
+  cluster.start(id);
+  await cluster.until('the broker is ready', allReady(cluster));
+  assert.equal(await news(4 * MINUTE), ['ops: PostgreSQL on db uses 70 % of its connections: app']);
 });
 
 test("a user's rule about the same metric is sent instead, for the servers and receivers that it covers", async () => {

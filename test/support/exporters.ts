@@ -35,11 +35,15 @@ export function write(cluster: World, instance: string, timestamp: number, page:
     const labels = Object.entries({ __name__: name, instance, job, ...Object.fromEntries(own) });
     return { labels: labels.map(([name, value]) => ({ name, value })), samples: [{ timestamp, value }] };
   });
+  return post(cluster, at, { body: writeBody(timeseries) });
+}
+
+export function writeBody(timeseries: prometheus.ITimeSeries[]): Uint8Array {
   const bytes = Buffer.from(prometheus.WriteRequest.encode({ timeseries }).finish());
   const marker = Buffer.from(Float64Array.of(STALE).buffer);
   for (let found = bytes.indexOf(marker); found >= 0; found = bytes.indexOf(marker))
     bytes.writeBigUInt64LE(0x7ff0000000000002n, found);
-  return post(cluster, at, { body: SnappyJS.compress(bytes) });
+  return SnappyJS.compress(bytes);
 }
 
 /** @param resource the name of a host, or the attributes of a resource. */

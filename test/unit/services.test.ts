@@ -213,12 +213,12 @@ test('a listener is reached on loopback if it can be, and else at its own addres
   );
 });
 
-test('a refusal gives no series and is tried rarely, but at once after its remedy; a full server is tried often', async () => {
+test('a refusal gives no series and is tried rarely, but at once after its remedy; a server that loads is tried often', async () => {
   const host = makeHost();
   host.redis(6379, (request) =>
     request.includes('pässword') ? '+OK\r\n' : host.sent.at(-2)?.includes('AUTH') ? INFO : '-NOAUTH\r\n',
   );
-  host.redis(6380, () => '-ERR max number of clients reached\r\n');
+  host.redis(6380, () => '-LOADING Redis is loading the dataset in memory\r\n');
   await host.pass(3_600);
   assert.equal(host.states(), ['redis 6379 refused', 'redis 6380 found']);
   assert.equal(host.services.targets(), []);
@@ -233,9 +233,9 @@ test('a refusal gives no series and is tried rarely, but at once after its remed
   assert.match(host.sent.at(-2) ?? '', '$9\r\npässword\r\n');
 });
 
-test('a PostgreSQL without free connections is asked once each time; a missing role is tried again when the directory is touched', async () => {
+test('a PostgreSQL that starts is asked once each time; a missing role is tried again when the directory is touched', async () => {
   const host = makeHost({ settings: 'postgresql.address=/run/.s.PGSQL.5432' });
-  let fields = 'C53300\0Mtoo many clients';
+  let fields = 'C57P03\0Mthe database system is starting up';
   host.servers.set('/run/.s.PGSQL.5432', () => {
     const message = Buffer.from(`E\0\0\0\0SFATAL\0${fields}\0\0`);
     message.writeUInt32BE(message.length - 1, 1);
@@ -256,6 +256,96 @@ test('a PostgreSQL without free connections is asked once each time; a missing r
   await host.pass(20);
   assert.is(host.asked.length, before + 1);
 });
+
+test('a PostgreSQL without free connections is full, and is asked once each time', async () => {
+  const host = makeHost({ settings: 'postgresql.address=/run/.s.PGSQL.5432' });
+  const message = Buffer.from('E\0\0\0\0SFATAL\0C53300\0Mtoo many clients\0RInitProcess\0\0');
+  message.writeUInt32BE(message.length - 1, 1);
+  host.servers.set('/run/.s.PGSQL.5432', () => message);
+  await host.pass(0);
+  await until('the server has a target', () => host.services.targets().length > 0);
+  await host.pass(60);
+  assert.match(await host.scrape(5432), /pg_up 1\n.*\npg_refusing_connections\{.*max_connections"\} 1\n$/);
+  assert.is(host.asked.length, 2);
+});
+
+test('a server that is full when the agent starts is full, and never down before it has been read', async () => {
+  const host = makeHost();
+  let answer = '-ERR max number of clients reached\r\n';
+  host.redis(6379, () => answer);
+  await host.pass(10);
+  assert.match(
+    await host.scrape(6379),
+    /redis_up 1\n.*\nredis_refusing_clients\{cause="it has reached maxclients"\} 1\n$/,
+  );
+  assert.is(host.list()[0]?.down, undefined);
+  answer = '-NOAUTH\r\n';
+  assert.match(await host.scrape(6379), /redis_up NaN\n$/);
+  assert.equal([host.states(), host.services.targets()], [['redis 6379 refused'], []]);
+  answer = '-BUSY Redis is busy running a script\r\n';
+  await host.pass(40);
+  assert.match(await host.scrape(6379), 'a script keeps it busy');
+  answer = INFO;
+  assert.not.match(await host.scrape(6379), 'refusing');
+  assert.equal(host.states(), ['redis 6379 read']);
+});
+
+/** Returns for each reading whether Redis refuses writes. @param readings the fields of INFO that change, 15 seconds apart. */
+async function refusals(fixed: string, readings: readonly string[]): Promise<string> {
+  const host = makeHost();
+  let fields = readings[0];
+  host.redis(6379, () => bulk(`maxclients:9 ${fixed} ${fields}`.replaceAll(' ', '\r\n')));
+  await host.pass(10);
+  let seen = '';
+  for (fields of readings) {
+    await host.pass(15);
+    seen += (await host.scrape(6379)).includes('redis_refusing_writes') ? 'x' : '.';
+  }
+  return seen;
+}
+
+test('writes to a replica count if they go on, even with pauses; those of a failover never show twice in a row', async () => {
+  const errors = (...counts: number[]) => counts.map((count) => `errorstat_READONLY:count=${count}`);
+  assert.is(await refusals('role:slave', errors(7, 7, 20, 40, 40, 41, 41)), '...x.x.');
+  assert.is(await refusals('role:slave', errors(0, 1, 2, 3, 4, 4, 5, 5, 5, 5)), '..xxxxxxx.');
+});
+
+test('a Redis that has refused a write stays full just below maxmemory, and a cache is never full', async () => {
+  const readings = [
+    'used_memory:90000000',
+    'used_memory:99000000',
+    'used_memory:99000000 errorstat_OOM:count=1',
+    'used_memory:98500000 errorstat_OOM:count=1',
+    'used_memory:50000000 errorstat_OOM:count=1',
+    'used_memory:99990000 errorstat_OOM:count=1',
+  ];
+  const withPolicy = (policy: string) =>
+    refusals(`role:master maxmemory:100000000 maxmemory_policy:${policy}`, readings);
+  assert.is(await withPolicy('noeviction'), '..xx.x');
+  assert.is(await withPolicy('volatile-lru db0:keys=9,expires=0'), '..xx.x');
+  assert.is(await withPolicy('volatile-lru db0:keys=9,expires=4'), '......');
+  assert.is(await withPolicy('allkeys-lru'), '......');
+});
+
+for (const [flags, target, readers] of [
+  ['', 'redis://other:6379', 'agent agent'],
+  ['', 'redis://localhost', 'exporter agent'],
+  ['', '127.0.0.1:6380', 'agent exporter'],
+  ['--redis.addr=redis://other:6379', '', 'agent agent'],
+  ['--redis.addr=', '', 'agent agent'],
+  ['-redis.addr localhost:6380', '', 'agent exporter'],
+] as const)
+  test(`an exporter replaces the reader only for the server that it is asked about: ${flags}${target}`, async () => {
+    const host = makeHost();
+    for (const port of [6379, 6380]) host.redis(port, () => INFO);
+    host.run(1, 9, 'redis_exporter', `redis_exporter ${flags}`);
+    host.listen(9121, 9);
+    host.servers.set('http://127.0.0.1:9121/metrics', () => 'redis_up 1\n');
+    if (target !== '') host.services.leaveOut([`http://127.0.0.1:9121/scrape?target=${encodeURIComponent(target)}`]);
+    await host.pass(10);
+    const readerAt = async (port: number) => ((await host.scrape(port)).includes('redis_up 1') ? 'agent' : 'exporter');
+    assert.is(`${await readerAt(6379)} ${await readerAt(6380)}`, readers);
+  });
 
 test('a server that hangs or answers endlessly is down, and the others are read meanwhile', async () => {
   const host = makeHost();

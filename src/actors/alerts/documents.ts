@@ -4,7 +4,7 @@ import { inhibitionKind } from '../../core/alerts/inhibitions/inhibition.ts';
 import { receiverKind, ruleKind, silenceKind } from '../../core/alerts/kinds.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
-import { SERVICE_RULES } from '../../core/alerts/service-rules.ts';
+import { SERVICE_RULES, withQueryOfRelease } from '../../core/alerts/service-rules.ts';
 import type { Silence } from '../../core/alerts/silence.ts';
 import { THING_RULES } from '../../core/alerts/things/all.ts';
 import { cached } from '../../core/cached.ts';
@@ -81,12 +81,14 @@ export function createAlertDocuments(stores: AlertStores, has: (feature: Feature
   let builtIn: readonly [string, Rule][] = [];
   let all = builtInRules;
   const allReceivers = stores.receivers.all;
+  const ofRelease = ([name, rule]: readonly [string, Rule]) =>
+    [name, withQueryOfRelease(rule, has('release-0.4'))] as const;
   return {
     rules() {
       const [formats, stored] = [FEATURES.filter(has).length, stores.rules.all()];
       if (formats !== before[0]) builtIn = [...usableBuiltIn(has)];
       if (formats !== before[0] || stored !== before[1])
-        [before, all] = [[formats, stored], new Map([...builtIn, ...stored])];
+        [before, all] = [[formats, stored], new Map([...builtIn, ...stored].map(ofRelease))];
       return all;
     },
     silences: stores.silences.all,

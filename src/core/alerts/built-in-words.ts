@@ -3,7 +3,7 @@ import { exact, sizeText } from '../rounding.ts';
 import { durationText } from '../units.ts';
 import { builtInRules } from './built-in.ts';
 import type { Rule } from './rule.ts';
-import { SERVICE_RULES } from './service-rules.ts';
+import { SERVICE_RULES, withQueryOfRelease } from './service-rules.ts';
 import { THING_RULES } from './things/all.ts';
 
 /** `{n}`, `{share}` and `{size}` stand for the threshold. */
@@ -75,7 +75,8 @@ export function builtInWords(rule: Rule): string {
   const { name, threshold, forMs } = rule;
   const usual = builtInRules.get(name);
   const words = WORDS[name] ?? (SERVICE_RULES.get(name) ?? THING_RULES.get(name))?.words;
-  if (usual === undefined || words === undefined || measureOf(usual) !== measureOf(rule)) return '';
+  if (usual === undefined || words === undefined || measureOf(usual) !== measureOf(withQueryOfRelease(rule, true)))
+    return '';
   if (threshold !== usual.threshold && !(words.includes('{') && Number.isFinite(threshold))) return '';
   const condition = words
     .replace('{n}', String(threshold))

@@ -70,8 +70,10 @@ function relativesOf({ metric, labels }: Named): string[] {
   const [first = '', second = '', third] = metric.split(/[._]/);
   if (first === 'check' || first === 'scrape' || !/^\w+$/.test(first)) return [];
   const job = labelOf(labels, 'job') ?? '';
+  // The agent's readers give all servers of a kind one job.
+  const port = /^\d+$/.test(labels['port'] ?? '') ? `,port=${labels['port']}` : '';
   const start = GENERAL.test(first) ? `${first}?${second}${third === undefined ? '' : '?'}` : `${first}?`;
-  const family = second === '' ? [] : [`${start}*${NAME.test(job) ? `{job=${job}}` : ''}`];
+  const family = second === '' ? [] : [`${start}*${NAME.test(job) ? `{job=${job}${port}}` : ''}`];
   const names = [first, ...NAMING_LABELS.map((name) => labelOf(labels, name) ?? '')];
   const programs = names
     .filter((name) => NAME.test(name) && !GENERAL.test(name))

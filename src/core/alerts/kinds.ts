@@ -19,6 +19,7 @@ import { receiverSecrets, shownReceiver } from './receiver-secrets.ts';
 import { parseReceiver, type Receiver } from './receiver.ts';
 import { matchersFieldOf } from './routing.ts';
 import { checkName, parseRule, parseStoredRule, ruleJson } from './rule.ts';
+import { withQueryOfRelease } from './service-rules.ts';
 import { parseSilence, type Silence } from './silence.ts';
 import { refuseUnclearZone } from './unclear-zones.ts';
 import { storedRule } from './stored-rule.ts';
@@ -42,7 +43,8 @@ export const ruleKind = documentKind({
   onlyAnswered: ['error', 'errorUnknown'],
   read: parseStoredRule,
   parse: (name, written) => parseRule(name, withBuiltIn(name, written)),
-  stored: (rule, has) => storedRule(has('jobs') ? rule : withFormerMetric(rule)),
+  stored: (rule, has) =>
+    storedRule(withQueryOfRelease(has('jobs') ? rule : withFormerMetric(rule), has('release-0.4'))),
   formats: ({ metric }): Format[] => {
     const feature = FORMAT_OF_METRIC.get(metric);
     return feature === undefined ? [] : [{ feature, field: 'metric', what: metric }];

@@ -9,7 +9,7 @@ import { OF_NGINX } from './things/nginx.ts';
 import { OF_POSTGRESQL } from './things/postgresql.ts';
 import { OF_REDIS } from './things/redis.ts';
 
-export interface ServiceRule extends Pick<ServiceEntry, 'unit' | 'words'> {
+export interface ServiceRule extends Pick<ServiceEntry, 'unit' | 'words' | 'former'> {
   readonly json: RuleJson;
   /** The rule is evaluated only while some host has this metric. */
   readonly up: string;
@@ -32,9 +32,16 @@ const BY_UP = {
 
 export const SERVICE_RULES: ReadonlyMap<string, ServiceRule> = new Map(
   Object.entries(BY_UP).flatMap(([up, entries]) =>
-    Object.entries(entries).map(([name, { topic, unit, words, ...json }]) => [
+    Object.entries(entries).map(([name, { topic, unit, words, former, ...json }]) => [
       name,
-      { json: { ...json, each: 'series' }, up, words, topic: new RegExp(`\\b(?:${topic})\\b`), ...(unit && { unit }) },
+      {
+        json: { ...json, each: 'series' },
+        up,
+        words,
+        topic: new RegExp(`\\b(?:${topic})\\b`),
+        ...(unit && { unit }),
+        ...(former && { former }),
+      },
     ]),
   ),
 );
@@ -42,9 +49,25 @@ export const SERVICE_RULES: ReadonlyMap<string, ServiceRule> = new Map(
 /** Undefined for other rules, and for a user's rule that has only the name of a built-in one. */
 export function asServiceRule(rule: Pick<Rule, 'name' | 'metric' | 'promql'> | undefined): ServiceRule | undefined {
   const found = SERVICE_RULES.get(rule?.name ?? '');
-  return (found?.json['promql'] ?? found?.json['metric']) === (rule?.promql || rule?.metric) ? found : undefined;
+  const own = [found?.json['promql'] ?? found?.json['metric'], found?.former?.promql];
+  return own.includes(rule?.promql || rule?.metric) ? found : undefined;
+}
+
+/**
+ * Gives a built-in rule the query of this release, or that of 0.3.0 while a broker of it may lead. A user's change, such as another
+ * threshold, is stored with all other fields, so this also applies to stored rules.
+ */
+export function withQueryOfRelease(rule: Rule, isNewest: boolean): Rule {
+  const { former, json } = asServiceRule(rule) ?? {};
+  if (former === undefined || json === undefined) return rule;
+  const newest = { promql: String(json['promql']), message: String(json['message']) };
+  const [from, to] = isNewest ? [{ ...newest, ...former }, newest] : [newest, { ...newest, ...former }];
+  if (rule.promql === to.promql) return rule;
+  return { ...rule, promql: to.promql, message: rule.message === from.message ? to.message : rule.message };
 }
 
 /** True if the built-in message of this rule leaves out a label with this value. */
 export const isUnsaid = (rule: Rule, label: string, value: string | undefined): boolean =>
-  label === 'port' && USUAL_PORTS.includes(value ?? '') && asServiceRule(rule)?.json['message'] === rule.message;
+  label === 'port' &&
+  USUAL_PORTS.includes(value ?? '') &&
+  [asServiceRule(rule)?.json['message'], asServiceRule(rule)?.former?.message].includes(rule.message);

@@ -40,4 +40,19 @@ export const services = {
   /** The sizes of databases and of the WAL are read at every fourth reading, and more rarely after a failure. */
   costlyEveryReadings: 4,
   failedEveryReadings: 60,
+  /** A slot of PostgreSQL that has a reader may hold back so many times `max_wal_size`. More raises an alert. */
+  slotWalSizes: 10,
+  /**
+   * The errors that a server counts mean an outage when they have come for `beginsMs`. If so many readings over `steadyMs` have shown some,
+   * the outage lasts until none has come for `pauseMs`.
+   */
+  errors: { beginsMs: 10_000, steadyRises: 4, steadyMs: 25_000, pauseMs: 40_000 },
+  redis: {
+    /** Loading for longer counts as refusing clients. */
+    loadingMs: 10_000,
+    /** A server with more clients is not asked for their list, so a pause of writes shows only since Redis 8. */
+    clientsListedMax: 2_000,
+    /** A server that can evict nothing is full below the lesser of the first two. It stays so until the greater of the others is free. */
+    memory: { fullShare: 0.01, fullBytes: 256 * KIB, nearShare: 0.02, nearBytes: 128 * KIB },
+  },
 } as const;

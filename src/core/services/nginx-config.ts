@@ -16,6 +16,7 @@ export interface NginxConfig {
   readonly servers: NginxServer[];
   /** The patterns that the block `http` includes. */
   readonly includes: string[];
+  workerConnections: number;
 }
 
 /** A quote that is never closed ends with the file, so that the text is read only once. */
@@ -50,7 +51,7 @@ function pathIn([name, ...words]: readonly string[]): string | undefined {
 
 /** @param include returns the texts of the files that match a pattern. */
 export function parseNginxConfig(text: string, include: (pattern: string) => Iterable<string>): NginxConfig {
-  const config: NginxConfig = { servers: [], includes: [] };
+  const config: NginxConfig = { servers: [], includes: [], workerConnections: 512 };
   const blocks: string[][] = [];
   const isInServer = () => blocks[0]?.[0] === 'http' && blocks[1]?.[0] === 'server';
 
@@ -59,6 +60,7 @@ export function parseNginxConfig(text: string, include: (pattern: string) => Ite
     if (name === 'include' && blocks.length === 1 && blocks[0]?.[0] === 'http') config.includes.push(first);
     if (name === 'include' && depth < limits.services.includesDeepMax)
       for (const included of include(first)) read(included, depth + 1);
+    if (name === 'worker_connections') config.workerConnections = Number(first);
     const server = isInServer() ? config.servers.at(-1) : undefined;
     if (name === 'listen') server?.listens.push(words);
     if (name === 'server_name') for (const word of words) server?.names.push(word);

@@ -1,10 +1,11 @@
-// Turns the answer to Redis's INFO into a page with the names of redis_exporter.
+// Turns the answers to Redis's INFO and CLUSTER INFO into a page with the names of redis_exporter.
 import { Page } from './page.ts';
 
 /** These fields keep their names. */
 const SAME = `uptime_in_seconds connected_clients blocked_clients mem_fragmentation_ratio mem_fragmentation_bytes pubsub_channels
   pubsub_patterns rdb_changes_since_last_save rdb_bgsave_in_progress rdb_last_bgsave_status aof_enabled aof_rewrite_in_progress
-  aof_last_bgrewrite_status aof_last_write_status connected_slaves master_repl_offset cluster_enabled total_error_replies`;
+  aof_last_bgrewrite_status aof_last_write_status connected_slaves master_repl_offset cluster_enabled total_error_replies
+  cluster_state cluster_slots_assigned cluster_slots_fail`;
 const COUNTERS = 'rejected_connections expired_keys evicted_keys keyspace_hits keyspace_misses';
 
 const NAMES = new Map([
@@ -32,7 +33,7 @@ const NAMES = new Map([
 ]);
 const OF_REPLICA = ['master_last_io_seconds_ago', 'master_sync_in_progress', 'slave_repl_offset'];
 const ABOUT = ['maxmemory_policy', 'os', 'redis_mode', 'redis_version', 'role', 'tcp_port'];
-const WORDS = new Map(Object.entries({ ok: 1, up: 1, err: 0, down: 0 }));
+const WORDS = new Map(Object.entries({ ok: 1, up: 1, err: 0, down: 0, fail: 0 }));
 
 const numberOf = (text = ''): number => WORDS.get(text) ?? (text === '' ? Number.NaN : Number(text));
 
@@ -41,9 +42,12 @@ function pairsOf(items: readonly string[], separator: string): Map<string, strin
   return new Map(items.flatMap((item) => split(item, item.indexOf(separator))));
 }
 
-export function redisPage(info: string): string {
+export type RedisFields = ReadonlyMap<string, string>;
+
+export const redisFields = (info: string): RedisFields => pairsOf(info.split(/\r?\n/), ':');
+
+export function redisPage(fields: RedisFields): Page {
   const page = new Page();
-  const fields = pairsOf(info.split(/\r?\n/), ':');
   const add = (name: string, text?: string, labels = {}) => page.add(`redis_${name}`, numberOf(text), labels);
   const about = Object.fromEntries(ABOUT.map((field) => [field, fields.get(field) ?? '']));
   // The `redis_version` of Valkey is that of the Redis which it came from.
@@ -60,8 +64,7 @@ export function redisPage(info: string): string {
   add('master_link_up', fields.get('master_link_status'), master);
   for (const field of OF_REPLICA) add(field, fields.get(field), master);
   // INFO leaves out empty databases, but a chart of keys should show 0.
-  if (!fields.has('db0')) fields.set('db0', 'keys=0,expires=0');
-  for (const [field, text] of fields) {
+  for (const [field, text] of new Map([['db0', 'keys=0,expires=0'], ...fields])) {
     const parts = pairsOf(text.split(','), '=');
     if (/^db\d+$/.test(field)) {
       add('db_keys', parts.get('keys'), { db: field });
@@ -78,5 +81,5 @@ export function redisPage(info: string): string {
       page.add('redis_commands_duration_seconds_total', numberOf(parts.get('usec')) / 1e6, command);
     }
   }
-  return page.text;
+  return page;
 }

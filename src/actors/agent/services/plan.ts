@@ -36,13 +36,20 @@ export interface RememberedService {
 
 export const idOf = ({ name, port }: Pick<RememberedService, 'name' | 'port'>): string => `${name}-${port}`;
 
+/** A page on this host that --scrape or --scrape-config has. */
+export interface ScrapedPort {
+  readonly port: number;
+  /** The server that it asks an exporter about, as in /scrape?target=db:6379. */
+  readonly target: string | undefined;
+}
+
 export interface Facts {
   readonly services: readonly KnownService[];
   readonly settings: readonly ServiceSettings[];
   readonly found: readonly FoundService[];
   readonly remembered: readonly RememberedService[];
-  /** The ports of this host that --scrape and --scrape-config have. */
-  readonly scrapedPorts: ReadonlySet<number>;
+  readonly scraped: readonly ScrapedPort[];
+  readonly isOwnHost: (host: string) => boolean;
   /** Tells whether the agent's last try to read a service has failed. */
   readonly fails: (id: string) => boolean;
   /** The users that may answer at an address, at the moment of the call. */
@@ -66,7 +73,8 @@ function ofKind(known: KnownService, facts: Facts): PlannedService[] {
     const { address } = settings;
     if (address === undefined) continue;
     const port = settings.port ?? endpointOf(address)?.port ?? 0;
-    all.set(port, { found: { port, address }, settings });
+    const same = found.find((one) => one.port === port || (settings.port === null && ports.includes(one.port)));
+    all.set(port, { found: { port, address, master: same?.master }, settings });
   }
   for (const one of found) {
     const isReplaced = general?.address !== undefined && ports.includes(one.port);
@@ -101,20 +109,38 @@ function ofKind(known: KnownService, facts: Facts): PlannedService[] {
   });
 }
 
-/** The environment of an exporter is hidden. So it is taken to read the server on the usual port, or the only one of its kind. */
+function isAddressOf({ known, port, found }: PlannedService, address: string, facts: Facts): boolean {
+  const socket = /^(?:unix:(?:\/\/)?)?(\/.*)/.exec(address)?.[1];
+  if (socket !== undefined) return socket === found?.address || known.ports.includes(port);
+  const at = endpointOf(address) ?? endpointOf(address.replace(/\/?$/, `:${known.ports[0]}`));
+  return at?.port === port && facts.isOwnHost(at.host);
+}
+
+/**
+ * The environment of an exporter is hidden. So unless its flags or its job name a server, it is taken to read the one on the usual port, or
+ * the only one of its kind.
+ */
 function readBy(service: PlannedService, all: readonly PlannedService[], facts: Facts): string | undefined {
   const { known, port, found } = service;
   const pagePort = endpointOf(found?.address ?? '')?.port ?? port;
-  if (known.up === undefined && facts.scrapedPorts.has(pagePort)) return SCRAPED;
+  const pagesAt = (at: number) => facts.scraped.filter((page) => page.port === at);
+  if (known.up === undefined && pagesAt(pagePort).length > 0) return SCRAPED;
   const exporter = facts.services.find(({ exports }) => exports === known.name);
+  if (exporter === undefined) return undefined;
   // One that the agent reads may be alone only because the exporter's server has stopped.
   const isAlone = !service.wasRead && !all.some((other) => other.known === known && other !== service);
-  if (exporter === undefined || !(isAlone || known.ports.includes(port))) return undefined;
+  const isMeant = (address: string | undefined) =>
+    address === undefined ? isAlone || known.ports.includes(port) : isAddressOf(service, address, facts);
   // The agent stops reading a service only for an exporter that has answered.
   const isUsable = (other: PlannedService) => other.wasRead || !(service.wasRead || facts.fails(idOf(other)));
-  const runs = all.some((other) => other.known === exporter && other.found !== null && isUsable(other));
+  const exporters = all.filter((other) => other.known === exporter && other.found !== null);
+  const runs = exporters.some(
+    (other) => pagesAt(other.port).length === 0 && isUsable(other) && isMeant(other.found?.reads),
+  );
   // An exporter in a container shows only by its port.
-  const isScraped = exporter.ports.some((one) => facts.scrapedPorts.has(one));
+  const isScraped = [...exporter.ports, ...exporters.map((other) => other.port)].some((at) =>
+    pagesAt(at).some(({ target }) => isMeant(target ?? exporters.find((other) => other.port === at)?.found?.reads)),
+  );
   const isOff = facts.settings.some(({ name, isOff: off }) => off && name === exporter.name);
   return runs || (isScraped && !isOff) ? exporter.name : undefined;
 }

@@ -1,8 +1,12 @@
 // What a file of readers/ exports, and what it is given.
 import type { Duplex } from 'node:stream';
+import type { Millis } from '../../../core/ids.ts';
+import type { Labels } from '../../../core/labels.ts';
 import type { Listener, ServiceProcess } from '../../../core/services/listeners.ts';
 import type { PageAddress } from '../../../core/services/nginx-pages.ts';
+import { Page } from '../../../core/services/page.ts';
 import type { NamedService, ServiceSettings } from '../../../core/services/settings.ts';
+import type { NginxMaster } from './readers/nginx-workers.ts';
 
 export interface KnownService extends NamedService {
   /** The names of its programs. */
@@ -34,6 +38,9 @@ export interface Found {
   readonly obstacle?: string;
   /** The step that makes it serve its page. */
   readonly remedy?: string | undefined;
+  /** For an exporter, the address of its server, if its command line has one. */
+  readonly reads?: string | undefined;
+  readonly master?: NginxMaster | undefined;
 }
 
 /** A reader must name the owner of each server to which the agent may connect. */
@@ -59,6 +66,7 @@ export interface Network {
 }
 
 export interface Access {
+  /** As it was found last. */
   readonly found: Found;
   readonly settings: Partial<ServiceSettings>;
   /** The user that runs the agent. */
@@ -73,6 +81,10 @@ export interface Access {
   readonly signal: AbortSignal;
   /** Logs that a part of the page is missing. */
   warn(problem: string): void;
+  /** Monotonic. */
+  now(): Millis;
+  /** Calls a function once for this server, and then returns the same result. It outlasts failures and restarts of the server. */
+  kept<T>(create: () => T): T;
   connect(): Promise<Duplex>;
   /** Gives a page, by default that at its address. Throws a Refusal if the server answers with something else. */
   fetchPage(at?: PageAddress): AsyncIterable<string>;
@@ -83,6 +95,8 @@ export interface Reader {
   find(processes: readonly ServiceProcess[], host: HostView, known: KnownService): Located[];
   /** Returns a function that reads one page, without the metric `up`. It is called again until it fails. */
   open(access: Access, known: KnownService): () => Promise<string>;
+  /** Tells a server that is full from one that hangs, when it has not answered in time. */
+  whySilent?(access: Access): Full | undefined;
 }
 
 /** The server works, but will not let the agent read until somebody changes something. @param message a sentence. */
@@ -97,3 +111,17 @@ export class Refusal extends Error {
 
 /** The server is starting, full or slow, and needs no help to answer later. */
 export class Busy extends Error {}
+
+/** The server runs, but refuses the agent like any other client. It is not down. */
+export class Full extends Busy {
+  /** The series that say so. */
+  readonly page: string;
+
+  /** @param cause is the label of the metric, and a part of its alert's message. */
+  constructor(metric: string, cause: string, labels: Labels = {}) {
+    super(cause);
+    const page = new Page();
+    page.add(metric, 1, { ...labels, cause });
+    this.page = page.text;
+  }
+}

@@ -6,9 +6,11 @@
 //
 // Invariants
 //   1. A service has no series before it was read once. Afterwards, a failure sets its own `up` metric to 0, and not that of the job.
+//      A server that is full is the exception to both: it is up, and has the series that say why it refuses the agent.
 //   2. The agent connects only while the service listens, because another program may take its port.
 //   3. Once a service has been read, its password goes to no server of another user. The owner is looked up before each connection.
 import { existsSync } from 'node:fs';
+import { cached } from '../../../core/cached.ts';
 import { describeError } from '../../../core/errors.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { instanceName } from '../../../core/instances.ts';
@@ -23,7 +25,7 @@ import { readText } from '../host/files.ts';
 import { createProblemLog } from '../problem-log.ts';
 import type { ScrapedTarget } from '../scrape/running-target.ts';
 import { idOf, type PlannedService } from './plan.ts';
-import { type Access, Busy, type Found, type Network, Refusal } from './reader.ts';
+import { type Access, Busy, type Found, Full, type Network, type Reader, Refusal } from './reader.ts';
 import { fileOf, type Remembered } from './remembered.ts';
 import { readerOf } from './scan-host.ts';
 import { servicePage } from './service-page.ts';
@@ -51,12 +53,15 @@ const LINE_LENGTH = 1_000;
 
 const placeOf = (found: Found | null): string => JSON.stringify([found?.address, found?.owner, found?.pages]);
 
+const ownerOf = ({ found, ownersAt }: PlannedService) => found?.owner ?? ownersAt(found?.address ?? '')[0];
+
 class Silent extends Busy {}
 
 export class RunningService {
   readonly #ports: RunningServicePorts;
   readonly #report: (problem: string) => void;
   readonly #warnOfPart: (problem: string) => void;
+  readonly #kept = new Map<() => unknown, unknown>();
   #plan: PlannedService;
   #session: (() => Promise<string>) | null = null;
   #closing = new AbortController();
@@ -81,8 +86,14 @@ export class RunningService {
     if (found === null) return { name, port, state: 'read', down: true, reason: stopped };
     if (error instanceof Refusal)
       return { name, port, state: 'refused', reason: error.message, ...(error.remedy && { remedy: error.remedy }) };
+    const state = wasRead ? 'read' : 'found';
+    if (error instanceof Full) return { name, port, state, reason: `It refuses clients: ${error.message}.` };
     const reason = error === undefined ? '' : `The agent cannot read it: ${describeError(error)}.`;
-    return { name, port, state: wasRead ? 'read' : 'found', ...(reason && { down: true, reason }) };
+    return { name, port, state, ...(reason && { down: true, reason }) };
+  }
+
+  get hasTarget(): boolean {
+    return this.#plan.wasRead || this.#failure?.error instanceof Full;
   }
 
   get target(): ScrapedTarget {
@@ -99,22 +110,24 @@ export class RunningService {
 
   /** Takes the plan of each round, and tries a service that has never been read, if that is due. */
   follow(plan: PlannedService): void {
-    const { name, port, found, wasRead } = plan;
+    const { found, wasRead } = plan;
     // A session has the password, and HTTP sends it with each request.
     if (placeOf(found) !== placeOf(this.#plan.found)) this.stop();
     this.#plan = plan;
-    const ownerOf = () => found?.owner ?? plan.ownersAt(found?.address ?? '')[0];
-    const remember = () => this.#ports.remembered.add({ name, port, home: found?.home ?? '', owner: ownerOf() ?? '' });
     // Its owner may have been unknown when it was first read.
-    if (wasRead && plan.trusted === undefined && found !== null && ownerOf() !== undefined) remember();
-    if (wasRead || found === null || this.#isTrying) return;
+    if (wasRead && plan.trusted === undefined && found !== null && ownerOf(plan) !== undefined) this.#remember(plan);
+    if (this.hasTarget || found === null || this.#isTrying) return;
     this.#isTrying = true;
     void this.#read(found).then((page) => {
       this.#isTrying = false;
-      if (page === null) return;
-      remember();
-      this.#ports.changed();
+      if (page !== null) this.#remember(plan);
+      if (page !== null || this.hasTarget) this.#ports.changed();
     });
+  }
+
+  #remember(plan: PlannedService): void {
+    const { name, port, found } = plan;
+    this.#ports.remembered.add({ name, port, home: found?.home ?? '', owner: ownerOf(plan) ?? '' });
   }
 
   /** Closes its connection. */
@@ -131,11 +144,7 @@ export class RunningService {
       this.#ports.remembered.remove(this.#plan);
       return this.#ports.changed();
     }
-    if (known.up !== undefined) {
-      const page = found === null ? null : await this.#read(found);
-      if (found === null) this.#report('it has stopped');
-      return yield `# TYPE ${known.up} gauge\n${known.up} ${Number(page !== null)}\n${page ?? ''}`;
-    }
+    if (known.up !== undefined) return yield* this.#pageOfReader(known.up);
     try {
       if (found === null || found.obstacle !== undefined) throw new Error('it does not listen');
       let down: string | undefined;
@@ -154,6 +163,19 @@ export class RunningService {
     }
   }
 
+  async *#pageOfReader(up: string): AsyncIterable<string> {
+    const plan = this.#plan;
+    const read = plan.found === null ? null : await this.#read(plan.found);
+    if (plan.found === null) this.#report('it has stopped');
+    const error = plan.found === null ? null : this.#failure?.error;
+    const page = read ?? (error instanceof Full ? error.page : null);
+    // One that has only been full is not known to let the agent in, so it cannot be down.
+    yield `# TYPE ${up} gauge\n${up} ${page === null ? (plan.wasRead ? 0 : 'NaN') : 1}\n${page ?? ''}`;
+    if (plan.wasRead || error instanceof Full) return;
+    if (read !== null) this.#remember(plan);
+    this.#ports.changed();
+  }
+
   /** Returns null after a failure, and while the next try is not due. */
   async #read(found: Found): Promise<string | null> {
     const { clock, remembered } = this.#ports;
@@ -165,7 +187,7 @@ export class RunningService {
       // The server may have closed a connection that was open, at a restart or because it was idle.
       const wasOpen = this.#session !== null;
       const page = await this.#ask(found).catch((error: unknown) => {
-        if (!wasOpen || error instanceof Silent || error instanceof Refusal) throw error;
+        if (!wasOpen || [Silent, Full, Refusal].some((kind) => error instanceof kind)) throw error;
         return this.#ask(found);
       });
       this.#failure = null;
@@ -175,7 +197,7 @@ export class RunningService {
       const isRefusal = error instanceof Refusal;
       const count = before !== null && describeError(before.error) === describeError(error) ? before.count + 1 : 1;
       const isRare = count > quickRetries && !(error instanceof Busy);
-      const pauseMs = this.#plan.wasRead && !isRefusal ? 0 : isRare ? rareRetryMs : retryMs;
+      const pauseMs = (this.#plan.wasRead && !isRefusal) || error instanceof Full ? 0 : isRare ? rareRetryMs : retryMs;
       this.#failure = { error, count, retryAt: clock.monotonic() + pauseMs, cue: cueBefore };
       this.#report(describeError(error));
       return null;
@@ -187,8 +209,9 @@ export class RunningService {
     const closing = this.#closing;
     const timer = this.#ports.clock.after(waitMs, () => closing.abort(new Silent(`no answer in ${waitMs / 1000} s`)));
     let stopListening = () => {};
+    let reader: Reader | undefined;
     try {
-      const reader = await readerOf(this.#plan.known);
+      reader = await readerOf(this.#plan.known);
       closing.signal.throwIfAborted();
       const read = (this.#session ??= reader.open(this.#access(found, closing.signal), this.#plan.known));
       return await new Promise((resolve, reject) => {
@@ -197,7 +220,7 @@ export class RunningService {
       });
     } catch (error) {
       if (this.#closing === closing) this.stop();
-      throw error;
+      throw (error instanceof Silent && reader?.whySilent?.(this.#access(found, closing.signal))) || error;
     } finally {
       timer.cancel();
       stopListening();
@@ -224,8 +247,14 @@ export class RunningService {
     }
     const guard = (address: string) => password === '' || this.#checkOwner(found, address);
     const login = password === '' ? {} : { basicAuth: { username: settings.user ?? '', password } };
+    const lastFound = () => this.#plan.found ?? found;
     return {
-      ...{ found, settings, user, password, passwordRemedy, signal },
+      ...{ settings, user, password, passwordRemedy, signal },
+      get found() {
+        return lastFound();
+      },
+      now: () => this.#ports.clock.monotonic(),
+      kept: <T>(create: () => T) => cached(this.#kept, create, create) as T,
       retryCommand: `sudo touch -c ${shellWord(directory)}`,
       warn: (problem) => this.#warnOfPart(problem),
       connect: async () => {

@@ -10,6 +10,7 @@ import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import type { HostService } from '../../../core/services/host-service.ts';
 import { endpointOf, type ServiceSettings } from '../../../core/services/settings.ts';
+import { isUrl, toUrl } from '../../../core/url.ts';
 import type { Timer } from '../../../streams/clock.ts';
 import { alignedDelay } from '../../../streams/repeat.ts';
 import { createPace } from '../../../streams/run-work.ts';
@@ -18,7 +19,7 @@ import type { ListContainers } from '../host/container-names.ts';
 import { createProblemLog } from '../problem-log.ts';
 import type { FoundTargets } from '../scrape/scraper.ts';
 import { ownersAt } from './owners.ts';
-import { idOf, type PlannedService, planServices, SCRAPED } from './plan.ts';
+import { idOf, type PlannedService, planServices, SCRAPED, type ScrapedPort } from './plan.ts';
 import type { KnownService } from './reader.ts';
 import type { Remembered } from './remembered.ts';
 import type { RunningService, RunningServicePorts } from './running-service.ts';
@@ -53,7 +54,7 @@ export function watchServices(ports: ServicesPorts): Services {
   let planned = new Map<string, PlannedService>();
   /** Null until the first scan has ended. */
   let found: readonly FoundService[] | null = null;
-  let scrapedPorts = new Set<number>();
+  let scraped: readonly ScrapedPort[] = [];
   let scanned = { at: 0 as Millis, listeners: '', isSettled: false };
   let changed = () => {};
   let timer: Timer;
@@ -62,7 +63,7 @@ export function watchServices(ports: ServicesPorts): Services {
     if (found === null || stopping.signal.aborted) return;
     const fails = (id: string) => running.get(id)?.shown.reason !== undefined;
     const remembered = reading?.remembered.list() ?? [];
-    planned = planServices({ ...ports, found, scrapedPorts, fails, remembered, ownersAt: (at) => ownersAt(root, at) });
+    planned = planServices({ ...ports, found, scraped, fails, remembered, ownersAt: (at) => ownersAt(root, at) });
     for (const before of remembered) {
       const { runsIn = {} } = planned.get(idOf(before)) ?? {};
       const isSame = runsIn.unit === before.runsIn?.unit && runsIn.container === before.runsIn?.container;
@@ -120,13 +121,16 @@ export function watchServices(ports: ServicesPorts): Services {
 
   return {
     list: () => found && [...planned].flatMap(([id, one]) => shown(id, one).map((how) => ({ ...how, ...one.runsIn }))),
-    targets: () => [...running].flatMap(([id, { target }]) => (planned.get(id)?.wasRead ? [target] : [])),
+    targets: () => [...running.values()].flatMap((service) => (service.hasTarget ? [service.target] : [])),
     follow(onChange) {
       changed = onChange;
     },
     leaveOut(urls) {
-      const endpoints = urls.flatMap((url) => endpointOf(url) ?? []);
-      scrapedPorts = new Set(endpoints.filter(({ host }) => ports.isOwnHost(host)).map(({ port }) => port));
+      scraped = urls.flatMap((url) => {
+        const { host, port = 0 } = endpointOf(url) ?? {};
+        if (host === undefined || !ports.isOwnHost(host)) return [];
+        return { port, target: isUrl(url) ? (toUrl(url).searchParams.get('target') ?? undefined) : undefined };
+      });
       plan();
     },
     stop() {

@@ -11,10 +11,16 @@ export type ServiceEntry = Entry & {
   readonly topic: string;
   /** The unit of a query's value, as `unitOf` in text.ts gives it. */
   readonly unit?: 'share' | 's' | 'By';
+  /** The fields that were different in release 0.3.0. */
+  readonly former?: { readonly promql: string; readonly message?: string };
 };
 
 /** For a series that is 1 while all is well. The window holds a sample even if an exporter is scraped once a minute. */
 export const IS_ZERO = { fn: 'last', window: '2m', when: 'below', threshold: 0.5, recover: 0.5 };
 /** A restart is no news. */
 export const DOWN = { ...IS_ZERO, for: '20s', severity: 'critical' };
+/** Two readings in a row must show it, so a burst or a failover is no news. */
+export const REFUSES = { for: '20s', severity: 'critical' };
+/** For the number of restarts. The window only makes the evaluations rarer. */
+export const RESTARTS = { window: '5m', threshold: 3, recover: 1.5, for: '15s', severity: 'critical' };
 export const NEARLY_FULL = { threshold: 0.8, recover: 0.7, for: '2m' };

@@ -1,7 +1,8 @@
 // The built-in rules about nginx. service-rules.ts has their invariants.
-import { DOWN, type ServiceEntry } from './entry.ts';
+import { DOWN, REFUSES, RESTARTS, type ServiceEntry } from './entry.ts';
 
 const NGINX = 'nginx {labels.port} on {host}';
+const DROPS = 'rate(nginx_connections_accepted[3m]) - rate(nginx_connections_handled[3m])';
 
 export const OF_NGINX: Readonly<Record<string, ServiceEntry>> = {
   'nginx-down': {
@@ -12,9 +13,37 @@ export const OF_NGINX: Readonly<Record<string, ServiceEntry>> = {
     message: `${NGINX} is down`,
     why: 'It has stopped, hangs, or no longer serves its stub_status. Its error log has the reason.',
   },
+  'nginx-workers-crashing': {
+    ...RESTARTS,
+    promql: 'changes(nginx_worker_crashes_total[5m])',
+    threshold: 2,
+    recover: 0.5,
+    topic: 'nginx_worker_crashes_total',
+    words: 'Workers of nginx have crashed more than {n} times in 5 min',
+    message: `The workers of ${NGINX} crash again and again`,
+    why: 'Each crash breaks the requests of a worker. The error log has the signal. Look for a lack of memory, or a faulty module.',
+  },
+  'nginx-worker-frozen': {
+    ...REFUSES,
+    promql: 'nginx_workers_stopped > 0',
+    topic: 'nginx_workers_stopped',
+    words: 'A worker of nginx is stopped',
+    message: `Some requests to ${NGINX} hang: a worker is frozen`,
+    why: 'A signal or a debugger has stopped the worker, and its clients wait. `ps` shows it in the state T. Send it SIGCONT.',
+  },
+  'nginx-refuses-connections': {
+    ...REFUSES,
+    promql: 'nginx_refusing_connections',
+    topic: 'nginx_refusing_connections',
+    words: 'nginx is full',
+    message: `${NGINX} is full, and refuses connections: {labels.cause}`,
+    why: 'Visitors get errors, or wait. Raise worker_connections and worker_rlimit_nofile, or look for a slow upstream or slow clients.',
+  },
   'nginx-connections-full': {
-    // nginx does not tell its limit. It reads the two counters one after the other, so they may differ by a few.
-    promql: 'rate(nginx_connections_accepted[3m]) - rate(nginx_connections_handled[3m])',
+    // nginx reads the two counters one after the other, so they may differ by a few. They cannot be read while it is full, so they show an
+    // outage only after its end.
+    promql: `${DROPS} unless on (instance, job, port) last_over_time(nginx_refusing_connections[4m])`,
+    former: { promql: DROPS },
     threshold: 0.1,
     recover: 0.05,
     for: '1m',

@@ -1,7 +1,12 @@
 // The built-in rules about PostgreSQL. service-rules.ts has their invariants.
-import { DOWN, IS_ZERO, NEARLY_FULL, type ServiceEntry } from './entry.ts';
+import { DOWN, IS_ZERO, NEARLY_FULL, REFUSES, RESTARTS, type ServiceEntry } from './entry.ts';
 
 const POSTGRESQL = 'PostgreSQL {labels.port} on {host}';
+const CONNECTIONS = 'sum without (datid, datname) (pg_stat_database_numbackends)';
+const UNRESERVED =
+  '(pg_settings_max_connections - pg_settings_superuser_reserved_connections or pg_settings_max_connections)';
+const ARCHIVING_FAILS =
+  'increase(pg_stat_archiver_failed_count[5m]) > 0 unless increase(pg_stat_archiver_archived_count[5m]) > 0';
 
 export const OF_POSTGRESQL: Readonly<Record<string, ServiceEntry>> = {
   'postgresql-down': {
@@ -12,16 +17,67 @@ export const OF_POSTGRESQL: Readonly<Record<string, ServiceEntry>> = {
     message: `${POSTGRESQL} is down`,
     why: 'It has stopped, hangs, or no longer lets the agent in. Look at the page of its host, and at its log.',
   },
+  'postgresql-restarting': {
+    ...RESTARTS,
+    promql: 'changes(pg_checkpointer_start_time_seconds[5m]) or changes(pg_postmaster_start_time_seconds[5m])',
+    topic: 'pg_checkpointer_start_time_seconds',
+    words: 'PostgreSQL has restarted more than {n} times in 5 min',
+    message: `${POSTGRESQL} restarts again and again`,
+    why: 'Each restart, also after the crash of one backend, ends all sessions. Its log names the query and the signal. Look for a lack of memory, or a faulty extension.',
+  },
+  'postgresql-refuses-connections': {
+    ...REFUSES,
+    promql: 'pg_refusing_connections',
+    topic: 'pg_refusing_connections',
+    words: 'PostgreSQL refuses connections',
+    message: `${POSTGRESQL} refuses connections: {labels.cause}`,
+    why: 'New clients get an error. pg_stat_activity shows who holds the connections. End idle ones, use a pool, or raise the limit.',
+  },
+  'postgresql-refuses-writes': {
+    ...REFUSES,
+    promql: 'pg_refusing_writes',
+    topic: 'pg_refusing_writes',
+    words: 'PostgreSQL takes no writes',
+    message: `${POSTGRESQL} takes no writes: {labels.cause}`,
+    why: 'Writes hang or fail. Compare synchronous_standby_names with pg_stat_replication, or look at default_transaction_read_only. If it is read-only on purpose, restart the agent.',
+  },
+  'postgresql-queries-blocked': {
+    promql: 'pg_lock_wait_seconds',
+    window: '2m',
+    unit: 's',
+    threshold: 30,
+    recover: 20,
+    topic: 'pg_lock_wait_seconds',
+    words: 'Queries have waited more than {n} s for a lock',
+    message: `Queries hang in the database {labels.datname} of ${POSTGRESQL}: they wait for a lock`,
+    why: 'Their clients wait, or time out. pg_blocking_pids() names the session that has the lock: often a migration, or a transaction that was left open.',
+  },
+  'postgresql-transaction-forgotten': {
+    promql: 'pg_prepared_xact_age_seconds',
+    unit: 's',
+    threshold: 120,
+    recover: 60,
+    for: '1m',
+    topic: 'pg_prepared_xact\\w*',
+    words: 'A prepared transaction is more than {n} s old',
+    message: `A prepared transaction was left in the database {labels.datname} of ${POSTGRESQL}`,
+    why: 'It keeps its locks, and VACUUM cannot clean up, even after a restart. Find it in pg_prepared_xacts, and commit it or roll it back.',
+  },
   'postgresql-connections-full': {
     ...NEARLY_FULL,
     // Since version 0.13, postgres_exporter gives the label `server` only to the limit.
     promql:
-      'sum without (datid, datname) (pg_stat_database_numbackends) / (pg_settings_max_connections or min without (server) (pg_settings_max_connections) > 0)',
+      `pg_connections_ratio or ${CONNECTIONS} / (${UNRESERVED} or min without (server) ${UNRESERVED} > 0) or ` +
+      'label_replace(pg_stat_database_numbackends / ignoring (datid, server) group_left () (pg_database_connection_limit > 1), "limit", "the limit of the database $1", "datname", "(.*)")',
+    former: {
+      promql: `${CONNECTIONS} / (pg_settings_max_connections or min without (server) (pg_settings_max_connections) > 0)`,
+      message: `${POSTGRESQL} uses {value} of its connections`,
+    },
     unit: 'share',
     topic: 'pg_settings_max_connections',
     words: 'PostgreSQL uses more than {share} of its connections',
-    message: `${POSTGRESQL} uses {value} of its connections`,
-    why: 'At max_connections it refuses new clients. pg_stat_activity shows who holds them. Use a pool, or raise the limit.',
+    message: `${POSTGRESQL} uses {value} of its connections: {labels.limit}`,
+    why: 'At the limit of the server, a database or a role, it refuses new clients. pg_stat_activity shows who holds them. Use a pool, or raise the limit.',
   },
   'postgresql-replication-broken': {
     // A standby may have copies of its primary's slots, which are never active.
@@ -31,6 +87,14 @@ export const OF_POSTGRESQL: Readonly<Record<string, ServiceEntry>> = {
     words: 'A replication slot has no reader',
     message: `${POSTGRESQL} has lost the replica of its slot {labels.slot_name}`,
     why: 'The replica gets no changes, and the slot keeps WAL until the disk is full. Start the replica, or drop the slot.',
+  },
+  'postgresql-replication-stopped': {
+    promql: 'pg_replication_stopped',
+    for: '1m',
+    topic: 'pg_replication_stopped',
+    words: 'A replay, a subscription or a slot has stopped',
+    message: `Replication has stopped at ${POSTGRESQL}: {labels.cause}`,
+    why: 'Clients of the copy read old data, and WAL piles up. The log has the reason. A replica whose slot has lost WAL needs a new base backup.',
   },
   'postgresql-replica-cut-off': {
     ...IS_ZERO,
@@ -66,12 +130,13 @@ export const OF_POSTGRESQL: Readonly<Record<string, ServiceEntry>> = {
     why: 'Its clients read old data, and a failover may lose changes. Look for a slow network, or a slow disk of the replica.',
   },
   'postgresql-archiving-fails': {
-    promql: 'increase(pg_stat_archiver_failed_count[5m]) > 0 unless increase(pg_stat_archiver_archived_count[5m]) > 0',
+    promql: `pg_archiver_stalled_seconds > 30 or (${ARCHIVING_FAILS})`,
+    former: { promql: ARCHIVING_FAILS },
     for: '2m',
     topic: 'pg_(?:stat_)?archiver_failed_count',
     words: 'PostgreSQL cannot archive its WAL',
     message: `${POSTGRESQL} cannot archive its WAL`,
-    why: 'Backups lack the latest changes, and WAL piles up until the disk is full. The log has the error of archive_command.',
+    why: 'Backups lack the latest changes, and WAL piles up until the disk is full. The log has the error of archive_command, unless it hangs.',
   },
   'postgresql-ids-running-out': {
     // Despite its name, the metric counts transactions.

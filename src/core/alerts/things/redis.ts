@@ -1,5 +1,5 @@
 // The built-in rules about Redis. service-rules.ts has their invariants.
-import { DOWN, IS_ZERO, NEARLY_FULL, type ServiceEntry } from './entry.ts';
+import { DOWN, IS_ZERO, NEARLY_FULL, REFUSES, RESTARTS, type ServiceEntry } from './entry.ts';
 
 const REDIS = 'Redis {labels.port} on {host}';
 
@@ -11,6 +11,40 @@ export const OF_REDIS: Readonly<Record<string, ServiceEntry>> = {
     words: 'Redis does not answer',
     message: `${REDIS} is down`,
     why: 'It has stopped, hangs, or no longer lets the agent in. Look at the page of its host, and at its log.',
+  },
+  'redis-restarting': {
+    ...RESTARTS,
+    promql: 'changes(redis_restarts_total[5m]) or resets(redis_uptime_in_seconds[5m])',
+    topic: 'redis_restarts_total',
+    words: 'Redis has restarted more than {n} times in 5 min',
+    message: `${REDIS} restarts again and again`,
+    why: 'Each restart ends all connections, and loses what was not saved. Look at its log, and for a lack of memory.',
+  },
+  'redis-refuses-clients': {
+    ...REFUSES,
+    promql: 'redis_refusing_clients',
+    topic: 'redis_refusing_clients',
+    words: 'Redis refuses clients',
+    message: `${REDIS} refuses clients: {labels.cause}`,
+    why: 'They get errors. CLIENT LIST shows who holds the connections, SCRIPT KILL ends a script, and INFO persistence shows how far it has loaded.',
+  },
+  'redis-refuses-writes': {
+    ...REFUSES,
+    // Only redis_exporter has the second metric. The errors of a failover show in at most two scrapes.
+    promql: 'redis_refusing_writes or changes(redis_errors_total{err=~"OOM|MISCONF|NOREPLICAS|READONLY"}[2m]) > 2',
+    topic: 'redis_refusing_writes',
+    words: 'Redis refuses writes',
+    message: `${REDIS} refuses writes: {labels.cause}: {labels.err}`,
+    why: 'Its clients can store nothing. Depending on the cause: raise maxmemory, free the disk, start the replicas, send the clients to the primary, or run CLIENT UNPAUSE.',
+  },
+  'redis-cluster-down': {
+    ...REFUSES,
+    // Without cluster-require-full-coverage, the state is ok while slots are missing.
+    promql: 'redis_cluster_state * (redis_cluster_slots_assigned - redis_cluster_slots_fail) < 16384',
+    topic: 'redis_cluster_(?:state|slots_\\w+)',
+    words: 'A cluster of Redis is down, or has slots that no node serves',
+    message: `${REDIS} refuses commands: its cluster is down, or has slots that no node serves`,
+    why: 'Clients get CLUSTERDOWN. `redis-cli --cluster check` names the nodes and the slots.',
   },
   'redis-connections-full': {
     ...NEARLY_FULL,
@@ -43,6 +77,17 @@ export const OF_REDIS: Readonly<Record<string, ServiceEntry>> = {
     words: 'A replica has no link to its primary',
     message: `${REDIS} has lost its primary {labels.master_host}`,
     why: 'Its clients read old data, and a failover would lose changes. Its log has the reason.',
+  },
+  'redis-sync-repeats': {
+    // Each new replica needs one full copy.
+    promql: 'changes(redis_replica_resyncs_full[5m]) - max_over_time(redis_connected_slaves[5m])',
+    threshold: 2,
+    recover: 0.5,
+    for: '1m',
+    topic: 'redis_replica_resyncs_full',
+    words: 'Replicas have needed more than {n} further full copies in 5 min',
+    message: `${REDIS} sends all its data to a replica again and again`,
+    why: 'The replica has old data or none, and each copy slows the primary. Raise client-output-buffer-limit for replicas, or repl-backlog-size.',
   },
   'redis-replica-late': {
     // A replica confirms its position each second, even if nobody writes.

@@ -19,6 +19,7 @@ import { shellWord } from '../../../../core/services/shell.ts';
 import { namesIn } from '../../host/files.ts';
 import { uidOfFile } from '../owners.ts';
 import { type Access, Busy, type HostView, type Located, type Reader, Refusal } from '../reader.ts';
+import { addWorkers, type Status, whyClosed, whySilent } from './nginx-troubles.ts';
 
 const CONFIG_FILES = ['/etc/nginx', '/usr/local/nginx/conf', '/usr/local/openresty/nginx/conf'];
 /** SELinux lets nginx listen on the first two. */
@@ -127,24 +128,33 @@ function serverOf(master: sockets.ServiceProcess, host: HostView, usual: readonl
     ];
   }
   const remedy = remedyFor(master, home, config, host);
+  // Each socket that listens takes a connection, and so does the channel to the master.
+  const listens = new Set(config.servers.flatMap((server) => server.listens.map(([address]) => address)));
+  const connectionsMax = config.workerConnections - listens.size - 1;
+  const found = { port, home, remedy, master: { proc: `${host.root}/proc`, pid: master.pid, connectionsMax } };
   const { pages, isBlocked } = statusPagesOf(config, view);
   const [page] = pages;
-  if (page === undefined) return [{ port, home, address: '', obstacle: obstacleOf(config, isBlocked), remedy }];
+  if (page === undefined) return [{ ...found, address: '', obstacle: obstacleOf(config, isBlocked) }];
   const { port: pagePort } = endpointOf(page.address) ?? {};
   const listener = page.socketPath === undefined ? own.find((one) => one.port === pagePort) : undefined;
-  return [{ port, home, address: page.address, pages, owner: host.userName((listener ?? master).uid), remedy }];
+  return [{ ...found, address: page.address, pages, owner: host.userName((listener ?? master).uid) }];
 }
 
-async function readStatus(access: Access, at: PageAddress): Promise<string> {
+async function readStatus(access: Access, at: PageAddress): Promise<Status> {
   let text = '';
   for await (const piece of access.fetchPage(at)) if ((text += piece).length > 1_000) break;
   const [, ...values] = STATUS.exec(text) ?? [];
   if (values.length === 0) throw new Refusal(`${at.address} is not a stub_status page.`, access.found.remedy);
+  return new Map(NAMES.map((name, index) => [name, Number(values[index])]));
+}
+
+function pageOf(status: Status, access: Access): string {
   const page = new Page();
-  for (const [index, name] of NAMES.entries()) {
+  for (const [name, value] of status) {
     const metric = name === 'requests' ? 'nginx_http_requests_total' : `nginx_connections_${name}`;
-    page.add(metric, Number(values[index]), {}, index >= 1 && index <= 3);
+    page.add(metric, value, {}, /^(?:accepted|handled|requests)$/.test(name));
   }
+  addWorkers(page, status, access);
   return page.text;
 }
 
@@ -161,15 +171,17 @@ export const nginx: Reader = {
       const errors: unknown[] = [];
       for (const at of pages)
         try {
-          const text = await readStatus(access, at);
+          const status = await readStatus(access, at);
           pages = [at, ...pages.filter((other) => other !== at)];
-          return text;
+          return pageOf(status, access);
         } catch (error) {
           access.signal.throwIfAborted();
           errors.push(error);
         }
+      const busy = whyClosed(errors, access) ?? errors.find((one) => one instanceof Busy);
       // The right page may be the busy one, and then nobody needs to act.
-      throw errors.find((one) => one instanceof Busy) ?? errors.find((one) => one instanceof Refusal) ?? errors[0];
+      throw busy ?? errors.find((one) => one instanceof Refusal) ?? errors[0];
     };
   },
+  whySilent,
 };

@@ -11,13 +11,15 @@ export const ownPage: Reader = {
     const found = processes.flatMap((process): Located[] => {
       const told = /-web\.listen-address[= ]\S*:(\d+)/.exec(process.title)?.[1];
       const path = /-web\.telemetry-path[= ](\/[\w./-]*)/.exec(process.title)?.[1] ?? '/metrics';
+      const reads = /-redis\.addr(?:=| (?!-)|$)(\S*)/.exec(process.title)?.[1];
       const own = listenersOf(process, listeners);
       const [at] = (told === undefined ? ports : [Number(told)]).flatMap((port) =>
         own.filter((one) => one.port === port),
       );
       if (at === undefined) return [];
       // A master and its workers may have different users, but they share the socket.
-      return [{ port: at.port, address: `http://${addressOf(at)}${path}`, owner: userName(at.uid), remedy: setup }];
+      const address = `http://${addressOf(at)}${path}`;
+      return [{ port: at.port, address, owner: userName(at.uid), remedy: setup, reads }];
     });
     const [port = 0] = ports;
     const isServer = processes.some((process) => listenersOf(process, listeners).length > 0);

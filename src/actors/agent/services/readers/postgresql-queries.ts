@@ -1,5 +1,8 @@
 // The queries of the reader of PostgreSQL 10 and later. Each column that is no label becomes the metric PREFIX_COLUMN, with the name that
 // postgres_exporter gives it. The columns of some views differ between versions, so these are read whole.
+import type { Millis } from '../../../../core/ids.ts';
+
+export type Row = Readonly<Record<string, unknown>>;
 
 export interface Query {
   readonly prefix: string;
@@ -10,6 +13,10 @@ export interface Query {
   readonly counters?: RegExp;
   /** The least `server_version_num`. */
   readonly since?: number;
+  /** The first version that needs another query. */
+  readonly before?: number;
+  /** Creates a function that makes the rows of the page from those of this reading and of earlier ones. */
+  readonly follow?: () => (rows: readonly Row[], now: Millis) => readonly Row[];
   /** True if the query reads many files, so that its answer is used several times. */
   readonly isCostly?: boolean;
   /** A column of its only row that is NULL while the server cannot tell. It then keeps its last value. */

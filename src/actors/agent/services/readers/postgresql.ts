@@ -1,27 +1,33 @@
 // Reads PostgreSQL by its socket, as the agent's own user. The connection stays open, so that the agent still reads a server that has no
 // connections left.
 import type Postgres from 'postgres';
+import { cached } from '../../../../core/cached.ts';
 import { limits } from '../../../../core/limits.ts';
 import { addressOf, listenersOf, parseSocketPaths } from '../../../../core/services/listeners.ts';
 import { Page } from '../../../../core/services/page.ts';
 import { shellWord } from '../../../../core/services/shell.ts';
 import { readText } from '../../host/files.ts';
 import { uidOfFile } from '../owners.ts';
-import { type Access, Busy, type Located, type Reader, Refusal } from '../reader.ts';
-import { QUERIES, type Query } from './postgresql-queries.ts';
+import { type Access, Busy, Full, type Located, type Reader, Refusal } from '../reader.ts';
+import { knock } from './postgresql-knock.ts';
+import { QUERIES, type Query, type Row } from './postgresql-queries.ts';
+import { AT_MAX_CONNECTIONS, causeOfLimit, CONNECTIONS_QUERY, TROUBLE_QUERIES } from './postgresql-troubles.ts';
 
 type Sql = Postgres.Sql;
-type Row = Readonly<Record<string, unknown>>;
 
 const { rowsBytesMax, statementMs, costlyEveryReadings, failedEveryReadings } = limits.services;
 const SOCKET = /\/\.s\.PGSQL\.(\d{1,5})$/;
 const VERSION_MIN = 100_000;
+const REFUSING = 'pg_refusing_connections';
+const NO_PROCESS = 'it cannot start more processes';
 
 /** Loaded at the first connection, so that an agent that only lists the server does not pay for it. */
 let driver: Promise<{ default: typeof Postgres }> | undefined;
 
 const roleOf = ({ settings, user }: Access): string => settings.user ?? user;
 const databaseOf = ({ settings }: Access): string => settings.database ?? 'postgres';
+const serverOf = ({ found }: Access): string => found.address.replace(SOCKET, ':$1');
+const createFollowers = () => new Map<Query, ReturnType<NonNullable<Query['follow']>>>();
 const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 
 function remedies(access: Access) {
@@ -75,10 +81,22 @@ function explained(error: unknown, access: Access): unknown {
   return new Refusal(`It answers: ${message}.`, remedy);
 }
 
+/** @param last the last bytes that the server has sent. */
+function whyClosed(last: Buffer, access: Access): Busy {
+  const text = last.toString('latin1');
+  if (/^E[^\0]/.test(text)) return new Full(REFUSING, NO_PROCESS, { server: serverOf(access) });
+  if (!text.includes('\0C53300\0')) return new Busy('it has closed the connection of the agent');
+  // The limits of the agent's own role and database say nothing about other clients.
+  if (/\0R(?:InitializeSessionUserId|CheckMyDatabase)\0/.test(text))
+    return new Busy('the role or the database of the agent has no connections left');
+  return new Full(REFUSING, AT_MAX_CONNECTIONS, { server: serverOf(access) });
+}
+
 /** @param received is told the size of each piece, and returns false if that is too much. */
 async function connect(access: Access, received: (bytes: number) => boolean): Promise<Sql> {
   const { default: postgres } = await (driver ??= import('postgres'));
   let connections = 0;
+  let last: Buffer = Buffer.alloc(0);
   const sql = postgres({
     ...{ host: 'localhost', port: access.found.port, user: roleOf(access), database: databaseOf(access), ssl: false },
     ...{
@@ -98,10 +116,11 @@ async function connect(access: Access, received: (bytes: number) => boolean): Pr
     },
     // The package would connect to a full server again and again.
     async socket() {
-      if (connections++ > 0) throw new Busy('it has no connections left, or has closed that of the agent');
+      if (connections++ > 0) throw whyClosed(last, access);
       const socket = await access.connect();
-      return socket.on('data', ({ length }: Buffer) => {
-        if (!received(length)) socket.destroy(new Error('its answer is too long'));
+      return socket.on('data', (piece: Buffer) => {
+        last = piece;
+        if (!received(piece.length)) socket.destroy(new Error('its answer is too long'));
       });
     },
   });
@@ -120,7 +139,7 @@ async function checkServer(sql: Sql, access: Access): Promise<number> {
   throw new Refusal(`The role ${role} may not read its statistics.`, remedy);
 }
 
-function addRows(page: Page, server: string, query: Query, rows: readonly Row[]): void {
+function addRows(page: Page, server: string, query: Omit<Query, 'sql'>, rows: readonly Row[]): void {
   const { prefix, suffix = '', labels = [], counters } = query;
   for (const row of rows) {
     const own = {
@@ -131,6 +150,18 @@ function addRows(page: Page, server: string, query: Query, rows: readonly Row[])
       if (!labels.includes(column) && typeof value !== 'object')
         page.add(`${prefix}_${column}${suffix}`, Number(value), own, counters?.test(column));
   }
+}
+
+/** The limit of the server comes first, and hides the others. */
+function refusalsOf(connections: readonly Row[]): Row[] {
+  const reached = connections.filter((row) => Number(row['connections_ratio']) >= 1);
+  const ofServer = reached.filter((row) => row['limit'] === null);
+  return (ofServer.length > 0 ? ofServer : reached).map(({ datname, rolname, limit }) => ({
+    datname,
+    rolname,
+    cause: causeOfLimit(limit),
+    connections: 1,
+  }));
 }
 
 const withEarlierValue = (rows: readonly Row[], [earlier]: readonly Row[] = [], column?: string): readonly Row[] =>
@@ -160,7 +191,8 @@ export const postgresql: Reader = {
     return [...bySocket, ...byPort];
   },
   open(access) {
-    const server = access.found.address.replace(SOCKET, ':$1');
+    const server = serverOf(access);
+    const followers = access.kept(createFollowers);
     /** The answers that are used again, until the reading with this number. */
     const kept = new Map<Query, { readonly rows: readonly Row[]; readonly until: number }>();
     let [readings, bytes, version] = [0, 0, 0];
@@ -173,7 +205,7 @@ export const postgresql: Reader = {
         const rows = withEarlierValue(await client.unsafe(query.sql), known?.rows, query.holds);
         if (query.isCostly || query.holds)
           kept.set(query, { rows, until: readings + (query.isCostly ? costlyEveryReadings : 0) });
-        return rows;
+        return query.follow === undefined ? rows : cached(followers, query, query.follow)(rows, access.now());
       } catch (error) {
         // A query that is too slow or forbidden costs only its own series. Each try is a line in the server's log.
         if (!(error instanceof Error && 'code' in error && /^(?:57014|42...|58P01)$/.test(String(error.code))))
@@ -190,8 +222,16 @@ export const postgresql: Reader = {
         sql ??= await connect(access, (more) => (bytes += more) <= rowsBytesMax);
         version ||= await checkServer(sql, access);
         const page = new Page();
-        for (const query of QUERIES)
-          if (version >= (query.since ?? 0)) addRows(page, server, query, await rowsOf(query, sql));
+        const connections = await rowsOf(CONNECTIONS_QUERY, sql);
+        const refusals = refusalsOf(connections);
+        addRows(page, server, CONNECTIONS_QUERY, connections);
+        addRows(page, server, { prefix: 'pg_refusing', labels: ['datname', 'rolname', 'cause'] }, refusals);
+        for (const query of [...TROUBLE_QUERIES, ...QUERIES])
+          if (version >= (query.since ?? 0) && version < (query.before ?? Number.POSITIVE_INFINITY))
+            addRows(page, server, query, await rowsOf(query, sql));
+        const isFull = refusals.some(({ cause }) => cause === AT_MAX_CONNECTIONS);
+        if (!isFull && !(await knock(access, roleOf(access), databaseOf(access))))
+          page.add(REFUSING, 1, { server, cause: NO_PROCESS });
         return page.text;
       } catch (error) {
         throw explained(error, access);

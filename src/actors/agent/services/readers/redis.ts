@@ -1,14 +1,26 @@
 // Reads Redis and Valkey with INFO. The connection stays open, so that the agent still reads a server that has no connections left.
 import { limits } from '../../../../core/limits.ts';
 import { addressOf, listenersOf } from '../../../../core/services/listeners.ts';
-import { redisPage } from '../../../../core/services/redis-info.ts';
+import { redisFields, redisPage } from '../../../../core/services/redis-info.ts';
+import {
+  AT_MAXCLIENTS,
+  BUSY,
+  failsToSave,
+  RedisRefusals,
+  REFUSING_CLIENTS,
+} from '../../../../core/services/redis-refusals.ts';
 import { shellWord } from '../../../../core/services/shell.ts';
-import { type Access, Busy, type Located, type Reader, Refusal } from '../reader.ts';
+import { type Access, Busy, Full, type Located, type Reader, Refusal } from '../reader.ts';
 
 type Ask = (...words: string[]) => Promise<string>;
 
+const MISCONF = 'MISCONF';
+const createRefusals = () => new RedisRefusals();
+
 function errorOf(message: string, { passwordRemedy, password, settings }: Access): Error {
-  if (/^(?:LOADING|BUSY|MASTERDOWN|ERR max number of clients)/.test(message)) return new Busy(message);
+  if (message.startsWith('ERR max number of clients')) return new Full(REFUSING_CLIENTS, AT_MAXCLIENTS);
+  if (message.startsWith('BUSY')) return new Full(REFUSING_CLIENTS, BUSY);
+  if (/^(?:LOADING|MASTERDOWN)/.test(message)) return new Busy(message);
   if (message.startsWith('NOAUTH')) return new Refusal('It needs a password.', passwordRemedy);
   if (/^(?:WRONGPASS|ERR invalid password)/.test(message))
     return new Refusal('It does not accept the password.', passwordRemedy);
@@ -69,19 +81,39 @@ export const redis: Reader = {
     }),
   open(access) {
     let connection: Promise<Ask> | undefined;
-    let mayAskConfig = true;
-    return async () => {
-      const ask = await (connection ??= connect(access));
-      const info = await ask('INFO', 'all');
-      if (!mayAskConfig || /^maxclients:/m.test(info)) return redisPage(info);
-      // INFO has this field only since Redis 6.2.
-      const answer = await ask('CONFIG', 'GET', 'maxclients').catch((error: unknown) => {
-        if (!(error instanceof Refusal || error instanceof Busy)) throw error;
-        mayAskConfig = error instanceof Busy;
-        if (!mayAskConfig) access.warn('redis_config_maxclients is left out: it does not allow CONFIG GET');
+    const forbidden = new Set<string>();
+
+    /** Returns '' if the server does not allow the command. @param loss says what is missing then. */
+    async function askIfAllowed(ask: Ask, command: string, loss: string): Promise<string> {
+      if (forbidden.has(command)) return '';
+      return ask(...command.split(' ')).catch((error: unknown) => {
+        if (error instanceof Busy) return '';
+        if (!(error instanceof Refusal)) throw error;
+        if (error.message.includes(MISCONF)) return MISCONF;
+        forbidden.add(command);
+        access.warn(`${loss}: it does not allow ${command}`);
         return '';
       });
-      return redisPage(`${info}\nmaxclients:${/(\d+)\r\n$/.exec(answer)?.[1] ?? ''}`);
+    }
+
+    return async () => {
+      const ask = await (connection ??= connect(access));
+      let info = await ask('INFO', 'all');
+      // INFO has this field only since Redis 6.2.
+      if (!/^maxclients:/m.test(info)) {
+        const answer = await askIfAllowed(ask, 'CONFIG GET maxclients', 'redis_config_maxclients is left out');
+        info += `\nmaxclients:${/(\d+)\r\n$/.exec(answer)?.[1] ?? ''}`;
+      }
+      if (/^cluster_enabled:1/m.test(info))
+        info += `\n${await askIfAllowed(ask, 'CLUSTER INFO', 'redis_cluster_* is left out')}`;
+      const fields = redisFields(info);
+      const refusals = access.kept(createRefusals);
+      // Whether a failed save stops writes depends on the configuration. PING is refused together with them.
+      const pong = failsToSave(fields) ? await askIfAllowed(ask, 'PING', 'refused writes are seen later') : '';
+      const clients = refusals.mayBePaused(fields) ? await askIfAllowed(ask, 'CLIENT LIST', 'a pause is not seen') : '';
+      const page = redisPage(fields);
+      refusals.addTo(page, fields, { isMisconfigured: pong === MISCONF, clients }, access.now());
+      return page.text;
     };
   },
 };

@@ -1,0 +1,82 @@
+// Tells whether nginx is full, and whether its workers are well. nginx-prometheus-exporter has none of these series.
+import { describeError } from '../../../../core/errors.ts';
+import type { Millis } from '../../../../core/ids.ts';
+import { ErrorSpell } from '../../../../core/services/error-spell.ts';
+import type { Page } from '../../../../core/services/page.ts';
+import { type Access, type Found, Full } from '../reader.ts';
+import { countCrashes, type NginxMaster, type Worker, workersOf } from './nginx-workers.ts';
+
+/** The figures of stub_status, such as `accepted`. */
+export type Status = ReadonlyMap<string, number>;
+
+const REFUSING = 'nginx_refusing_connections';
+const NO_CONNECTIONS = 'its workers have reached worker_connections';
+const NO_FILES = 'its workers cannot open more files';
+/** nginx reads its counters one after the other, so they may differ by a few. */
+const DROPS_MIN = 5;
+const CLOSED = /ECONNRESET|EPIPE|TLS handshake/;
+
+/** A server at its limit lets the agent in now and then. That must not end its alert. */
+class Fullness {
+  readonly #spell = new ErrorSpell().note(0, 0);
+  #dropped = Number.NaN;
+  #readings = 0;
+  #cause = NO_CONNECTIONS;
+
+  /** Returns the cause, if nginx counts as full. @param dropped NaN if it is not known. These drops then never count. */
+  note(cause: string | undefined, dropped: number, now: Millis): string | undefined {
+    if (cause !== undefined || dropped - this.#dropped >= DROPS_MIN) {
+      this.#readings++;
+      this.#cause = cause ?? NO_CONNECTIONS;
+    }
+    this.#dropped = dropped;
+    return this.#spell.note(this.#readings, now).goesOn ? this.#cause : cause;
+  }
+}
+
+const createFullness = () => new Fullness();
+const allLackFiles = (workers: readonly Worker[]): boolean =>
+  workers.length > 0 && workers.every(({ lacksFiles, isStopped }) => lacksFiles && !isStopped);
+
+/** A request to an upstream takes two connections. If only one is left, nginx still shows its status, but answers all others with 500. */
+function lacksUpstreams(status: Status, workers: readonly Worker[], { connectionsMax }: NginxMaster): boolean {
+  const used = (status.get('reading') ?? 0) + 2 * ((status.get('writing') ?? 0) - 1);
+  const free = workers.length * connectionsMax - used;
+  return free >= 0 && free < 2 * workers.length && workers.every(({ files }) => files >= connectionsMax);
+}
+
+export function addWorkers(page: Page, status: Status, access: Access): void {
+  const dropped = (status.get('accepted') ?? 0) - (status.get('handled') ?? 0);
+  const { master } = access.found;
+  const workers = master === undefined ? [] : workersOf(master);
+  const lacksConnections = master !== undefined && lacksUpstreams(status, workers, master);
+  const seen = allLackFiles(workers) ? NO_FILES : lacksConnections ? NO_CONNECTIONS : undefined;
+  const cause = access.kept(createFullness).note(seen, dropped, access.now());
+  if (cause !== undefined) page.add(REFUSING, 1, { cause });
+  if (master === undefined || workers.length === 0) return;
+  page.add('nginx_workers_stopped', workers.filter(({ isStopped }) => isStopped).length);
+  page.add('nginx_worker_crashes_total', access.kept(countCrashes)(master, workers));
+}
+
+function full(access: Access, cause: string): Full {
+  access.kept(createFullness).note(cause, Number.NaN, access.now());
+  return new Full(REFUSING, cause);
+}
+
+/** A worker that has no connection left accepts a client, and closes it at once. */
+function isDropped(error: unknown, { master }: Found): boolean {
+  if (master === undefined || !CLOSED.test(`${(error as NodeJS.ErrnoException).code} ${describeError(error)}`))
+    return false;
+  // A server with `return 444` also closes connections, but has few files open.
+  return workersOf(master, true).some(({ files }) => files >= master.connectionsMax);
+}
+
+/** @param errors of all tries to get the page. */
+export const whyClosed = (errors: readonly unknown[], access: Access): Full | undefined =>
+  errors.some((error) => isDropped(error, access.found)) ? full(access, NO_CONNECTIONS) : undefined;
+
+/** Without a free file, a worker leaves new clients in the queue of the kernel. */
+export function whySilent(access: Access): Full | undefined {
+  const { master } = access.found;
+  return master && allLackFiles(workersOf(master, true)) ? full(access, NO_FILES) : undefined;
+}

@@ -1,0 +1,31 @@
+// Asks PostgreSQL for a new connection, as pg_isready does. The agent's open one goes on working while the postmaster hangs, cannot start
+// processes, or waits for the end of all sessions to shut down.
+import { type Access, Busy } from '../reader.ts';
+
+const PROTOCOL_3 = 196_608;
+const AUTHENTICATION_OK = 'R\0\0\0\x08\0\0\0\0';
+const TERMINATE = 'X\0\0\0\x04';
+const ANSWER_LENGTH_MAX = 10_000;
+
+/**
+ * Sends no password, and leaves in a way that the server does not log. A refusal of the agent's own login says nothing about other clients.
+ * @returns false if the server cannot start a process. @throws Busy if it is shutting down.
+ */
+export async function knock(access: Access, user: string, database: string): Promise<boolean> {
+  const socket = await access.connect();
+  const startup = Buffer.from(`${'\0'.repeat(8)}user\0${user}\0database\0${database}\0application_name\0vedette\0\0`);
+  startup.writeUInt32BE(startup.length, 0);
+  startup.writeUInt32BE(PROTOCOL_3, 4);
+  socket.write(startup);
+  let answer = '';
+  for await (const piece of socket.setEncoding('latin1') as AsyncIterable<string>) {
+    answer += piece;
+    if (answer.length > ANSWER_LENGTH_MAX) break;
+    // The postmaster itself writes an error as a bare text. Other messages have a length, which begins with zeros.
+    if (/^E[^\0]/.test(answer)) return false;
+    if (answer.includes('\0C57P03\0')) throw new Busy('it is shutting down, and takes no new connections');
+    if (answer[0] === 'R' && answer.length >= AUTHENTICATION_OK.length && !socket.writableEnded)
+      socket.end(answer.startsWith(AUTHENTICATION_OK) ? TERMINATE : '');
+  }
+  return true;
+}
