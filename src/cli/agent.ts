@@ -13,7 +13,7 @@ import { createNodeDisk } from '../actors/stores/node-disk.ts';
 import { hasRecords } from '../actors/stores/queue-files.ts';
 import { openQueue } from '../actors/stores/queue.ts';
 import { createWaitingDisk } from '../actors/stores/waiting-disk.ts';
-import { isClockSynchronized, listFailedUnits } from '../actors/transports/systemd.ts';
+import { isClockSynchronized, systemctl } from '../actors/transports/systemd.ts';
 import { describeError, invalidArgument } from '../core/errors.ts';
 import { checkHostLabels } from '../core/frame-check.ts';
 import { parseHostName } from '../core/ids.ts';
@@ -47,7 +47,7 @@ export const programsFlag: Flag = {
 };
 
 export const journalFlag: Flag = {
-  help: 'add the last log lines to the alerts about units, containers and OOM kills; only admins and operators see them',
+  help: 'add the last log lines to the alerts about units, containers and OOM kills, and count the errors of units; only admins and operators see the lines',
 };
 
 export const agentCommand: Command = {
@@ -153,10 +153,10 @@ async function runAgent(values: Values): Promise<number> {
         clock,
         warn,
         ...naming,
-        watchers: containers === null ? [] : [containers],
         ...host,
         hostNames: [values.text('host-id'), hostname()],
         isClockSynchronized,
+        watchers: [containers, journal?.watchErrors(ports, host.root)].flatMap((one) => one ?? []),
         hasPrograms,
         counterFile: counterFileAt(`${directory}/counters`, { mayWrite, warn }),
       }),
@@ -183,7 +183,8 @@ async function runAgent(values: Values): Promise<number> {
           }),
       }),
       ...(journal && {
-        startLastWords: (broker) => journal({ ...ports, hostId, broker, failingThings: containers?.failingThings }),
+        startLastWords: (broker) =>
+          journal.start({ ...ports, hostId, broker, failingThings: containers?.failingThings }),
       }),
       queue,
       schemas: openSchemaTable(ownDisk, directory, warn),
@@ -194,7 +195,7 @@ async function runAgent(values: Values): Promise<number> {
 /** From a container, systemctl would not reach the host's systemd. @throws VedetteError INVALID_ARGUMENT */
 function hostPorts(values: Values) {
   const directory = values.optional('host-root');
-  return directory === undefined ? { listFailedUnits } : { root: checkHostRoot(directory), isHostRoot: true };
+  return directory === undefined ? { systemctl } : { root: checkHostRoot(directory), isHostRoot: true };
 }
 
 /** A wrong --data ends the agent. A disk that is full or read-only does not. */
@@ -245,8 +246,13 @@ async function loadChecks() {
 
 async function loadJournal() {
   const { startLastWords } = await import('../actors/agent/last-words.ts');
-  const { createJournalctl } = await import('../actors/transports/journalctl.ts');
-  return (ports: Omit<LastWordsPorts, 'journalctl'>) => startLastWords({ ...ports, journalctl: createJournalctl() });
+  const { watchErrors } = await import('../actors/agent/units/watch-errors.ts');
+  const { createJournalctl, createJournalFollower } = await import('../actors/transports/journalctl.ts');
+  return {
+    start: (ports: Omit<LastWordsPorts, 'journalctl'>) => startLastWords({ ...ports, journalctl: createJournalctl() }),
+    watchErrors: (ports: Pick<LastWordsPorts, 'clock' | 'warn'>, root = '') =>
+      watchErrors({ ...ports, root, createFollower: createJournalFollower }),
+  };
 }
 
 async function loadScraping() {

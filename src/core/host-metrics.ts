@@ -147,6 +147,30 @@ export const hostMetrics = {
    * (`failed`).
    */
   'systemd.unit.state': flag,
+  /** 1 if such a unit has ended with status 143, as Java does after `systemctl stop`. Label: `systemd.unit.name`. */
+  'systemd.unit.terminated': flag,
+  /**
+   * 1 while a unit has a problem, and then 0 for ten minutes. Labels: `systemd.unit.name`, `systemd.unit.problem` (`restarting` `stuck`
+   * `errors` `blocked` `retried`), and with `blocked`, `systemd.unit.dependency`.
+   */
+  'systemd.unit.problem': flag,
+  /** The automatic restarts of a unit that has had some lately. Label: `systemd.unit.name`. */
+  'systemd.unit.restarts': counter('{restart}'),
+  /** With `--journal`: the error lines of a service that has had one within an hour. Label: `systemd.unit.name`. */
+  'systemd.unit.log.errors': counter('{line}'),
+  /** The used share of MemoryHigh or MemoryMax, without the cache of files. Only near the limit. Label: `systemd.unit.name`. */
+  'systemd.unit.memory.utilization': gauge('1', 3),
+  /**
+   * The used share of a program's limit. Only near it, and 0 far below. Labels: `process.limit.name` (`RLIMIT_NOFILE` `RLIMIT_NPROC` `pids.max`),
+   * `process.executable.name`, and `systemd.unit.name` or `container.name` if there is one.
+   */
+  'process.limit.utilization': gauge('1', 3),
+  /** 1 while a process of a program stands still. Labels: `process.state` (`stopped` `blocked`), and the program as above. */
+  'process.stuck': flag,
+  /** The time for which a connection has waited to be accepted. Only from 10 s on. Labels: `port`, and the program as above if it is known. */
+  'system.network.listen.wait': gauge('s', 0),
+  /** The used share of a limit of the kernel. Only near it. Label: `system.limit.name`, such as `kernel.pid_max`. */
+  'system.limit.utilization': gauge('1', 3),
   /**
    * The state of a software RAID or a ZFS pool. Labels: `hw.id` (such as `md0` or `zfs/tank`), `hw.type` (`logical_disk`), `hw.state`
    * (`ok` `degraded` `failed`).

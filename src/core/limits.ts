@@ -20,6 +20,7 @@ import { scrape } from './limits/scrape.ts';
 import { figures, jobs, series } from './limits/series.ts';
 import { services } from './limits/services.ts';
 import { signOn } from './limits/sign-on.ts';
+import { systemd } from './limits/systemd.ts';
 import { targets } from './limits/targets.ts';
 import { KIB, MIB } from './limits/units.ts';
 
@@ -31,6 +32,7 @@ export const limits = {
   schemas,
   scrape,
   services,
+  systemd,
   targets,
   kubernetes,
   series,

@@ -23,6 +23,8 @@ import { VedetteError } from '../../src/core/errors.ts';
 import { parseHistoryFile } from '../../src/core/history/files.ts';
 import type { BrokerId, ClusterId, GroupId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
+import { mostPortsInUse, parseTcpTable } from '../../src/core/linux/tcp-table.ts';
+import { parseUnitList, parseUnitStates } from '../../src/core/systemd/unit-state.ts';
 import { parseJournal } from '../../src/core/log-lines/journal.ts';
 import { readConfig as readScrapeConfig } from '../../src/core/scrape-targets/config.ts';
 import { jsonCommentAt } from '../../src/core/json-comments.ts';
@@ -388,6 +390,19 @@ export const diskParsers: readonly Parser[] = [
         query: () => [sampleOf(TEMPLATE_LABELS, Number.NaN)],
         spend() {},
       }),
+  ),
+  ofText(
+    'output of systemctl',
+    [
+      '* a.service loaded failed failed A\n',
+      'Id=a.service\nNRestarts=3\nRequiredBy="b\\\\x2dc.service" d.service\n\nId=-.mount\n',
+    ],
+    (output) => [parseUnitList(output), parseUnitStates(output)],
+  ),
+  ofText(
+    'table of TCP sockets',
+    ['  0: 0100007F:1388 0200007F:0050 06 00000000:00000003 00:00000000 00000000  33  0 7 1\n'],
+    (text) => mostPortsInUse(parseTcpTable(text), 1, 60_000, 2),
   ),
   ofText(
     'output of journalctl',

@@ -155,6 +155,7 @@ test('an agent repeats its lines until the format is on, and a repeat or a resta
   const host = startHost(cluster, { isFailed: true });
   host.log('dump failed');
   await untilFiring(cluster);
+  await cluster.advance(30_000);
   assert.match(host.warnings.join('\n'), /^sending log lines: --journal needs the new formats[^\n]*$/);
   cluster.crash(FIRST);
   cluster.start(FIRST);

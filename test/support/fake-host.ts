@@ -4,6 +4,7 @@ import { dirname, join, relative } from 'node:path';
 import * as assert from 'uvu/assert';
 import type { Sample } from '../../src/actors/agent/collector.ts';
 import { createProcCollector, type ProcCollectorPorts } from '../../src/actors/agent/proc-collector.ts';
+import type { Systemctl } from '../../src/actors/agent/units/watch-units.ts';
 import { tempDirectory } from './temp.ts';
 
 export const NOW = 1_700_000_000_000;
@@ -109,6 +110,15 @@ export function valuesBySeries(sample: Sample): Map<string, number> {
 
 export const namesOf = (sample: Sample) => new Set(sample.series.map(({ metric }) => metric));
 
+export const systemctlWith =
+  (failed: () => readonly string[]): Systemctl =>
+  async ([command]) =>
+    command === 'list-units'
+      ? failed()
+          .map((name) => `${name} loaded failed failed A job\n`)
+          .join('')
+      : '';
+
 export const collectorOf = (
   root: string,
   monotonic = () => performance.now(),
@@ -116,7 +126,7 @@ export const collectorOf = (
 ) =>
   createProcCollector({
     clock: { monotonic },
-    listFailedUnits: async () => ['backup.service'],
+    systemctl: systemctlWith(() => ['backup.service']),
     isClockSynchronized: async () => false,
     warn(message) {
       throw new Error(`warned: ${message}`);

@@ -10,6 +10,9 @@ import { until } from '../support/until.ts';
 
 const test = suite('proc collector');
 
+const AROUND_PROBLEMS =
+  /^(?:systemd\.unit\.(?:terminated|problem|restarts|log|memory)|process\.(?:limit|stuck)|system\.(?:limit|network\.listen))/;
+
 test('all documented metrics are reported, with their units, kinds and labels, each series once', async () => {
   const { root, addServerParts } = fakeHost();
   addServerParts();
@@ -22,6 +25,8 @@ test('all documented metrics are reported, with their units, kinds and labels, e
   });
   // Only busy units and containers have their disk I/O (programs.test.ts), and only a disk with errors has `damaged` (real-hosts.test.ts).
   const rare = ['container.disk.io', 'systemd.unit.disk.io', 'system.filesystem.damaged'];
+  // These exist only around a problem (units.test.ts, program-limits.test.ts).
+  rare.push(...Object.keys(hostMetrics).filter((name) => AROUND_PROBLEMS.test(name)));
   // The agent counts its losses itself (losses.ts).
   const notOfHost = ['vedette.agent.dropping'];
   // Only containers with limits have the first two, and an engine gives the others (containers.test.ts).
@@ -74,7 +79,7 @@ test('values that are read in the background are known in every sample, even at 
 
 test('if systemctl cannot be started, the agent continues without its value', async () => {
   const { root } = fakeHost();
-  const collector = collectorOf(root, () => 0, { listFailedUnits: () => Promise.reject(new Error('spawn ENOMEM')) });
+  const collector = collectorOf(root, () => 0, { systemctl: () => Promise.reject(new Error('spawn ENOMEM')) });
   await until('the sensors have answered', () => namesOf(collector.collect(NOW)).has('hw.temperature'));
   assert.not.ok(namesOf(collector.collect(NOW)).has('systemd.unit.failed'));
 });

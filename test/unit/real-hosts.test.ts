@@ -9,7 +9,7 @@ import { counterFileAt } from '../../src/actors/agent/host/counter-file.ts';
 import { checkHostRoot } from '../../src/actors/agent/host/host-root.ts';
 import { createShellReads, createThreadReads, type IsolatedReads } from '../../src/actors/stores/isolated-reads.ts';
 import { parseMdstat } from '../../src/core/linux/arrays.ts';
-import { collectorOf, fakeHost, NOW, STAT, valuesBySeries } from '../support/fake-host.ts';
+import { collectorOf, fakeHost, NOW, STAT, systemctlWith, valuesBySeries } from '../support/fake-host.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 
@@ -542,7 +542,7 @@ test('a server in trouble shows it', async () => {
   const host = fakeHost();
   host.addServerParts();
   let [now, failed] = [0, ['backup.service']];
-  const collector = collectorOf(host.root, () => now, { listFailedUnits: async () => failed });
+  const collector = collectorOf(host.root, () => now, { systemctl: systemctlWith(() => failed) });
   const after = async (minutes: number) => {
     now += minutes * 60_000;
     read(collector);

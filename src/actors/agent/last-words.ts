@@ -1,6 +1,6 @@
 // With --journal: finds failures, reads the last log lines about each, and sends them until a broker has them.
 //
-//   sample ─▶ a unit has failed, or the OOM kills rise ─▶ journalctl ─┬▶ broker ─▶ control group (core/log-lines/excerpts.ts)
+//   sample ─▶ a unit is broken, or the OOM  kills rise ─▶ journalctl ─┬▶ broker ─▶ control group (core/log-lines/excerpts.ts)
 //   a watcher has a thing that fails ─────────────────▶ its own log ──┘
 //
 // Invariants
@@ -51,6 +51,8 @@ interface Failure {
   readAt: Millis;
   repeatAt: Millis;
   hasWarning?: true;
+  /** What is wrong with a unit. When that changes, the lines are read again. */
+  trouble?: string;
 }
 
 const { perHostMax, readMs, readRetryMs, repeatMs, retry, callGapMs, kernelEveryMs, lateMs, lateEveryMs } =
@@ -73,12 +75,23 @@ function noLinesText(unit: string): string {
   return `an alert gets no log lines: the journal has none about ${about} as the agent's user`;
 }
 
+/** The units whose alerts get lines, each with `failed` or its problem. A blocked unit has not run, and a retried one has not ended. */
+function troublesOf({ series, values }: Sample): Map<string, string> {
+  const troubles = new Map<string, string>();
+  const retried: string[] = [];
+  for (const [at, { metric, labels }] of series.entries()) {
+    if (values[at] !== 1 || (metric !== 'systemd.unit.state' && metric !== 'systemd.unit.problem')) continue;
+    const { 'systemd.unit.name': unit = '', 'systemd.unit.problem': trouble = 'failed' } = labels;
+    if (trouble === 'retried') retried.push(unit);
+    else if (trouble !== 'blocked' && !troubles.has(unit)) troubles.set(unit, trouble);
+  }
+  for (const unit of retried) troubles.delete(unit);
+  return troubles;
+}
+
 function factsOf({ series, values }: Sample) {
   const valueOf = (name: string) => values[series.findIndex(({ metric }) => metric === name)] ?? Number.NaN;
-  const failed = series.flatMap(({ metric, labels }, at) =>
-    metric === 'systemd.unit.state' && values[at] === 1 ? (labels['systemd.unit.name'] ?? []) : [],
-  );
-  return { failed, knowsUnits: valueOf('systemd.unit.failed') >= 0, kills: valueOf('system.memory.oom_kills') };
+  return { knowsUnits: valueOf('systemd.unit.failed') >= 0, kills: valueOf('system.memory.oom_kills') };
 }
 
 /** Keeps the newest excerpt of each unit until a broker has it. */
@@ -121,7 +134,7 @@ function createJournal(ports: LastWordsPorts, stopping: AbortSignal) {
   return {
     isReady: () => clock.monotonic() >= readAt,
     /** Resolves to null if the journal cannot be read. */
-    async read(unit: string, afterMs: Millis): Promise<Line[] | null> {
+    async read(unit: string, afterMs: Millis, isLooping = false): Promise<Line[] | null> {
       readAt = NEVER;
       const deadline = { timeoutMs: readMs, timedOut: () => unavailable(HANGS), signal: stopping };
       try {
@@ -130,7 +143,7 @@ function createJournal(ports: LastWordsPorts, stopping: AbortSignal) {
         );
         readAt = 0;
         problem = '';
-        return parseJournal(unit, output, afterMs);
+        return parseJournal(unit, output, afterMs, isLooping);
       } catch (error) {
         if (problem === '' && !stopping.aborted) ports.warn(`alerts get no log lines: ${describeError(error)}`);
         readAt = clock.monotonic() + readRetryMs;
@@ -169,7 +182,7 @@ export function startLastWords(ports: LastWordsPorts): LastWords {
   async function readAbout(unit: string, failure: Failure): Promise<void> {
     failure.readAt = NEVER;
     if (failure.thing !== undefined) return readOwnLog(failure.thing, failure, ports, stopping.signal).then(tick);
-    const lines = await journal.read(unit, failure.afterMs);
+    const lines = await journal.read(unit, failure.afterMs, failure.trouble === 'restarting');
     if (lines === null) failure.readAt = 0;
     else if (lines.length === 0 && clock.monotonic() - failure.beganAt < lateMs)
       failure.readAt = clock.monotonic() + lateEveryMs;
@@ -194,10 +207,12 @@ export function startLastWords(ports: LastWordsPorts): LastWords {
   }
 
   /** @param isNew false if the brokers may have the lines from an earlier run of the agent. */
-  function begin(unit: string, afterMs: Millis, lagMs: Millis, isNew: boolean, thing?: FailingThing): void {
+  function begin(unit: string, afterMs: Millis, lagMs: Millis, isNew: boolean, thing?: FailingThing): Failure {
     const at = clock.monotonic() + lagMs;
     const repeatAt = isNew ? at + callGapMs : NEVER;
-    failures.set(unit, { afterMs, thing, lines: null, beganAt: at, readAt: at, repeatAt });
+    const failure = { afterMs, thing, lines: null, beganAt: at, readAt: at, repeatAt };
+    failures.set(unit, failure);
+    return failure;
   }
 
   /** One place is kept for the kernel. */
@@ -215,7 +230,7 @@ export function startLastWords(ports: LastWordsPorts): LastWords {
     failures.delete(unit);
     lastLineMs.delete(unit);
     lastLineMs.set(unit, lines?.at(-1)?.atMs ?? afterMs);
-    if (lastLineMs.size > limits.agent.failedUnitsMax) lastLineMs.delete(lastLineMs.keys().next().value ?? '');
+    if (lastLineMs.size > limits.agent.notableMax) lastLineMs.delete(lastLineMs.keys().next().value ?? '');
     outbox.add(unit, { isOver: true });
   }
 
@@ -224,21 +239,22 @@ export function startLastWords(ports: LastWordsPorts): LastWords {
   const timer = repeat(clock, TICK_MS, tick);
   return {
     observe(sample) {
-      const [{ failed, knowsUnits, kills }, now] = [factsOf(sample), clock.monotonic()];
+      const [{ knowsUnits, kills }, now] = [factsOf(sample), clock.monotonic()];
+      const troubles = troublesOf(sample);
+      const isOver = (unit: string, { thing, trouble }: Failure) => !thing && troubles.get(unit) !== trouble;
       for (const [unit, failure] of failures)
-        if (unit === KERNEL ? now - killedAt > KILLS_APART_MS : knowsUnits && !failure.thing && !failed.includes(unit))
-          end(unit, failure);
+        if (unit === KERNEL ? now - killedAt > KILLS_APART_MS : knowsUnits && isOver(unit, failure)) end(unit, failure);
       if (kills > before.kills) {
         const failure = failures.get(KERNEL);
         if (failure === undefined) begin(KERNEL, before.timestamp - KILL_MS, KERNEL_LAG_MS, true);
         else failure.readAt = Math.min(failure.readAt, now + kernelEveryMs);
         killedAt = now;
       }
-      for (const unit of failed) {
+      for (const [unit, trouble] of troubles) {
         if (failures.has(unit) || !hasRoom()) continue;
         // The clock may have been set back.
         const afterMs = lastLineMs.get(unit) ?? 0;
-        begin(unit, afterMs < sample.timestamp ? afterMs : 0, 0, before.knowsUnits);
+        begin(unit, afterMs < sample.timestamp ? afterMs : 0, 0, before.knowsUnits).trouble = trouble;
       }
       followThings(ports.failingThings?.() ?? []);
       before = { knowsUnits, kills: kills >= 0 ? kills : before.kills, timestamp: sample.timestamp };

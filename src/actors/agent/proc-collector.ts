@@ -25,12 +25,14 @@ import { watchFilesystems } from './host/filesystem-usage.ts';
 import { type HealthPorts, watchHealth } from './host/health.ts';
 import { hasOwnNetwork } from './host/host-root.ts';
 import { watchKernelActivity } from './host/kernel-activity.ts';
+import { watchKernelLimits } from './host/kernel-limits.ts';
 import { readEvery } from './host/less-often.ts';
 import { watchMemory } from './host/memory.ts';
 import { watchTemperatures } from './host/temperatures.ts';
 import { createProblemLog } from './problem-log.ts';
 import { watchPrograms } from './programs/programs.ts';
 import { createSampleBuilder, NO_LABELS } from './sample-builder.ts';
+import { type Systemctl, watchUnits } from './units/watch-units.ts';
 import type { Watcher } from './watcher.ts';
 
 export interface ProcCollectorPorts extends HealthPorts {
@@ -40,7 +42,7 @@ export interface ProcCollectorPorts extends HealthPorts {
   /** Without it, counters start again at the kernel's values with each agent. */
   readonly counterFile?: CounterFile;
   readonly reads?: IsolatedReads;
-  /** False leaves out the programs, and the disk I/O of units and containers. */
+  /** False leaves out the programs, their limits, and the disk I/O of units and containers. */
   readonly hasPrograms?: boolean;
   /** The directory with /proc and /sys. Usually ''; different in a container that mounts those of the host. */
   readonly root?: string;
@@ -48,6 +50,7 @@ export interface ProcCollectorPorts extends HealthPorts {
   readonly isHostRoot?: boolean;
   /** Kubernetes adds one of them to the names of static pods. */
   readonly hostNames?: readonly string[];
+  readonly systemctl?: Systemctl;
   /** The things that run on this host. */
   readonly watchers?: readonly Watcher[];
 }
@@ -85,9 +88,11 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
   const readTemperatures = watchTemperatures(root, reads.numbers);
   const names = findContainerNames({ root, listContainers, hostNames, report: createProblemLog('naming pods', ports) });
   const containers = watchContainers(root, names, warn);
-  const readPrograms = ports.hasPrograms === false ? null : watchPrograms({ root, names, counters, warn });
+  const programs = ports.hasPrograms === false ? null : watchPrograms({ root, names, counters, warn });
   const addKernelActivity = watchKernelActivity(root, counters, builder);
   const addHealth = watchHealth(root, ports, builder);
+  const units = ports.systemctl && watchUnits(root, ports.systemctl);
+  const all = [units, watchKernelLimits(root), programs?.limits, ...watchers];
   let cpuBefore: CpuReadings | null = null;
 
   function readStat(): KernelStat | null {
@@ -104,7 +109,7 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
       const pids = listProcesses(path(''));
       const disks = readDisks(now);
       // The sooner after the host's CPU time the processes are read, the better the two agree.
-      const programs = readPrograms?.(now, { pids: pids ?? [], stat, memory, diskBytes: disks.total });
+      const busiest = programs?.read(now, { pids: pids ?? [], stat, memory, diskBytes: disks.total });
       const readings = {
         stat,
         load: parseLoadavg(readText(path('loadavg'))),
@@ -124,10 +129,10 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
       for (const disk of readings.disks.each) addDiskTimes(builder, disk);
       addKernelActivity(now);
       addHealth(now, readings.interfaces.each);
-      for (const watcher of watchers) watcher.addTo(builder, now);
+      for (const watcher of all) watcher?.addTo(builder, now);
       builder.addOmitted();
       // They come last, so that a change of their list moves no other series.
-      if (programs !== undefined) addPrograms(builder, programs);
+      if (busiest !== undefined) addPrograms(builder, busiest);
       counters.endSample();
       saveCounters(now);
       return builder.finish(timestamp);

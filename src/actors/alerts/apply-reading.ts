@@ -1,9 +1,11 @@
 // Sends the values of a rule to the statecharts of its alerts. An event that would fire an alert after its `for`, or lead to its end, is
 // only claimed. It is sent when evidence.ts has confirmed it.
 import { alertKey, hostOrSubject } from '../../core/alerts/alert-log.ts';
+import { builtInRules } from '../../core/alerts/built-in.ts';
 import { type Finding, findingsOf } from '../../core/alerts/findings.ts';
 import { levelOf } from '../../core/alerts/level.ts';
 import { recoveryMs, type Rule } from '../../core/alerts/rule.ts';
+import { isUsedUp, USED_UP_MS } from '../../core/alerts/used-up.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { Work } from '../../core/work.ts';
@@ -89,7 +91,7 @@ function* apply(ports: ApplyPorts, rule: Rule, reading: Reading, confirmed: Read
     observe(watched);
     watched.seemsOverMs = null;
     watched.doubt = newDoubt(now);
-    const forMs = pendingMs(rule);
+    const forMs = isUsedUp(rule, builtInRules.get(rule.name), finding.value) ? USED_UP_MS : pendingMs(rule);
     const isFiring = type === 'breached' && phaseOfAlert(watched) === 'pending' && heldMs(watched, at) >= forMs;
     if (isFiring && forMs > rowsLateMs && ports.evidence.appliesTo(rule))
       claims.firing.push({ watched, alert: watched.facts });

@@ -1,5 +1,6 @@
-// Runs `journalctl`, for agent/last-words.ts.
-import { execFile } from 'node:child_process';
+// Runs `journalctl`, for agent/last-words.ts and agent/units/watch-errors.ts.
+import { execFile, spawn } from 'node:child_process';
+import { createInterface } from 'node:readline';
 import { describeError, unavailable } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { plainText } from '../../core/log-lines/lines.ts';
@@ -20,8 +21,9 @@ function problemOf(code: unknown, said: string): string | null {
   return `journalctl has failed (${plainText(said) || code}). Try "journalctl --system --lines=1" as the agent's user`;
 }
 
+const env = { ...process.env, LC_ALL: 'C', SYSTEMD_COLORS: '0' };
+
 function createRunner(): Journalctl {
-  const env = { ...process.env, LC_ALL: 'C', SYSTEMD_COLORS: '0' };
   // A process that waits for a broken disk cannot be killed. More would pile up.
   let isRunning = false;
   return (args, signal) =>
@@ -68,14 +70,40 @@ async function namespaceFlags(run: Journalctl, signal: AbortSignal): Promise<str
   }
 }
 
-/** Reads the entries of this boot, from all journals of the host. */
-export function createJournalctl(): Journalctl {
-  const run = createRunner();
+/** Returns a function that gives the flags for the entries of this boot, from all journals of the host. */
+function createScope(run: Journalctl): (signal: AbortSignal) => Promise<string[]> {
   let boot: string | undefined;
   let namespaces: string[] | undefined;
-  return async (args, signal) => {
+  return async (signal) => {
     boot ??= await findBoot(run, signal);
     namespaces ??= await namespaceFlags(run, signal);
-    return run([boot === undefined ? '--boot' : `--boot=${boot}`, ...namespaces, ...args], signal);
+    return [boot === undefined ? '--boot' : `--boot=${boot}`, ...namespaces];
+  };
+}
+
+export function createJournalctl(): Journalctl {
+  const run = createRunner();
+  const scope = createScope(run);
+  return async (args, signal) => run([...(await scope(signal)), ...args], signal);
+}
+
+/** Returns a function that passes on each new line until the signal is aborted. It rejects if `journalctl` ends by itself. */
+export function createJournalFollower() {
+  const scope = createScope(createRunner());
+  return async (args: readonly string[], take: (line: string) => void, signal: AbortSignal): Promise<void> => {
+    const flags = [...(await scope(signal)), '--follow', '--lines=0', ...args];
+    const child = spawn('journalctl', flags, { env, signal, killSignal: 'SIGKILL', stdio: ['ignore', 'pipe', 'pipe'] });
+    let said = '';
+    child.stderr.on(
+      'data',
+      (piece: Buffer) => (said = (said + piece.toString()).slice(-limits.logLines.lineLengthMax)),
+    );
+    createInterface({ input: child.stdout, signal }).on('line', take);
+    const code = await new Promise((resolve) => {
+      child.once('error', (error: NodeJS.ErrnoException) => resolve(error.code));
+      child.once('close', (status, killedBy) => resolve(status ?? killedBy));
+    });
+    child.stdout.destroy();
+    if (!signal.aborted) throw unavailable(problemOf(code, said) ?? 'journalctl has ended');
   };
 }

@@ -18,18 +18,7 @@ function ask(program: string, args: readonly string[]): Promise<string | null> {
   );
 }
 
-export async function listFailedUnits(): Promise<string[] | null> {
-  const output = await ask('systemctl', [
-    'list-units',
-    '--state=failed',
-    '--plain',
-    '--full',
-    '--no-legend',
-    '--no-pager',
-  ]);
-  // Some versions put a mark before the name, even with --plain.
-  return output?.split('\n').flatMap((line) => /\S+\.\w+(?=\s|$)/.exec(line)?.[0] ?? []) ?? null;
-}
+export const systemctl = (args: readonly string[]): Promise<string | null> => ask('systemctl', args);
 
 let clockAnswer: { readonly at: number; readonly output: string | null } | null = null;
 

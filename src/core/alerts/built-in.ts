@@ -4,6 +4,7 @@ import { HOST_RULES } from './host-rules.ts';
 import { parseRule, type Rule, type RuleJson } from './rule.ts';
 import { SERVICE_RULES } from './service-rules.ts';
 import { THING_RULES } from './things/all.ts';
+import { USED_UP_FROM, USED_UP_MS } from './used-up.ts';
 
 /** Metrics about hosts, brokers, checks and the cluster that the brokers compute themselves. No agent reports them. */
 export const BUILT_IN_METRICS = [
@@ -364,7 +365,7 @@ export const restOf = ({ name, forMs }: Rule): Millis =>
   SERVICE_RULES.has(name) ||
   THING_RULES.has(name) ||
   (Object.hasOwn(HOST_RULES, name) && !/^(?:cpu|memory)-high$/.test(name))
-    ? Math.min(MINUTE / 2, forMs / 4)
+    ? Math.min(USED_UP_FROM.has(name) ? USED_UP_MS / 2 : MINUTE / 2, forMs / 4)
     : 0;
 
 /** Completes a change to a built-in rule, such as `{"off": true}`, with the other fields of this rule. Returns other rules as they are. */

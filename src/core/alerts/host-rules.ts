@@ -66,7 +66,7 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
   'disk-read-only': {
     ...IS_SET,
     metric: 'system.filesystem.forced_readonly',
-    for: '30s',
+    for: '10s',
     severity: 'critical',
     message: `Disk ${MOUNT} of {host} has become read-only`,
     why: 'The kernel does this after an error of the disk or the file system, and programs fail to write. `dmesg` shows the error.',
@@ -82,6 +82,7 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
   'disk-unreadable': {
     ...IS_SET,
     metric: 'system.filesystem.unreadable',
+    for: '30s',
     message: `Disk ${MOUNT} of {host} hangs or fails`,
     why: 'Programs that use it wait or get errors, and nobody knows how full it is. Check the disk, or the server of the mount.',
   },
@@ -158,6 +159,8 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
   'unit-failed': {
     ...IS_SET,
     metric: 'systemd.unit.failed',
+    related: { unless: 'systemd.unit.terminated' },
+    for: '15s',
     message: 'A systemd unit has failed on {host}: {labels.systemd.unit.name}',
     why: 'A service has ended, and is not started again. `systemctl --failed` lists such units.',
   },

@@ -214,9 +214,17 @@ export const agent = {
   coresMax: 256,
   temperaturesMax: 64,
   containersMax: 100,
-  /** File systems that are measured, and failed units of systemd that are named. */
+  /** File systems that are measured. */
   filesystemsMax: 1_000,
-  failedUnitsMax: 100,
+  /** A metric about failed units, or about what is near a limit, has at most so many series. Each stays for this time after its problem. */
+  notableMax: 100,
+  notableForMs: 10 * 60_000,
+  /** What uses this share of a limit is near it. */
+  notableShare: 0.7,
+  /** The processes whose limits are read in five seconds. With more than twice as many, each is read less often. */
+  limitReadsMax: 1_000,
+  /** The part of each table of TCP sockets that is searched for waiting connections and used ports. A socket takes about 150 bytes. */
+  tcpTableBytesMax: 8 * MIB,
   /** Cgroups that are searched for containers. */
   cgroupsMax: 2_000,
   /** Programs that are reported by name, and units and containers whose disk I/O is. The busiest ones get the places. */

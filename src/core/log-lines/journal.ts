@@ -64,11 +64,14 @@ function linesOf(entries: readonly JournalLine[]): JournalLine[] {
   return newestFirst.reverse();
 }
 
-/** The lines of the unit's last run, or the kernel's about OOM kills. @param afterMs earlier lines belong to an earlier failure. */
-export function parseJournal(unit: string, output: string, afterMs: Millis): Line[] {
+/**
+ * The lines of the unit's last run, or the kernel's about OOM kills.
+ * @param afterMs earlier lines belong to an earlier failure. @param isLooping adds the run before, because the last one may not have ended.
+ */
+export function parseJournal(unit: string, output: string, afterMs: Millis, isLooping = false): Line[] {
   const entries = output.split('\n').flatMap((json) => entryOf(unit, json));
-  const lastRun = entries.find(({ run }) => run !== '')?.run;
-  const earlier = entries.findIndex(({ run }) => run !== '' && run !== lastRun);
+  const runs = [...new Set(entries.flatMap(({ run }) => run || []))].slice(0, isLooping ? 2 : 1);
+  const earlier = entries.findIndex(({ run }) => run !== '' && !runs.includes(run));
   const own = entries
     .slice(0, earlier < 0 ? undefined : earlier)
     .filter(({ atMs }) => atMs > afterMs)

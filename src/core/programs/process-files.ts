@@ -6,6 +6,10 @@ import { lastingUnit } from './units.ts';
 export interface ProcessStat {
   /** One character for each byte. */
   readonly rawName: string;
+  /** That of its main thread, such as `S`, `D` or `T`. */
+  readonly state: string;
+  readonly hasTerminal: boolean;
+  readonly threads: number;
   readonly isKernelThread: boolean;
   /** True if it still runs the program of the process that it was forked from. */
   readonly isForked: boolean;
@@ -29,6 +33,9 @@ export function parseProcessStat(text: string): ProcessStat | null {
   const fields = text.slice(close + 2).split(' ', 22);
   const stat = {
     rawName: text.slice(text.indexOf('(') + 1, close),
+    state: fields[0] ?? '',
+    hasTerminal: fields[4] !== '0',
+    threads: Number(fields[17]) || 1,
     isKernelThread: (Number(fields[6]) & PF_KTHREAD) !== 0,
     isForked: (Number(fields[6]) & PF_FORKNOEXEC) !== 0,
     parentPid: Number(fields[1]),

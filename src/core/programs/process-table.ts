@@ -37,6 +37,15 @@ export interface Usage {
   sharedPages: number;
 }
 
+export interface KnownProcess {
+  readonly pid: number;
+  /** The same object for as long as the process lives. */
+  readonly handle: object;
+  /** That of an idle process may be `IDLE_MS` old. */
+  readonly stat: ProcessStat;
+  readonly identity: Identity;
+}
+
 /** A process, in the kernel's word. */
 class Task {
   readonly pid: number;
@@ -145,6 +154,12 @@ export class ProcessTable {
     this.#sweepIfUnexplained(hostTicks, idleScans);
     this.#newestStartBefore = this.#newestStart;
     return this.#usage(hostTicks);
+  }
+
+  /** The processes of the last scan. */
+  *processes(): Iterable<KnownProcess> {
+    for (const task of this.#known.values())
+      if (task.stat !== null) yield { pid: task.pid, handle: task, stat: task.stat, identity: task.identity };
   }
 
   #end(task: Task): void {

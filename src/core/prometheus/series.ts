@@ -81,6 +81,7 @@ const OWN_LABELS: ReadonlyMap<string, string> = new Map(
     ...['systemd.unit.active_state', 'systemd.unit.name', 'systemd.unit', PROGRAM_NAME],
     ...['container.image.name', 'container.state', 'container.health', 'container.project'],
     ...['container.problem', 'container.runtime'],
+    ...['systemd.unit.problem', 'systemd.unit.dependency', 'process.limit.name', 'system.limit.name'],
     ...['k8s.namespace.name', 'k8s.workload.name'],
   ].map((label) => [promqlLabel(label), label]),
 );

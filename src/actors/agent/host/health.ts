@@ -1,14 +1,12 @@
-// Reads whether the parts of a host work: links, bonds, software RAID, ZFS pools, systemd's units, and the synchronisation of its clock.
+// Reads whether the parts of a host work: links, bonds, software RAID, ZFS pools, and the synchronisation of its clock.
 import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
 import { type Health, HEALTH_STATES, parseMdstat, poolHealth } from '../../../core/linux/arrays.ts';
 import { labelSets, NO_LABELS, type SampleBuilder } from '../sample-builder.ts';
 import { directoriesIn, namesIn, readText, readWord } from './files.ts';
 import { readEvery, readInBackground, SLOW_MS } from './less-often.ts';
 
-/** Each gives null if the host cannot tell. */
 export interface HealthPorts {
-  readonly listFailedUnits?: () => Promise<readonly string[] | null>;
+  /** Gives null if the host cannot tell. */
   readonly isClockSynchronized?: () => Promise<boolean | null>;
 }
 
@@ -17,22 +15,17 @@ const bondPorts = labelSets('network.interface.name', 'system.network.bond.port.
 const status = labelSets('hw.id', 'hw.state', 'hw.type');
 const array = labelSets('system.device');
 const arrayDisks = labelSets('system.device', 'system.raid.disk.state');
-const unit = labelSets('systemd.unit.active_state', 'systemd.unit.name');
 
 const ASK_EVERY_MS = 30_000;
-/** A unit that was repaired is reported as 0 for this time, so that its alert ends with a value. */
-const REPAIRED_MS = 10 * 60_000;
 const unknown = async () => null;
 
 /** Returns a function that adds the series to a sample. It takes the monotonic time, and the interfaces that the sample has. */
 export function watchHealth(
   root: string,
-  { listFailedUnits = unknown, isClockSynchronized = unknown }: HealthPorts,
+  { isClockSynchronized = unknown }: HealthPorts,
   builder: SampleBuilder,
 ): (now: Millis, interfaces: readonly { readonly name: string }[]) => void {
-  const failedUnits = readInBackground(ASK_EVERY_MS, listFailedUnits);
   const synchronized = readInBackground(ASK_EVERY_MS, isClockSynchronized);
-  const failedAt = new Map<string, Millis>();
   let used: readonly { readonly name: string }[] = [];
   const parts = readEvery(SLOW_MS, () => ({
     links: used.flatMap(({ name }) => readLink(`${root}/sys/class/net`, name)),
@@ -43,18 +36,6 @@ export function watchHealth(
   function addStatus(id: string, health: Health): void {
     for (const state of HEALTH_STATES)
       builder.add('hw.status', status(id, state, 'logical_disk'), Number(state === health));
-  }
-
-  function addUnits(now: Millis): void {
-    const failed = failedUnits(now);
-    if (failed === null) return;
-    builder.add('systemd.unit.failed', NO_LABELS, failed.length);
-    const { failedUnitsMax } = limits.agent;
-    for (const name of failed.slice(0, failedUnitsMax)) failedAt.set(name, now);
-    for (const [name, at] of failedAt) {
-      if (now - at > (failedAt.size > failedUnitsMax ? 0 : REPAIRED_MS)) failedAt.delete(name);
-      else builder.add('systemd.unit.state', unit('failed', name), Number(failed.includes(name)));
-    }
   }
 
   return (now, interfaces) => {
@@ -74,7 +55,6 @@ export function watchHealth(
       builder.add('system.raid.sync.progress', array(device), progress);
     }
     for (const { name, health } of pools) addStatus(`zfs/${name}`, health);
-    addUnits(now);
     const isSynchronized = synchronized(now);
     if (isSynchronized !== null) builder.add('system.clock.synchronized', NO_LABELS, Number(isSynchronized));
   };

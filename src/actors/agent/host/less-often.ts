@@ -4,16 +4,16 @@ import type { Millis } from '../../../core/ids.ts';
 /** The interval of most such readings. */
 export const SLOW_MS: Millis = 5_000;
 
-export function readEvery<T>(everyMs: Millis, read: () => T): (now: Millis) => T {
+export function readEvery<T>(everyMs: Millis, read: (now: Millis) => T): (now: Millis) => T {
   let last: { readonly value: T; readonly at: Millis } | null = null;
   return (now) => {
-    if (last === null || now - last.at >= everyMs) last = { value: read(), at: now };
+    if (last === null || now - last.at >= everyMs) last = { value: read(now), at: now };
     return last.value;
   };
 }
 
 /** A busy host may not answer for a while. If its series ended at once, so would their alerts. */
-const KEPT_MS: Millis = 5 * 60_000;
+export const KEPT_MS: Millis = 5 * 60_000;
 
 /** The result is null before the first value, and when the reads have failed for `KEPT_MS`. */
 export function readInBackground<T>(everyMs: Millis, read: () => Promise<T | null>): (now: Millis) => T | null {

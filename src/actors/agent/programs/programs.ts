@@ -10,8 +10,10 @@ import { type Identity, ProcessTable } from '../../../core/programs/process-tabl
 import { CONTAINER_NAME, OTHER, type Place, programLabels, UNIT_NAME } from '../../../core/programs/program.ts';
 import { type ContainerNames, SHORT_ID } from '../host/container-names.ts';
 import { readText } from '../host/files.ts';
+import type { Watcher } from '../watcher.ts';
 import { type PlacedCgroup, type PlaceIo, watchCgroupIo } from './cgroup-io.ts';
 import { openProcessFiles } from './process-files.ts';
+import { watchLimits } from './watch-limits.ts';
 
 export interface ProgramReadings {
   readonly programs: readonly ProgramUsage[];
@@ -43,9 +45,16 @@ interface Named {
 const SCAN_EVERY_MS = 750;
 const TICK_MS = 10;
 
-export function watchPrograms(ports: ProgramPorts): (now: Millis, host: WholeHost) => ProgramReadings {
+export interface Programs {
+  read(now: Millis, host: WholeHost): ProgramReadings;
+  /** Judges the processes that `read` has found. */
+  readonly limits: Watcher;
+}
+
+export function watchPrograms(ports: ProgramPorts): Programs {
   const { root, names, counters, warn } = ports;
-  const table = new ProcessTable(openProcessFiles(root, warn));
+  const files = openProcessFiles(root, warn);
+  const table = new ProcessTable(files);
   const busiest = new BusiestPrograms(limits.agent.programsMax);
   const readIo = watchCgroupIo(root, counters);
   const pageBytes = 1024 * Number(/^KernelPageSize: +(\d+)/m.exec(readText(`${root}/proc/self/smaps`))?.[1] ?? 4);
@@ -70,7 +79,7 @@ export function watchPrograms(ports: ProgramPorts): (now: Millis, host: WholeHos
     return result;
   }
 
-  return (now, { pids, stat, memory, diskBytes }) => {
+  const read: Programs['read'] = (now, { pids, stat, memory, diskBytes }) => {
     if (last !== null && now - last.at < SCAN_EVERY_MS) return last.readings;
     const { user = Number.NaN, nice = 0, system = 0, interrupt = 0, softirq = 0 } = stat?.cpu ?? {};
     const processSeconds = user + nice + system;
@@ -102,6 +111,9 @@ export function watchPrograms(ports: ProgramPorts): (now: Millis, host: WholeHos
     last = { at: now, processSeconds, busySeconds, readings };
     return readings;
   };
+
+  const labelsOf = (identity: Identity, now: Millis) => (named.get(identity) ?? nameOf(identity, now))?.labels;
+  return { read, limits: watchLimits({ root, table, files, labelsOf }) };
 }
 
 /** The place as far as the cgroup tells it. */

@@ -1,5 +1,5 @@
 // Tells from /proc which known services listen on this host. It connects to nothing.
-import { closeSync, openSync, readSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { cached } from '../../../core/cached.ts';
 import { limits } from '../../../core/limits.ts';
@@ -9,6 +9,7 @@ import { each } from '../../../core/work.ts';
 import { type Pace, runPaced } from '../../../streams/run-work.ts';
 import type { ListContainers } from '../host/container-names.ts';
 import { namesIn, readText, readWord, targetOf } from '../host/files.ts';
+import { readListenerLines } from '../host/tcp-table.ts';
 import type { Found, KnownService, Reader } from './reader.ts';
 import { withRunsIn } from './runs-in.ts';
 
@@ -28,24 +29,7 @@ const readers = new Map<KnownService, Promise<Reader>>();
 export const readerOf = (known: KnownService): Promise<Reader> =>
   cached(readers, known, known.load ?? (async () => (await import('./readers/own-page.ts')).ownPage));
 
-/** The kernel lists listeners first. The connections after them may take seconds to read. */
-function listenerLines(path: string): string {
-  let [text, descriptor] = ['', -1];
-  try {
-    descriptor = openSync(path, 'r');
-    const buffer = Buffer.allocUnsafe(4096);
-    for (let piece = '-'; piece !== '' && !/:[\dA-F]{4} (?!0A)[\dA-F]{2} /.test(piece); text += piece)
-      piece = buffer.toString('latin1', 0, readSync(descriptor, buffer));
-  } catch {
-    // The host may have no IPv6, or no /proc.
-  } finally {
-    if (descriptor >= 0) closeSync(descriptor);
-  }
-  return text;
-}
-
-export const readListeners = (root: string): Listener[] =>
-  parseListeners(`${listenerLines(`${root}/proc/net/tcp`)}\n${listenerLines(`${root}/proc/net/tcp6`)}`);
+export const readListeners = (root: string): Listener[] => parseListeners(readListenerLines(root));
 
 /** Each network namespace has its own inode for this file. Unlike /proc/PID/ns, it is open to all. */
 function networkOf(root: string, pid: string): number {

@@ -1,0 +1,57 @@
+// Series about things of which a host has hundreds. One is reported only while its value is notable, and for some time afterwards, so that
+// its alert ends with a value.
+import type { HostMetric } from '../../core/host-metrics.ts';
+import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import type { SampleBuilder } from './sample-builder.ts';
+
+export interface Figure {
+  /** With sorted keys. */
+  readonly labels: Readonly<Record<string, string>>;
+  readonly value: number;
+}
+
+export interface NotableSeries {
+  /** Takes all current figures. Of those with the same labels, the highest counts. A series without a figure is 0. */
+  update(now: Millis, figures: Iterable<Figure>): void;
+  addTo(builder: Pick<SampleBuilder, 'add'>): void;
+}
+
+const { notableMax, notableForMs } = limits.agent;
+
+/** @param from the least value that is notable. */
+export function notableSeries(metric: HostMetric, from: number): NotableSeries {
+  const kept = new Map<string, { readonly labels: Figure['labels']; value: number; notableAt: Millis }>();
+
+  /** A new problem takes the place of one that is over. */
+  function makeRoom(now: Millis): boolean {
+    if (kept.size < notableMax) return true;
+    const [key] = [...kept].find(([, { notableAt }]) => notableAt < now) ?? [];
+    return key !== undefined && kept.delete(key);
+  }
+
+  return {
+    update(now, figures) {
+      const added: [string, Figure][] = [];
+      for (const series of kept.values()) series.value = 0;
+      const note = (key: string, { value }: Figure): boolean => {
+        const series = kept.get(key);
+        if (series === undefined) return false;
+        series.value = Math.max(series.value, value);
+        if (value >= from) series.notableAt = now;
+        return true;
+      };
+      for (const figure of figures) {
+        if (!(figure.value >= (kept.size === 0 ? from : 0))) continue;
+        const key = JSON.stringify(figure.labels);
+        if (!note(key, figure) && figure.value >= from) added.push([key, figure]);
+      }
+      for (const [key, figure] of added.sort(([, a], [, b]) => b.value - a.value))
+        if (!note(key, figure) && makeRoom(now)) kept.set(key, { ...figure, notableAt: now });
+      for (const [key, { notableAt }] of kept) if (now - notableAt > notableForMs) kept.delete(key);
+    },
+    addTo(builder) {
+      for (const { labels, value } of kept.values()) builder.add(metric, labels, value, value >= from);
+    },
+  };
+}

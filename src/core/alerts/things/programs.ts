@@ -1,0 +1,85 @@
+// The built-in rules about programs, and about the limits of the kernel that stop them. Those about a share wait less once it is used up
+// (../used-up.ts).
+import type { Entry } from './entry.ts';
+
+const LABELS = '{labels.process.executable.name}: {labels.systemd.unit.name}: {labels.container.name}';
+const PROGRAM = `Program ${LABELS} on {host}`;
+const LIMIT = '{labels.system.limit.name}';
+
+/** Selects the series of a metric that have one of these values. */
+const oneOf = (metric: string, label: string, ...values: readonly string[]): string =>
+  values.map((value) => `${metric}{${label}=${value}}`).join();
+const ofProgram = (...names: string[]) => oneOf('process.limit.utilization', 'process.limit.name', ...names);
+const ofKernel = (...names: string[]) => oneOf('system.limit.utilization', 'system.limit.name', ...names);
+const inState = (state: string) => oneOf('process.stuck', 'process.state', state);
+
+const EACH = { each: 'series', fn: 'last' };
+const NEAR_LIMIT = { ...EACH, threshold: 0.9, recover: 0.8, for: '2m' };
+const IS_SET = { ...EACH, threshold: 0, recover: 0 };
+
+export const OF_PROGRAMS: Readonly<Record<string, Entry>> = {
+  'program-files-full': {
+    ...NEAR_LIMIT,
+    metric: ofProgram('RLIMIT_NOFILE'),
+    words: 'A program uses more than {share} of its limit on open files',
+    message: `${PROGRAM} has no room for more files or connections: {value} of its limit`,
+    why: 'At its limit it fails with "Too many open files". Look for a leak, or raise LimitNOFILE or `ulimit -n`.',
+  },
+  'program-tasks-full': {
+    ...NEAR_LIMIT,
+    metric: ofProgram('RLIMIT_NPROC', 'pids.max'),
+    words: 'A program uses more than {share} of its limit on processes and threads',
+    message: `${PROGRAM} has no room for more processes or threads: {value} of {labels.process.limit.name}`,
+    why: 'At its limit, every fork and every new thread fails. Look for a leak, or raise TasksMax (pids.max) or LimitNPROC.',
+  },
+  'program-stopped': {
+    ...IS_SET,
+    metric: inState('stopped'),
+    for: '15s',
+    words: 'A signal has stopped a program that has no terminal',
+    message: `${PROGRAM} is stopped by a signal, and does no work`,
+    why: 'It looks alive, but its clients wait. `kill -CONT` lets it go on.',
+  },
+  'program-hangs': {
+    ...IS_SET,
+    metric: inState('blocked'),
+    for: '30s',
+    words: 'A program waits in the kernel, and makes no progress',
+    message: `${PROGRAM} hangs in the kernel, and does no work`,
+    why: 'It is in state D, and most likely waits for a disk, a network mount or a frozen file system. /proc/PID/stack shows for what.',
+  },
+  'port-not-accepting': {
+    ...EACH,
+    metric: 'system.network.listen.wait',
+    threshold: 20,
+    recover: 10,
+    for: '5s',
+    severity: 'critical',
+    words: 'A connection has waited more than {n} s for a program to accept it',
+    message: `Port {labels.port} on {host} accepts no connections: ${LABELS}`,
+    why: 'Its program listens, but hangs, or has no free worker or file. Clients wait until they give up. `ss -ltnp` names the program.',
+  },
+  'host-tasks-full': {
+    ...NEAR_LIMIT,
+    metric: ofKernel('kernel.pid_max', 'kernel.threads-max'),
+    severity: 'critical',
+    words: "More than {share} of the kernel's processes and threads are in use",
+    message: `{host} has no room for more processes or threads: {value} of ${LIMIT}`,
+    why: 'At the limit no program can start, not even a login. `ps -eo nlwp,comm --sort=-nlwp` shows which has the most.',
+  },
+  'local-ports-full': {
+    ...NEAR_LIMIT,
+    metric: ofKernel('net.ipv4.ip_local_port_range'),
+    words: 'The connections to one address use more than {share} of the local ports',
+    message: '{host} has no ports for more connections to one address: {value} are in use',
+    why: 'Programs fail with "Cannot assign requested address". `ss -tan` shows the address. Reuse connections, or widen net.ipv4.ip_local_port_range.',
+  },
+  'kernel-table-full': {
+    ...NEAR_LIMIT,
+    metric: ofKernel('net.ipv4.tcp_*', 'kernel.pty.max', 'kernel.sem', 'fs.aio-max-nr'),
+    words:
+      "More than {share} of the kernel's TCP memory, orphaned sockets, terminals, semaphores or AIO requests are in use",
+    message: `{host} is running out of what ${LIMIT} allows: {value} are in use`,
+    why: 'At the limit, the kernel drops connections or refuses what programs ask for. Find the program that leaks, or raise the limit with `sysctl`.',
+  },
+};

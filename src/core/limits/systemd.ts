@@ -1,0 +1,35 @@
+// Limits of how an agent watches the units of systemd.
+
+export const systemd = {
+  /** The agent asks systemd at this interval. */
+  lookMs: 30_000,
+  /** After a unit has started or stopped, it asks at the first interval. While changes go on, it does so `quickLooks` times, and then at the second. */
+  quickLookMs: 5_000,
+  quickLooks: 12,
+  busyLookMs: 15_000,
+  /** The units whose details it reads at one look. The others are judged only by whether they have failed. */
+  unitsMax: 300,
+  /** A unit restarts in a loop if so many runs have ended within `loopWithinMs`, and the first was at least `loopLastsMs` ago. */
+  loopEnds: 3,
+  loopWithinMs: 5 * 60_000,
+  loopLastsMs: 15_000,
+  /** The loop is over when a run has lasted this long, and twice as long as the last ones. */
+  calmMs: 60_000,
+  /** A unit is stuck if it starts or stops for this long. By default, systemd gives up after 90 s. */
+  stuckMs: 2 * 60_000,
+  /** With `--journal`, errors are counted in slots of this length. Once a slot has `slotErrorsMax`, the rest of it is not read. */
+  slotMs: 10_000,
+  slotErrorsMax: 5_000,
+  /** A surge is `surgeSlots` slots in a row, each with at least `errorsMin` errors, and `errorsFactor` times the unit's usual number. */
+  surgeSlots: 3,
+  errorsMin: 8,
+  errorsFactor: 5,
+  /** The usual number is the most in the first `learningSlots` of a unit that was never quiet, and later an average over `usualSlots`. */
+  learningSlots: 6,
+  usualSlots: 360,
+  /** Errors this soon after the start of a unit are no surge. */
+  startMs: 30_000,
+  /** The units whose errors are counted, and the time after its last error at which one is forgotten. */
+  errorUnitsMax: 100,
+  errorsKeptMs: 60 * 60_000,
+} as const;

@@ -1,0 +1,80 @@
+// Parses what `systemctl` prints about units.
+
+export interface ListedUnit {
+  readonly name: string;
+  /** Such as `active`, `activating` or `failed`. */
+  readonly state: string;
+}
+
+export interface UnitState extends ListedUnit {
+  /** Such as `running`, `start-pre` or `auto-restart`. */
+  readonly subState: string;
+  readonly isOneshot: boolean;
+  /** True if it is enabled, and no timer, socket or path starts it. */
+  readonly isMeantToRun: boolean;
+  /** True if it waits for a start or a stop. */
+  readonly hasJob: boolean;
+  /** Changes with each start. */
+  readonly run: string;
+  /** The automatic restarts since somebody last started it. */
+  readonly restarts: number;
+  /** True if its last run has ended with an error, a signal or a timeout. */
+  readonly hasFailed: boolean;
+  /** True if its program has ended with the status that Java and shells use after SIGTERM. */
+  readonly isTerminated: boolean;
+  /** The units that cannot start without it. */
+  readonly neededBy: readonly string[];
+  /** When it last left and entered the inactive state, in seconds since the boot; 0 for never. */
+  readonly startedAt: number;
+  readonly endedAt: number;
+}
+
+export const PROPERTIES = [
+  'Id',
+  'ActiveState',
+  'SubState',
+  'Type',
+  'UnitFileState',
+  'TriggeredBy',
+  'Job',
+  'InvocationID',
+  'NRestarts',
+  'Result',
+  'ExecMainStatus',
+  'RequiredBy',
+  'BoundBy',
+  'InactiveExitTimestampMonotonic',
+  'InactiveEnterTimestampMonotonic',
+] as const;
+
+const AFTER_SIGTERM = '143';
+
+/** The output of `list-units --plain --no-legend`. Some versions put a mark before the name, even with --plain. */
+export const parseUnitList = (output: string): ListedUnit[] =>
+  Array.from(output.matchAll(/^(?:\S +| *)(\S+\.\w+) +\S+ +(\S+)/gm), ([, name = '', state = '']) => ({ name, state }));
+
+/** The output of `show`. Older versions lack some properties. */
+export function parseUnitStates(output: string): UnitState[] {
+  return output.split('\n\n').flatMap((block) => {
+    const values = new Map(Array.from(block.matchAll(/^(\w+)=(.*)$/gm), ([, name, value]) => [name, value]));
+    const text = (name: (typeof PROPERTIES)[number]) => values.get(name) ?? '';
+    if (text('Id') === '') return [];
+    // A name with a backslash is quoted as for a shell.
+    const names = `${text('RequiredBy')} ${text('BoundBy')}`.replaceAll('\\\\', '\\').match(/[^\s"]+/g);
+    return {
+      name: text('Id'),
+      state: text('ActiveState'),
+      subState: text('SubState'),
+      isOneshot: text('Type') === 'oneshot',
+      isMeantToRun: text('UnitFileState').startsWith('enabled') && text('TriggeredBy') === '',
+      hasJob: /^[1-9]/.test(text('Job')),
+      run: text('InvocationID'),
+      restarts: Number(text('NRestarts')) || 0,
+      hasFailed: text('Result') !== 'success',
+      isTerminated: text('Result') === 'exit-code' && text('ExecMainStatus') === AFTER_SIGTERM,
+      neededBy: names ?? [],
+      startedAt: Number(text('InactiveExitTimestampMonotonic')) / 1e6 || 0,
+      endedAt: Number(text('InactiveEnterTimestampMonotonic')) / 1e6 || 0,
+    };
+  });
+}

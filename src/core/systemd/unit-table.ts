@@ -1,0 +1,74 @@
+// What is wrong with the units of a host, from what `systemctl` says at each look.
+import { cached } from '../cached.ts';
+import type { Millis } from '../ids.ts';
+import { UnitHistory } from './unit-history.ts';
+import type { ListedUnit, UnitState } from './unit-state.ts';
+
+export interface UnitProblem {
+  readonly name: string;
+  readonly problem: 'restarting' | 'stuck' | 'blocked' | 'retried';
+  /** For `blocked`, the unit that has failed. */
+  readonly dependency?: string;
+}
+
+/** A restart stops a unit this many seconds at most before its dependency is started again. That is systemd's default for a stop. */
+const STOP_TAKES = 90;
+
+export class UnitTable {
+  readonly #histories = new Map<string, UnitHistory>();
+  /** The dependency of each service that is blocked. */
+  readonly #blocked = new Map<string, string>();
+  /** A unit that is tried again has failed until that try has ended. So the alert of a timer's job does not end with each run. */
+  failed: readonly string[] = [];
+  #retried: readonly string[] = [];
+  /** Those of them that SIGTERM has ended, as `systemctl stop` does. */
+  terminated: readonly string[] = [];
+
+  /** The units that must be asked for at each look. */
+  get followed(): string[] {
+    return [...this.#histories.keys(), ...this.#blocked.keys()];
+  }
+
+  get problems(): UnitProblem[] {
+    return [
+      ...[...this.#histories].flatMap(([name, { problem }]) => (problem === null ? [] : { name, problem })),
+      ...this.#retried.map((name) => ({ name, problem: 'retried' as const })),
+      ...Array.from(this.#blocked, ([name, dependency]) => ({ name, problem: 'blocked' as const, dependency })),
+    ];
+  }
+
+  get restarts(): (readonly [name: string, restarts: number])[] {
+    return Array.from(this.#histories, ([name, { restarts }]) => [name, restarts]);
+  }
+
+  /** @param listed all units that have failed, start or stop. @param units the states of some units, among them all that are followed. */
+  observe(listed: readonly ListedUnit[], units: readonly UnitState[], now: Millis): void {
+    const byName = new Map(units.map((unit) => [unit.name, unit]));
+    const isTerminated = (name: string) => byName.get(name)?.isTerminated === true;
+    const isRetried = (name: string) =>
+      byName.get(name)?.isOneshot === true && this.failed.includes(name) && !this.terminated.includes(name);
+    this.#retried = listed.flatMap(({ name, state }) => (state !== 'failed' && isRetried(name) ? name : []));
+    this.failed = [...listed.flatMap(({ name, state }) => (state === 'failed' ? name : [])), ...this.#retried];
+    this.terminated = this.failed.filter(isTerminated);
+    for (const unit of units)
+      if (unit.name.endsWith('.service'))
+        cached(this.#histories, unit.name, () => new UnitHistory()).observe(unit, now);
+    for (const [name, { isOfInterest }] of this.#histories)
+      if (!isOfInterest || !byName.has(name)) this.#histories.delete(name);
+    this.#findBlocked(byName);
+  }
+
+  /** systemd keeps no mark on such a service, and does not start it when its dependency is repaired. */
+  #findBlocked(byName: ReadonlyMap<string, UnitState>): void {
+    const isLeftOut = (unit: UnitState | undefined): unit is UnitState =>
+      unit?.state === 'inactive' && unit.isMeantToRun && !unit.isOneshot && unit.name.endsWith('.service');
+    for (const name of this.#blocked.keys()) if (!isLeftOut(byName.get(name))) this.#blocked.delete(name);
+    for (const dependency of byName.values()) {
+      if (dependency.state !== 'failed' || dependency.isTerminated) continue;
+      for (const unit of dependency.neededBy.map((name) => byName.get(name)).filter(isLeftOut)) {
+        const wasStoppedEarlier = unit.endedAt > 0 && unit.endedAt < dependency.startedAt - STOP_TAKES;
+        if (!wasStoppedEarlier && !this.#blocked.has(unit.name)) this.#blocked.set(unit.name, dependency.name);
+      }
+    }
+  }
+}

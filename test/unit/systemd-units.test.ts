@@ -1,0 +1,232 @@
+// The units of a made-up systemd, second by second. test/machines/units.test.ts has a real one.
+import { mkdirSync, rmSync, symlinkSync, utimesSync } from 'node:fs';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { watchErrors } from '../../src/actors/agent/units/watch-errors.ts';
+import { watchUnits } from '../../src/actors/agent/units/watch-units.ts';
+import type { Watcher } from '../../src/actors/agent/watcher.ts';
+import { tempDirectory } from '../support/temp.ts';
+
+type Properties = Readonly<Record<string, string | number>>;
+/** The properties of a unit at a second. */
+type Life = (second: number) => Properties;
+
+const RUNS: Properties = { ActiveState: 'active', SubState: 'running', Result: 'success', InvocationID: 'a' };
+const STOPPED: Properties = { ActiveState: 'inactive', SubState: 'dead', Result: 'success' };
+const FAILED: Properties = { ActiveState: 'failed', SubState: 'failed', Result: 'exit-code', ExecMainStatus: 1 };
+const STARTS: Properties = { ...RUNS, ActiveState: 'activating', SubState: 'start' };
+
+const loop =
+  (runs: number, waits: number, more: Properties = {}): Life =>
+  (second) => {
+    const restarts = Math.floor(second / (runs + waits));
+    const start = 1 + restarts * (runs + waits);
+    const common = { NRestarts: restarts, InvocationID: `r${restarts}`, InactiveExitTimestampMonotonic: start * 1e6 };
+    if (second % (runs + waits) < runs) return { ...RUNS, ...more, ...common };
+    const waiting = { ActiveState: 'activating', SubState: 'auto-restart', Result: 'exit-code' };
+    // systemd passes through the inactive state when a run ends.
+    const at = (start + runs) * 1e6;
+    return {
+      ...waiting,
+      ...more,
+      ...common,
+      InactiveExitTimestampMonotonic: at,
+      InactiveEnterTimestampMonotonic: at - 300,
+    };
+  };
+
+const then =
+  (first: Life, at: number, next: Life): Life =>
+  (second) =>
+    second < at ? first(second) : next(second - at);
+
+/** Returns each change of a series as `SECOND NAME…=VALUE`, the last values, and the number of questions to systemd. */
+async function watch(lives: Record<string, Life>, seconds: number, errorsAt?: (second: number) => number) {
+  const root = tempDirectory('units');
+  const directory = `${root}/run/systemd/units`;
+  let second = 0;
+  let questions = 0;
+  let links = '';
+  const takers: ((line: string) => void)[] = [];
+  const lineOf = (name: string, { ActiveState }: Properties) =>
+    /failed|activating/.test(`${ActiveState}`) ? `${name} loaded ${ActiveState} x A unit\n` : '';
+  const shown = (name: string) =>
+    Object.entries({ Id: name, ...(lives[name]?.(second) ?? STOPPED) }).map((pair) => `${pair.join('=')}\n`);
+  async function systemctl(args: readonly string[]): Promise<string> {
+    questions++;
+    if (args[0] === 'show')
+      return args
+        .slice(args.indexOf('--') + 1)
+        .map((name) => shown(name).join(''))
+        .join('\n');
+    return Object.entries(lives)
+      .map(([name, life]) => lineOf(name, life(second)))
+      .join('');
+  }
+  function writeLinks(): void {
+    const units = Object.entries(lives).map(([name, life]) => ({ name, ...life(second) }) as Properties);
+    if (JSON.stringify(units) === links) return;
+    links = JSON.stringify(units);
+    rmSync(directory, { recursive: true, force: true });
+    mkdirSync(directory, { recursive: true });
+    for (const { name, SubState, InvocationID } of units)
+      if (SubState === 'running' || SubState === 'start')
+        symlinkSync(`${InvocationID}`, `${directory}/invocation:${name}`);
+    utimesSync(directory, second + 1, second + 1);
+  }
+  const watcher: Watcher =
+    errorsAt === undefined
+      ? watchUnits(root, systemctl)
+      : watchErrors({
+          root,
+          clock: { monotonic: () => second * 1000 },
+          warn: assert.unreachable,
+          createFollower: () => (_, take) => new Promise(() => takers.push(take)),
+        });
+  const values = new Map<string, number>();
+  const changes: { at: number; what: string }[] = [];
+  for (; second <= seconds; second++) {
+    writeLinks();
+    for (let line = 0; line < (errorsAt?.(second) ?? 0); line++) takers[0]?.('{"_SYSTEMD_UNIT":"app.service"}');
+    const add: Parameters<Watcher['addTo']>[0]['add'] = (metric, labels, value) => {
+      const key = [metric.replace('systemd.unit.', ''), ...Object.values(labels)].join(' ');
+      if (/^(problem|state|terminated)/.test(key) && value !== values.get(key))
+        changes.push({ at: second, what: `${key}=${value}` });
+      values.set(key, value);
+    };
+    watcher.addTo({ add }, second * 1000);
+    await new Promise(setImmediate);
+  }
+  return { changes: changes.map(({ what }) => what), times: changes.map(({ at }) => at), values, questions };
+}
+
+const ofApp = (life: Life, seconds = 600) => watch({ 'app.service': then(() => RUNS, 50, life) }, 50 + seconds);
+const RESTARTING = 'problem app.service restarting';
+
+for (const [runs, waits, within] of [
+  [0, 2, 30],
+  [3, 0, 30],
+  [1, 10, 30],
+  [0, 30, 40],
+  [0, 60, 70],
+  [40, 1, 130],
+] as const)
+  test(`runs of ${runs} s, ${waits} s apart, are one lasting loop`, async () => {
+    const { changes, times } = await ofApp(loop(runs, waits));
+    assert.equal(changes, [`${RESTARTING}=1`]);
+    assert.ok((times[0] ?? 0) - 50 <= within, `${times[0]}`);
+  });
+
+test('a loop ends with a repair or a stop, but not when systemd gives up', async () => {
+  const ended = async (how: Properties) =>
+    (
+      await ofApp(
+        then(loop(0, 2), 100, () => how),
+        300,
+      )
+    ).changes;
+  assert.equal(await ended(RUNS), [`${RESTARTING}=1`, `${RESTARTING}=0`]);
+  assert.equal(await ended(STOPPED), [`${RESTARTING}=1`, `${RESTARTING}=0`]);
+  assert.equal(await ended({ ...FAILED, NRestarts: 50 }), [`${RESTARTING}=1`, 'state failed app.service=1']);
+});
+
+const HARMLESS: Record<string, Life> = {
+  'one crash': then(loop(0, 20), 19, () => ({ ...RUNS, NRestarts: 1, InvocationID: 'b' })),
+  'a few crashes while a database comes up': then(loop(0, 2), 9, () => ({ ...RUNS, NRestarts: 5, InvocationID: 'b' })),
+  'one crash after many from before the agent': () => ({ ...RUNS, NRestarts: 68, InvocationID: 'b' }),
+  'deploys with slow starts': (second) => ({ ...STARTS, InvocationID: `d${Math.floor(second / 20)}` }),
+  "a timer's job": (second) => (second % 10 < 2 ? { ...STARTS, Type: 'oneshot', InvocationID: `t${second}` } : STOPPED),
+  'a long backup': () => ({ ...STARTS, Type: 'oneshot' }),
+  'a job that RestartSec repeats': loop(2, 200, { Result: 'success' }),
+  'a start of 100 s': then(
+    () => STARTS,
+    100,
+    () => RUNS,
+  ),
+};
+for (const [name, life] of Object.entries(HARMLESS))
+  test(`quiet: ${name}`, async () => assert.equal((await ofApp(life)).changes, []));
+
+test('a login prompt may restart', async () =>
+  assert.equal((await watch({ 'getty@tty1.service': loop(20, 0) }, 200)).changes, []));
+
+test('a unit that never comes up, or never goes down, is stuck once', async () => {
+  const timesOut = loop(90, 0, { ActiveState: 'activating', SubState: 'start' });
+  for (const life of [() => STARTS, timesOut, () => ({ ...RUNS, ActiveState: 'deactivating', SubState: 'stop' })])
+    assert.equal((await ofApp(life)).changes, ['problem app.service stuck=1']);
+});
+
+test('a failure is seen within seconds, and lasts while its job is tried again', async () => {
+  const job: Life = (second) => ({ ...(second % 60 < 30 ? FAILED : STARTS), Type: 'oneshot' });
+  const { changes, times } = await ofApp(then(job, 200, () => STOPPED));
+  const states = changes.filter((one) => !one.includes('retried'));
+  assert.equal(states, ['state failed app.service=1', 'state failed app.service=0']);
+  assert.is(changes.filter((one) => one.endsWith('retried=1')).length, 3);
+  assert.ok((times[0] ?? 0) <= 56);
+});
+
+test('status 143 marks a failure as a stop', async () => {
+  const { changes } = await ofApp(() => ({ ...FAILED, ExecMainStatus: 143 }));
+  assert.equal(changes, ['state failed app.service=1', 'terminated app.service=1']);
+});
+
+test('a service stays blocked after its dependency is repaired, unless somebody had stopped it', async () => {
+  const enabled = { ...STOPPED, UnitFileState: 'enabled' };
+  const failed = { ...FAILED, RequiredBy: 'app.service old.service job.service', InactiveExitTimestampMonotonic: 9e9 };
+  const lives: Record<string, Life> = {
+    'data.mount': then(
+      () => failed,
+      100,
+      () => RUNS,
+    ),
+    'app.service': then(
+      () => enabled,
+      200,
+      () => RUNS,
+    ),
+    'old.service': () => ({ ...enabled, InactiveEnterTimestampMonotonic: 1e9 }),
+    'job.service': () => ({ ...enabled, TriggeredBy: 'job.timer' }),
+  };
+  assert.equal((await watch(lives, 300)).changes, [
+    'state failed data.mount=1',
+    'problem data.mount app.service blocked=1',
+    'state failed data.mount=0',
+    'problem data.mount app.service blocked=0',
+  ]);
+});
+
+test('systemd is asked twice a minute on a calm host, and seldom even if units change all the time', async () => {
+  assert.is((await watch({ 'app.service': () => RUNS }, 599)).questions, 20);
+  const { questions, values } = await ofApp(loop(0, 2));
+  assert.ok(questions <= 120, `${questions}`);
+  assert.ok((values.get('restarts app.service') ?? 0) > 280);
+});
+
+const ERRORS = 'problem app.service errors';
+const withErrors = (errorsAt: (second: number) => number, life: Life = () => RUNS) =>
+  watch({ 'app.service': life }, 900, errorsAt);
+
+test('a surge of errors is told soon, and lasts as long as they do', async () => {
+  const { changes, times, values } = await withErrors((second) => (second > 100 && second <= 700 ? 2 : 0));
+  assert.equal(changes, [`${ERRORS}=1`, `${ERRORS}=0`]);
+  assert.equal(times, [130, 760]);
+  assert.is(values.get('log.errors app.service'), 1200);
+});
+
+test('a unit that always logs errors is quiet until it logs far more', async () => {
+  assert.equal((await withErrors(() => 20)).changes, []);
+  assert.equal((await withErrors((second) => (second > 800 ? 200 : 20))).changes, [`${ERRORS}=1`]);
+});
+
+test('a short burst, and one at a start, are quiet; errors that stay after a deploy are not', async () => {
+  const deployed = then(
+    () => RUNS,
+    300,
+    () => ({ ...RUNS, InvocationID: 'b' }),
+  );
+  assert.equal((await withErrors((second) => (second > 105 && second < 115 ? 300 : 0))).changes, []);
+  assert.equal((await withErrors((second) => (second > 300 && second < 340 ? 50 : 0), deployed)).changes, []);
+  assert.equal((await withErrors((second) => (second > 300 ? 50 : 0), deployed)).changes, [`${ERRORS}=1`]);
+});
+
+test.run();
