@@ -57,7 +57,7 @@ export function textOf(value: Value): string {
   if (value === null) return '<nil>';
   if (typeof value !== 'object') return String(value);
   if (isList(value)) return `[${joined(value, textOf)}]`;
-  if (isStruct(value)) return `{${joined(value.fields.values(), textOf)}}`;
+  if (isStruct(value)) return value.text ?? `{${joined(value.fields.values(), textOf)}}`;
   return `map[${joined(value, ([key, item]) => `${key}:${textOf(item)}`)}]`;
 }
 
@@ -75,6 +75,9 @@ export function joined<Item>(items: Iterable<Item>, text: (item: Item) => string
 
 const RADIXES: Readonly<Record<string, number>> = { d: 10, v: 10, x: 16, X: 16, o: 8, b: 2 };
 
+const isTexts = (value: Value): boolean =>
+  isList(value) ? value.every((item) => typeof item === 'string') : isStruct(value) && value.text !== undefined;
+
 /** Null if the verb does not fit the value. */
 function formatted(value: Value, verb: string, precision: number | undefined): string | null {
   if (typeof value === 'number') {
@@ -91,7 +94,7 @@ function formatted(value: Value, verb: string, precision: number | undefined): s
     const text = precision === undefined ? value : Array.from(value).slice(0, precision).join('');
     return verb === 'q' ? JSON.stringify(text) : 'sv'.includes(verb) ? text : null;
   }
-  const verbs = typeof value === 'boolean' ? 'vt' : isMap(value) ? 'vs' : 'v';
+  const verbs = typeof value === 'boolean' ? 'vt' : isMap(value) || isTexts(value) ? 'vs' : 'v';
   return verbs.includes(verb) ? textOf(value) : null;
 }
 

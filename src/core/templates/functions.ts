@@ -25,8 +25,8 @@ export interface TemplateFunction {
   call(values: readonly Value[], surroundings: Surroundings): Value;
 }
 
-const MANY = Number.POSITIVE_INFINITY;
-const fn = (least: number, most: number, call: TemplateFunction['call']): TemplateFunction => ({
+export const MANY = Number.POSITIVE_INFINITY;
+export const fn = (least: number, most: number, call: TemplateFunction['call']): TemplateFunction => ({
   takes: [least, most],
   call,
 });
@@ -34,17 +34,17 @@ const fn = (least: number, most: number, call: TemplateFunction['call']): Templa
 const wrongType = (value: Argument, expected: string) =>
   templateError(`wrong type for value; expected ${expected}; got ${typeName(value ?? null)}`);
 
-function asText(value: Argument): string {
+export function asText(value: Argument): string {
   if (typeof value === 'string') return value;
   throw wrongType(value, 'string');
 }
 
-function asList(value: Argument): readonly Value[] {
+export function asList(value: Argument): readonly Value[] {
   if (isList(value)) return value;
-  throw wrongType(value, 'the result of a query');
+  throw wrongType(value, 'a list, such as the result of a query');
 }
 
-function asNumber(value: Argument): number {
+export function asNumber(value: Argument): number {
   if (typeof value === 'number' || typeof value === 'bigint') return Number(value);
   const text = asText(value);
   if (/^[+-]?(?:(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?|inf(?:inity)?|nan)$/i.test(text)) return promqlNumber(text);
@@ -100,6 +100,7 @@ const queryEscaped = (text: string): string =>
   new URLSearchParams({ '': text }).toString().slice(1).replaceAll('*', '%2A').replaceAll('%7E', '~');
 
 const ENTITIES: Readonly<Record<string, string>> = { '<': 'lt', '>': 'gt', '&': 'amp', '"': '#34', "'": '#39' };
+export const htmlEscaped = (text: string): string => text.replace(/[<>&"']/g, (one) => `&${ENTITIES[one]};`);
 
 const REGEXES_KEPT = 200;
 const regexes = new Map<string, RE2JS>();
@@ -162,7 +163,7 @@ function parseDuration(text: string): number {
   return (text.startsWith('-') ? -ms : ms) / 1000;
 }
 
-const ofText = (convert: (text: string) => Value) => fn(1, 1, ([text]) => convert(asText(text)));
+export const ofText = (convert: (text: string) => Value) => fn(1, 1, ([text]) => convert(asText(text)));
 
 export const FUNCTIONS: ReadonlyMap<string, TemplateFunction> = new Map(
   Object.entries({
@@ -179,7 +180,7 @@ export const FUNCTIONS: ReadonlyMap<string, TemplateFunction> = new Map(
     print: fn(0, MANY, print),
     println: fn(0, MANY, (values) => `${joined(values, textOf)}\n`),
     printf: fn(1, MANY, ([format, ...values]) => printf(asText(format), values)),
-    html: fn(0, MANY, (values) => print(values).replace(/[<>&"']/g, (one) => `&${ENTITIES[one]};`)),
+    html: fn(0, MANY, (values) => htmlEscaped(print(values))),
     urlquery: fn(0, MANY, (values) => queryEscaped(print(values))),
 
     query: fn(1, 1, ([promql], { query }) => query(asText(promql))),

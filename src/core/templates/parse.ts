@@ -1,12 +1,12 @@
-// Parses the Go templates in the labels and annotations of Prometheus's rules (https://pkg.go.dev/text/template).
+// Parses the Go templates of Prometheus's rules and of Alertmanager's messages (https://pkg.go.dev/text/template).
 //
 // Invariant: what render.ts cannot do is refused here, so that `vedette alerts check` can warn of it. Only errors that depend on the values
 // come later.
 import { didYouMean } from '../did-you-mean.ts';
 import { limits } from '../limits.ts';
 import { unquote } from '../promql/literals.ts';
+import { type Dialect, PROMETHEUS } from './dialect.ts';
 import { UNSUPPORTED_VERB } from './format.ts';
-import { FUNCTIONS } from './functions.ts';
 import { piecesOf, type Token } from './tokens.ts';
 import { templateError, type Value } from './values.ts';
 
@@ -14,7 +14,8 @@ export type Expression =
   | { readonly type: 'constant'; readonly value: Value }
   /** The name of the current value is `.`. */
   | { readonly type: 'variable'; readonly name: string }
-  | { readonly type: 'field'; readonly of: Expression; readonly name: string }
+  /** Only a method has `args`. */
+  | { readonly type: 'field'; readonly of: Expression; readonly name: string; readonly args?: readonly Expression[] }
   /** A pipe is a call, too: `a | f b` is `f b a`. */
   | { readonly type: 'call'; readonly name: string; readonly args: readonly Expression[] };
 
@@ -29,22 +30,15 @@ export interface Pipeline {
 export type Part =
   | string
   | { readonly type: 'break' | 'continue' }
+  | { readonly type: 'template'; readonly name: string; readonly value: Expression }
   | ({ readonly type: 'action' } & Pipeline)
   | ({ readonly type: 'if' | 'with' | 'range'; readonly body: Template; readonly otherwise: Template } & Pipeline);
 
 export type Template = readonly Part[];
 
-/** The variables that Prometheus defines, and the fields of the alert that they stand for. */
-export const VARIABLES = {
-  $labels: 'Labels',
-  $value: 'Value',
-  $externalLabels: 'ExternalLabels',
-  $externalURL: 'ExternalURL',
-} as const;
-
-const FIELDS: readonly string[] = Object.values(VARIABLES);
 const CONSTANTS = new Map<string, Value>().set('true', true).set('false', false).set('nil', null);
 const UNSUPPORTED = ['define', 'template', 'block', 'call', 'js', 'toTime', 'toDuration'];
+const NIL: Expression = { type: 'constant', value: null };
 const { depthMax } = limits.alerts.templates;
 
 function deeper(depth: number): number {
@@ -66,11 +60,11 @@ function constantOf(text: string): Value {
   return factor * Number(digits);
 }
 
-function call(name: string, args: readonly Expression[]): Expression {
-  const [least, most] = name === 'and' || name === 'or' ? [1, args.length] : (FUNCTIONS.get(name)?.takes ?? []);
+function call({ functions }: Dialect, name: string, args: readonly Expression[]): Expression {
+  const [least, most] = name === 'and' || name === 'or' ? [1, args.length] : (functions.get(name)?.takes ?? []);
   if (UNSUPPORTED.includes(name)) throw templateError(`${name} is not supported`);
   if (least === undefined || most === undefined)
-    throw templateError(`there is no function ${name}${didYouMean(name, [...FUNCTIONS.keys()])}`);
+    throw templateError(`there is no function ${name}${didYouMean(name, [...functions.keys()])}`);
   if (args.length < least || args.length > most)
     throw templateError(
       `${name} takes ${least === most ? '' : 'at least '}${least} argument${least === 1 ? '' : 's'}, not ${args.length}`,
@@ -84,8 +78,9 @@ function call(name: string, args: readonly Expression[]): Expression {
   return { type: 'call', name, args };
 }
 
-/** @param scope the variables that exist. A declaration adds its own. @param isAtRoot true if `.` is still the alert. */
-function readPipeline(tokens: readonly Token[], scope: string[], isAtRoot: boolean, isRange: boolean): Pipeline {
+/** @param scope the variables that exist. A declaration adds its own. */
+function readPipeline(tokens: readonly Token[], scope: string[], place: Place, isRange: boolean): Pipeline {
+  const { dialect, isAtRoot } = place;
   let at = 0;
   const next = (ahead = 0): string => tokens[at + ahead]?.text ?? '';
   const isFunction = (text: string) => /^[\p{L}_]/u.test(text) && !CONSTANTS.has(text);
@@ -99,7 +94,7 @@ function readPipeline(tokens: readonly Token[], scope: string[], isAtRoot: boole
 
   function field(of: Expression, name: string): Expression {
     const isAlert = of.type === 'variable' && (of.name === '$' || (of.name === '.' && isAtRoot));
-    if (isAlert && !FIELDS.includes(name))
+    if (isAlert && dialect.fields?.includes(name) === false)
       throw templateError(`there is no field .${name}; write $labels.${name} for a label`);
     return { type: 'field', of, name };
   }
@@ -110,7 +105,7 @@ function readPipeline(tokens: readonly Token[], scope: string[], isAtRoot: boole
     if (isField(text)) return field(variable('.'), text.slice(1));
     if (text === '.' || text.startsWith('$')) return variable(text);
     if (CONSTANTS.has(text)) return { type: 'constant', value: CONSTANTS.get(text) ?? null };
-    if (isFunction(text)) return call(text, []);
+    if (isFunction(text)) return call(dialect, text, []);
     if (/^["`'\d.+-]/.test(text)) return { type: 'constant', value: constantOf(text) };
     if (text !== '(') throw unexpected(text);
     const inner = pipe(deeper(depth));
@@ -130,11 +125,13 @@ function readPipeline(tokens: readonly Token[], scope: string[], isAtRoot: boole
     const name = isFunction(next()) ? tokens[at++]?.text : undefined;
     const args: Expression[] = [];
     while (!['', '|', ')'].includes(next())) args.push(operand(depth));
-    if (name !== undefined) return call(name, [...args, ...piped]);
-    const [only] = args;
+    if (name !== undefined) return call(dialect, name, [...args, ...piped]);
+    const [only, ...others] = args;
     if (only === undefined) throw unexpected(next());
-    if (args.length + piped.length > 1) throw templateError('only a function can have arguments');
-    return only;
+    if (others.length + piped.length === 0) return only;
+    if (only.type !== 'field' || dialect.method === undefined)
+      throw templateError('only a function can have arguments');
+    return { ...only, args: [...others, ...piped] };
   }
 
   function pipe(depth: number): Expression {
@@ -159,15 +156,46 @@ function readPipeline(tokens: readonly Token[], scope: string[], isAtRoot: boole
 }
 
 interface Place {
+  readonly dialect: Dialect;
   readonly scope: readonly string[];
   readonly depth: number;
+  /** True if `.` is still the alert. */
   readonly isAtRoot: boolean;
   readonly isInRange: boolean;
 }
 
-/** @throws VedetteError INVALID_ARGUMENT that says what is wrong, or not supported. */
-export function parseTemplate(source: string): Template {
+const isBlank = (template: Template): boolean => template.every((part) => typeof part === 'string' && !part.trim());
+
+/** The names of the templates that this one calls. */
+export const calledBy = (template: Template): string[] =>
+  template.flatMap((part) => {
+    if (typeof part === 'string') return [];
+    if (part.type === 'template') return [part.name];
+    return 'body' in part ? [...calledBy(part.body), ...calledBy(part.otherwise)] : [];
+  });
+
+/**
+ * @param defined gets the templates of `define` and `block`. Without it, these are not supported.
+ * @throws VedetteError INVALID_ARGUMENT that says what is wrong, or not supported.
+ */
+export function parseTemplate(source: string, dialect = PROMETHEUS, defined?: Map<string, Template>): Template {
   const pieces = piecesOf(source);
+  const scopeAtRoot = ['$', ...Object.keys(dialect.variables)];
+  const root: Place = { dialect, scope: scopeAtRoot, depth: 0, isAtRoot: true, isInRange: false };
+
+  /** Reads `define`, `template` or `block`, which is both. */
+  function readNamed([first, quoted, ...rest]: readonly Token[], place: Place): Part {
+    const word = first?.text;
+    const name = /^["`]/.test(quoted?.text ?? '') ? unquote(quoted?.text ?? '') : null;
+    if (name === null) throw templateError(`{{ ${word} }} needs a name in quotes`);
+    const value = rest.length === 0 ? NIL : readPipeline(rest, [...place.scope], place, false).value;
+    if (word === 'template') return { type: 'template', name, value };
+    const { parts, last } = readParts({ ...root, depth: deeper(place.depth) });
+    if (last[0]?.text !== 'end') throw templateError(`{{ ${word} "${name}" }} has no {{ end }}`);
+    // In Go, an empty definition replaces no other one.
+    if (!isBlank(parts) || defined?.has(name) === false) defined?.set(name, parts);
+    return word === 'block' ? { type: 'template', name, value } : '';
+  }
 
   /** Reads up to `else` or `end`, and returns the tokens of that action, too; none at the end of the source. */
   function readParts(place: Place): { readonly parts: Template; readonly last: readonly Token[] } {
@@ -183,14 +211,16 @@ export function parseTemplate(source: string): Template {
       if (word === 'if' || word === 'with' || word === 'range')
         parts.push(readBlock(word, tokens.slice(1), { ...place, scope }));
       else if ((word === 'break' || word === 'continue') && place.isInRange) parts.push({ type: word });
-      else parts.push({ type: 'action', ...readPipeline(tokens, scope, place.isAtRoot, false) });
+      else if (defined !== undefined && (word === 'define' || word === 'template' || word === 'block'))
+        parts.push(readNamed(tokens, { ...place, scope }));
+      else parts.push({ type: 'action', ...readPipeline(tokens, scope, place, false) });
     }
     return { parts, last: [] };
   }
 
   function readBlock(type: 'if' | 'with' | 'range', tokens: readonly Token[], outer: Place): Part {
     const scope = [...outer.scope];
-    const pipeline = readPipeline(tokens, scope, outer.isAtRoot, type === 'range');
+    const pipeline = readPipeline(tokens, scope, outer, type === 'range');
     const place = { ...outer, scope, depth: deeper(outer.depth) };
     const inside = {
       ...place,
@@ -206,12 +236,7 @@ export function parseTemplate(source: string): Template {
     return { type, ...pipeline, body, otherwise: rest.parts };
   }
 
-  const { parts, last } = readParts({
-    scope: ['$', ...Object.keys(VARIABLES)],
-    depth: 0,
-    isAtRoot: true,
-    isInRange: false,
-  });
+  const { parts, last } = readParts(root);
   if (last[0] !== undefined) throw templateError(`unexpected {{ ${last[0].text} }}`);
   return parts;
 }

@@ -4,6 +4,8 @@ import { invalidArgument, type VedetteError } from '../errors.ts';
 /** A series of a query, or the alert itself. */
 export interface Struct {
   readonly fields: ReadonlyMap<string, Value>;
+  /** The result of its method `String`, if it has one. */
+  readonly text?: string;
 }
 
 export type Value = string | number | bigint | boolean | null | Struct | ReadonlyMap<string, Value> | readonly Value[];
