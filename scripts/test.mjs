@@ -56,6 +56,7 @@ const NEEDS = {
     debian: 'prometheus-alertmanager',
     variable: 'VEDETTE_ALERTMANAGER',
   },
+  amtool: { programs: ['amtool'], debian: 'prometheus-alertmanager', variable: 'VEDETTE_AMTOOL' },
   'blackbox-exporter': {
     programs: ['prometheus-blackbox-exporter', 'blackbox_exporter'],
     debian: 'prometheus-blackbox-exporter',

@@ -74,6 +74,7 @@ import { FieldError } from '../../scenarios/engine/fields.ts';
 import { scenario } from '../../scenarios/engine/format/scenario.ts';
 import { createMemoryDisk, type MemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
 import { readYaml } from '../../scenarios/engine/yaml-file.ts';
+import { sendToIntegrations } from './alertmanager-file.ts';
 import { ofBytes, ofText, ofValues, type Parser } from './fuzz.ts';
 
 const clock = createVirtualClock();
@@ -295,6 +296,14 @@ export const diskParsers: readonly Parser[] = [
       'kind: PrometheusRule\nspec:\n  groups:\n  - name: a\n    limit: 1\n    rules:\n    - &a { record: a, expr: "1\n+ 1" }\n    - <<: *a\n---\nkind: List\nitems: []\n',
     ],
     (yaml) => parseRuleFile(yaml, 'file'),
+  ),
+  ofText(
+    'alertmanager.yml',
+    [
+      'global: { smtp_smarthost: "a:25", smtp_from: a@b, http_config: { basic_auth: { username: a } } }\nroute:\n  receiver: a\n  group_by: [a]\n  routes:\n  - { match_re: { a: b.* }, matchers: [a!=c], continue: true, group_wait: 1s, mute_time_intervals: [t] }\ntime_intervals:\n- name: t\n  time_intervals: [{ times: [{ start_time: 09:00, end_time: 24:00 }], weekdays: [monday:friday], days_of_month: ["1:-1"], location: Asia/Tokyo }]\ninhibit_rules: [{ source_match: { a: b }, equal: [c] }]\nreceivers:\n- name: a\n  email_configs: [{ to: "{{ .Status }}", headers: { Subject: a } }]\n  webhook_configs: [{ url: "http://a", max_alerts: 1 }]\n  pagerduty_configs: [{ service_key: a, details: { a: b }, links: [{ href: a }] }]\n',
+      'route: { receiver: a }\nreceivers:\n- name: a\n  telegram_configs: [{ bot_token: a, chat_id: 1 }]\n  slack_configs:\n  - api_url: http://a\n    fields: [{ title: a, short: yes }]\n    text: |\n      {{ define "a" }}{{ (.StartsAt.Add 1e9 | tz "UTC").Format "Jan _2 15:04:05.999 MST" }} {{ (since .EndsAt).Round 6e10 }}{{ end }}\n      {{ range .Alerts.Firing }}{{ template "a" . }}{{ (.Labels.Remove (stringSlice "a")).SortedPairs.Values | join "," | base64encode | base64decode }}{{ end }}\n      {{ dict "a" (append (list 1) .Alerts) | toJson }}{{ template "__subject" . }}\n',
+    ],
+    sendToIntegrations,
   ),
   ofText(
     'files with checks',

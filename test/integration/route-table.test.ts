@@ -129,7 +129,8 @@ async function manageAlerts({ call }: Client): Promise<void> {
   const params = { name: 'own' };
   const url = `http://127.0.0.1:${(webhook.address() as AddressInfo).port}`;
   // `Required` makes these bodies have every field of their schemas. So the parsers must know them all.
-  const receiver: Required<Omit<Json<'NewReceiver'>, 'rotation'>> = {
+  const receiver: Required<Omit<Json<'NewReceiver'>, 'rotation' | 'alertmanager'>> = {
+    groupBy: ['team'],
     during: [{ days: ['mon-fri'], from: '09:00', to: '17:00', zone: 'Europe/Berlin' }],
     ...{ url, kind: 'dingtalk', secret: 's', dashboard: url, name: 'own', version: 0, proxy: 'none', ca: '' },
     ...{ match: { severity: ['critical'], hosts: ['db-*'], labels: { a: 'b' }, matchers: ['a!=c'] } },
@@ -169,6 +170,23 @@ async function manageAlerts({ call }: Client): Promise<void> {
   await call('PUT /api/v1/alerts/inhibitions/{name}', { params, body: inhibition });
   await call('GET /api/v1/alerts/inhibitions/{name}', { params });
   await call('DELETE /api/v1/alerts/inhibitions/{name}', { params });
+  const tree: Required<Json<'NewRouteTree'>> = {
+    route: { receiver: 'ops' },
+    time_intervals: [],
+    mute_time_intervals: [],
+    templates: [''],
+    version: 0,
+  };
+  const ofTree = { params: { name: 'alertmanager' } };
+  await call('PUT /api/v1/alerts/routes/{name}', { ...ofTree, body: tree });
+  await call('PUT /api/v1/alerts/receivers/{name}', {
+    params,
+    body: { kind: 'webhook', alertmanager: { receiver: 'ops', type: 'webhook' } },
+  });
+  await call('POST /api/v1/alerts/drill', { body: { labels: { a: 'b' } } });
+  await call('GET /api/v1/alerts/routes');
+  await call('GET /api/v1/alerts/routes/{name}', ofTree);
+  await call('DELETE /api/v1/alerts/routes/{name}', ofTree);
   await call('PUT /api/v1/recording-rules/{name}', { params, body: recording });
   await call('GET /api/v1/recording-rules/{name}', { params });
   await until(

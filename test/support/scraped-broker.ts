@@ -60,13 +60,21 @@ function createScrape(target: Target, everyMs: number, hasUp: boolean): () => Ma
   };
 }
 
-export async function scrapedBroker() {
+/** @param service takes the place of the receiver that `news` asks. */
+export async function scrapedBroker(service?: SendMessage) {
   let told: string[] = [];
   const sendMessage: SendMessage = async (_, { body }) => {
     const { alerts } = JSON.parse(body) as { alerts: { rule: string; host: string; state: string }[] };
     for (const { rule, host, state } of alerts) told.push(`${rule} ${host} ${state}`);
   };
-  const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, heartbeatMs: 500, sendMessage });
+  const cluster = createWorld({
+    brokers: 1,
+    shards: 1,
+    replicas: 1,
+    seed: 1,
+    heartbeatMs: 500,
+    sendMessage: service ?? sendMessage,
+  });
   const id = cluster.ids[0] as BrokerId;
   async function start(): Promise<void> {
     cluster.start(id);

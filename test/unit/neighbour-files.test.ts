@@ -63,8 +63,8 @@ test('each command skips the files of others, with a warning for each', () => {
 test('a misspelt section is still a mistake, and so is a foreign file that is named alone', () => {
   for (const [name, read] of Object.entries(READERS)) {
     assert.equal(read(folderOf({ 'a.yml': `${name.slice(0, -1)}: {}` })).problems.length, 1, name);
-    const { problems } = read(join(folderOf(FILES), 'alertmanager.yml'));
-    assert.match(problems.join(), /alertmanager.yml:1: this is the configuration of Alertmanager/);
+    const { problems } = read(join(folderOf(FILES), 'blackbox.yml'));
+    assert.match(problems.join(), /blackbox.yml:1: this is the configuration of an exporter/);
   }
 });
 

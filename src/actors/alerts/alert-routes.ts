@@ -1,4 +1,5 @@
 // Rules, alerts, silences and receivers over HTTP (docs/alerts.md).
+import { routeTreeKind } from '../../core/alerts/alertmanager/route-tree.ts';
 import { inhibitionKind } from '../../core/alerts/inhibitions/inhibition.ts';
 import { receiverKind, ruleKind, silenceKind } from '../../core/alerts/kinds.ts';
 import { ACKNOWLEDGED } from '../../core/control/audit-log.ts';
@@ -34,6 +35,7 @@ export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
       remove: alerts.deleteSilence,
     }),
     ...documentRoutes(inhibitionKind, { completeness, ...alerts.inhibitions }),
+    ...documentRoutes(routeTreeKind, { ...alerts.routes, completeness }),
     route('GET /api/v1/alerts', async ({ query, caller }) => {
       const wanted = { id: query.get('id'), withLogLines: asksForLogs(query, caller) };
       // A broker that has just started knows a leader before it has applied the log.

@@ -1,4 +1,5 @@
 // The interface behind the HTTP routes for alerts (docs/alerts.md).
+import type { RouteTree } from '../../core/alerts/alertmanager/route-tree.ts';
 import type { Inhibition } from '../../core/alerts/inhibitions/inhibition.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
@@ -57,6 +58,12 @@ export interface Alerts {
     /** @param version as in `putRule`. */
     put(name: string, inhibition: unknown, version?: number): Promise<Json<'SavedInhibition'>>;
     remove(name: string): Promise<Inhibition | undefined>;
+  };
+  /** The routes of alertmanager.yml. */
+  readonly routes: {
+    list(): readonly Json<'RouteTree'>[];
+    put(name: string, tree: unknown, version?: number): Promise<Json<'RouteTree'>>;
+    remove(name: string): Promise<RouteTree | undefined>;
   };
   /** Sends a message that says it is a test. */
   testReceiver(name: string): Promise<void>;

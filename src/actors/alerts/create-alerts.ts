@@ -18,12 +18,12 @@ import type { RuleRuns } from '../promql/rule-runs.ts';
 import { createActiveAlerts } from './active-alerts.ts';
 import type { Alerts } from './alerts.ts';
 import { createAlertDocuments, openAlertStores } from './documents.ts';
-import { createDrill } from './drill-request.ts';
+import { createDrill, readyRoutes } from './drill-request.ts';
 import { createEvaluator } from './evaluator.ts';
 import { createEvidence, type EvidencePorts } from './evidence.ts';
 import { type ClusterTrouble, createExcuses } from './excuses.ts';
 import { createExplainer, type ExplainerPorts } from './explainer.ts';
-import { createExternalLabels, withExternalLabels } from './external-labels.ts';
+import { createExternalLabels, lastKnown, withExternalLabels } from './external-labels.ts';
 import { createHeartbeats } from './heartbeats.ts';
 import { createInhibitions } from './inhibitions.ts';
 import { createKnownNames } from './known-names.ts';
@@ -113,7 +113,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   const send = withExternalLabels(createSender(ports.send, clock), externalLabels);
   const stores = openAlertStores({ ...ports, state });
   const hasJobs = () => control.features.has('jobs');
-  const documents = createAlertDocuments(stores, (feature) => control.features.has(feature));
+  const documents = createAlertDocuments(stores, (feature) => control.features.has(feature), lastKnown(externalLabels));
   const readings = createReadings({
     ...ports,
     state,
@@ -176,12 +176,11 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   control.work.add(notifier.pause);
   const heartbeats = createHeartbeats({ ...common, receivers: documents.allReceivers, send });
 
-  const hasLeader = () => control.raft.status.leader !== null;
   const alarmPorts = { hasLowestId: ports.hasLowestId, silences, receivers: documents.receivers, send, clock, warn };
   const overloadAlarm = createOverloadAlarm({
     ...alarmPorts,
     self,
-    hasLeader,
+    hasLeader: () => control.raft.status.leader !== null,
     trouble: ports.trouble,
     rules: documents.rules,
     recorded: () => state.alerts,
@@ -206,12 +205,13 @@ export function createAlerts(ports: AlertsPorts): Alerts {
       clock,
     }),
     inhibitions: createInhibitions({ state, documents, store: stores.inhibitions, readNames: names.read }),
+    routes: stores.routes,
     completeness: stores.rules.completeness,
     runs: evaluator.runs,
     ruleHealth: () => ports.ruleErrors('alert'),
     isAnnouncingOverload: () => overloadAlarm.hasFired(),
     testReceiver: createTestMessage({ caughtUp, documents, send, clock }),
-    drill: createDrill(ports, dispatch, stores.rules.completeness),
+    drill: createDrill(ports, dispatch, stores.rules.completeness, () => readyRoutes(documents, externalLabels)),
     stop() {
       evaluator.stop();
       explainer.stop();

@@ -1,10 +1,13 @@
 // Rules, silences and receivers as they are stored now.
+import { routeTreeKind, TREE_NAME } from '../../core/alerts/alertmanager/route-tree.ts';
+import { createRouted, type Routed } from '../../core/alerts/alertmanager/routed.ts';
 import { builtInRules, withFormerMetric } from '../../core/alerts/built-in.ts';
 import { inhibitionKind } from '../../core/alerts/inhibitions/inhibition.ts';
 import { receiverKind, ruleKind, silenceKind } from '../../core/alerts/kinds.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { SERVICE_RULES, withQueryOfRelease } from '../../core/alerts/service-rules.ts';
+import type { Labels } from '../../core/alerts/selection.ts';
 import type { Silence } from '../../core/alerts/silence.ts';
 import { THING_RULES } from '../../core/alerts/things/all.ts';
 import { cached } from '../../core/cached.ts';
@@ -16,6 +19,7 @@ export const openAlertStores = (ports: DocumentPorts) => ({
   silences: openDocuments(silenceKind, ports),
   receivers: openDocuments(receiverKind, ports),
   inhibitions: openDocuments(inhibitionKind, ports),
+  routes: openDocuments(routeTreeKind, ports),
 });
 export type AlertStores = ReturnType<typeof openAlertStores>;
 
@@ -27,6 +31,8 @@ export interface AlertDocuments {
   receivers(): ReadonlyMap<string, Receiver>;
   /** Includes those of heartbeats, which get no alerts. */
   allReceivers(): ReadonlyMap<string, Receiver>;
+  /** The routes of alertmanager.yml. The receivers of its integrations have them, too. */
+  routed(): Routed | undefined;
 }
 
 const OF_SERVICE_ALERTS = [
@@ -76,13 +82,48 @@ export const getsAlerts = ([, { kind }]: readonly [string, Receiver]): boolean =
 /** The rosters are cached for each map of receivers. */
 const withoutHeartbeats = new WeakMap<ReadonlyMap<string, Receiver>, ReadonlyMap<string, Receiver>>();
 
-export function createAlertDocuments(stores: AlertStores, has: (feature: Feature) => boolean): AlertDocuments {
+/** A receiver stays the same object until it or the routes change, because senders remember things about it. */
+function joinRoutes(stores: AlertStores, externalLabels: () => Labels | null) {
+  const joined = new WeakMap<object, { readonly routed: Routed; readonly ofReceivers: WeakMap<Receiver, Receiver> }>();
+  let last: { readonly inputs: readonly unknown[]; readonly all: ReadonlyMap<string, Receiver> } | undefined;
+
+  function current() {
+    const tree = stores.routes.all().get(TREE_NAME);
+    return (
+      tree && cached(joined, tree, () => ({ routed: createRouted(tree, externalLabels), ofReceivers: new WeakMap() }))
+    );
+  }
+
+  function allReceivers(): ReadonlyMap<string, Receiver> {
+    const stored = stores.receivers.all();
+    const known = current();
+    if (known === undefined) return stored;
+    if (last?.inputs[0] === stored && last.inputs[1] === known) return last.all;
+    const withRoutes = (receiver: Receiver): Receiver =>
+      receiver.alertmanager
+        ? cached(known.ofReceivers, receiver, () => ({ ...receiver, routed: known.routed }))
+        : receiver;
+    last = {
+      inputs: [stored, known],
+      all: new Map([...stored].map(([name, receiver]) => [name, withRoutes(receiver)])),
+    };
+    return last.all;
+  }
+
+  return { allReceivers, routed: () => current()?.routed };
+}
+
+export function createAlertDocuments(
+  stores: AlertStores,
+  has: (feature: Feature) => boolean,
+  externalLabels: () => Labels | null = () => ({}),
+): AlertDocuments {
   let before: readonly unknown[] = [];
   let builtIn: readonly [string, Rule][] = [];
   let all = builtInRules;
-  const allReceivers = stores.receivers.all;
   const ofRelease = ([name, rule]: readonly [string, Rule]) =>
     [name, withQueryOfRelease(rule, has('release-0.4'))] as const;
+  const { allReceivers, routed } = joinRoutes(stores, externalLabels);
   return {
     rules() {
       const [formats, stored] = [FEATURES.filter(has).length, stores.rules.all()];
@@ -94,5 +135,6 @@ export function createAlertDocuments(stores: AlertStores, has: (feature: Feature
     silences: stores.silences.all,
     receivers: () => cached(withoutHeartbeats, allReceivers(), (map) => new Map([...map].filter(getsAlerts))),
     allReceivers,
+    routed,
   };
 }

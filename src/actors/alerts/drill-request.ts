@@ -1,4 +1,5 @@
 // Answers the request for a drill (drill.ts): finds the host, the rule and the time that it means.
+import type { Routed } from '../../core/alerts/alertmanager/routed.ts';
 import type { Dispatch } from '../../core/alerts/dispatch.ts';
 import { momentIn, nextMomentOf } from '../../core/alerts/on-call/wall-clock.ts';
 import { refuseUnclearZone } from '../../core/alerts/unclear-zones.ts';
@@ -18,7 +19,9 @@ import type { Json } from '../api/table/json.ts';
 import type { Completeness } from '../control/document-store.ts';
 import { createFetchHosts } from '../queries/fetch-hosts.ts';
 import type { Alerts } from './alerts.ts';
+import type { AlertDocuments } from './documents.ts';
 import { runDrill } from './drill.ts';
+import type { ExternalLabels } from './external-labels.ts';
 
 export interface DrillPorts {
   readonly pool: QueryPool;
@@ -44,10 +47,22 @@ function momentOfDrill({ at = 'now', zone = 'UTC' }: Json<'NewDrill'>, now: Mill
   );
 }
 
+/** Resolves to the routes of alertmanager.yml, when they know the current external labels. */
+export async function readyRoutes(
+  documents: AlertDocuments,
+  externalLabels: ExternalLabels,
+): Promise<Routed | undefined> {
+  const routed = documents.routed();
+  // The question makes the routes read the labels.
+  if (routed?.isReady() !== undefined) await externalLabels();
+  return routed;
+}
+
 export function createDrill(
   { pool, clock, control }: DrillPorts,
   dispatch: () => Dispatch,
   completeness: () => Promise<Completeness>,
+  routes: () => Promise<Routed | undefined>,
 ): Alerts['drill'] {
   return async (request, signal) => {
     const { host: named = '', labels = {} } = request;
@@ -60,6 +75,7 @@ export function createDrill(
     const isCheck = control.state.documents.get(checkKind.name, named) !== undefined;
     const usual = named === '' ? 'drill' : isCheck && host === undefined ? 'check-down' : 'host-offline';
     const name = request.rule || labels['alertname'] || usual;
+    const routed = await routes();
     const real = dispatch();
     // The rules of Prometheus are stored under other names if several have the same.
     const rule = real.rules.get(name) ?? [...real.rules.values()].find(({ prometheus }) => prometheus?.name === name);
@@ -77,6 +93,12 @@ export function createDrill(
       rule?.off === true && `the rule ${rule.name} is switched off, so it raises no real alert`,
     ].filter((text) => typeof text === 'string');
     const imagined = { rule: rule?.name ?? name, host: host?.hostId ?? named, hostLabels: labelsOfHost(host) };
-    return { ...(await runWork(runDrill(real, { ...imagined, labels, atMs }), clock, signal)), warnings };
+    // Routes then see these labels alone, without the name and the severity of an imagined rule.
+    const isBare = routed !== undefined && name === 'drill' && rule === undefined;
+    const given = isBare ? { alertname: '', ...labels } : labels;
+    return {
+      ...(await runWork(runDrill(real, { ...imagined, labels: given, atMs }, routed), clock, signal)),
+      warnings,
+    };
   };
 }

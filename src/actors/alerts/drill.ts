@@ -1,6 +1,7 @@
 // A drill says who would be told of an imagined alert, and when. It steps through time with the router and the dispatch of real alerts, on
 // a copy of the alert log. Nobody acknowledges the alert, and the alerts that are active now stay so.
 import { type AgreedAlert, alertId, alertKey, createAlertLog } from '../../core/alerts/alert-log.ts';
+import type { Routed } from '../../core/alerts/alertmanager/routed.ts';
 import { createDispatch, type Dispatch } from '../../core/alerts/dispatch.ts';
 import { type Imagined, imagineAlert } from '../../core/alerts/on-call/imagined-alert.ts';
 import { rostersOf } from '../../core/alerts/on-call/roster.ts';
@@ -12,6 +13,7 @@ import { limits } from '../../core/limits.ts';
 import { MINUTE_MS } from '../../core/units.ts';
 import type { Work } from '../../core/work.ts';
 import type { Json } from '../api/table/json.ts';
+import { withRoutes } from './drill-routes.ts';
 import { createRouter } from './routing-fields.ts';
 
 type Drill = Json<'Drill'>;
@@ -92,7 +94,7 @@ function* dueNow(dispatch: Dispatch, alert: AgreedAlert): Work<string[]> {
   return names;
 }
 
-export function* runDrill(real: Dispatch, imagined: Imagined): Work<Omit<Drill, 'warnings'>> {
+export function* runDrill(real: Dispatch, imagined: Imagined, routed?: Routed): Work<Omit<Drill, 'warnings'>> {
   const { atMs } = imagined;
   const { alert: fired, rules } = imagineAlert(imagined, real.rules);
   const state = { ...real, rules };
@@ -120,7 +122,7 @@ export function* runDrill(real: Dispatch, imagined: Imagined): Work<Omit<Drill, 
     return !isPassedOn && !receivers.some((told) => told.name === name);
   });
   const { rule, severity, labels, hostLabels } = fired;
-  return {
+  const drill = {
     atMs,
     alert: { rule, host: imagined.host, severity, labels, hostLabels },
     receivers,
@@ -128,4 +130,6 @@ export function* runDrill(real: Dispatch, imagined: Imagined): Work<Omit<Drill, 
     others: others.map(([name]) => ({ name, why: whyNotTold(first.dispatch, first.alert, name) })),
     why: receivers.length > 0 ? '' : whyNobody(first.dispatch, first.alert),
   };
+  if (routed === undefined) return drill;
+  return withRoutes(drill, routed, real.receivers, first.alert, obstacleOf(first.dispatch, first.alert) === '');
 }

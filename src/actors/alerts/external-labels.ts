@@ -40,10 +40,23 @@ export function createExternalLabels(promql: RuleQueries, clock: Clock): Externa
   };
 }
 
+/** For routes, which cannot wait. Returns the labels that were last read, or null before that, and has them read again if they are old. */
+export function lastKnown(externalLabels: ExternalLabels): () => Labels | null {
+  let known: Labels | null = null;
+  let awaited: Promise<Labels> | undefined;
+  return () => {
+    const labels = externalLabels();
+    if (labels !== awaited) void labels.then((read) => (known = read));
+    awaited = labels;
+    return known;
+  };
+}
+
 export const withExternalLabels =
   (send: SendAlerts, externalLabels: ExternalLabels): SendAlerts =>
   async (receiver, alerts) => {
-    if (receiver.kind !== 'alertmanager' || !alerts.some(isFromPrometheus)) return send(receiver, alerts);
+    const wantsThem = receiver.kind === 'alertmanager' || receiver.alertmanager !== undefined;
+    if (!wantsThem || !alerts.some(isFromPrometheus)) return send(receiver, alerts);
     const external = await externalLabels();
     const sent = alerts.map((alert) =>
       isFromPrometheus(alert) ? { ...alert, labels: { ...external, ...alert.labels } } : alert,

@@ -5,6 +5,8 @@
 //                                                           ▲        └─▶ failed: wait for the backoff, or as long as the service asks
 //                                                           └────────────┘
 //
+// An integration of alertmanager.yml has the times of its routes instead (group-outbox.ts).
+//
 // Invariants
 //   1. No message is lost when a broker dies. One may be repeated if the broker dies between sending and recording; then it has the same id.
 //      A planned stop or transfer first waits for the messages that are on their way (control/leader-work.ts).
@@ -17,9 +19,10 @@ import {
   hasFurtherSeries,
   isFromPrometheus,
 } from '../../core/alerts/alert-log.ts';
+import { flushesFor } from '../../core/alerts/alertmanager/groups.ts';
 import { deliveryOf, type Dispatch, type Due } from '../../core/alerts/dispatch.ts';
 import { formerTargetOf, targetOf } from '../../core/alerts/former-keys.ts';
-import { gather, type Gathering, isGathered } from '../../core/alerts/gathering.ts';
+import { gather, type Gathering, groupOf, isGathered } from '../../core/alerts/gathering.ts';
 import { type NotifiedAlert, toNotification } from '../../core/alerts/notification.ts';
 import { maskedUrl, type Receiver } from '../../core/alerts/receiver.ts';
 import { watchesOffline } from '../../core/alerts/stand-ins.ts';
@@ -35,6 +38,7 @@ import type { Random } from '../../streams/random.ts';
 import { repeat } from '../../streams/repeat.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import { createFormerIncidents } from './former-incidents.ts';
+import { type GroupRetries, readyFlushes, sendGroups } from './group-outbox.ts';
 import type { Outcome, SendAlerts } from './sender.ts';
 
 export interface NotifierPorts {
@@ -80,6 +84,7 @@ interface Outbox {
   work: Promise<void> | null;
   /** The records of a message that has arrived. */
   unrecorded: ControlChange[];
+  readonly groupRetries: GroupRetries;
 }
 
 const { retryBaseMs, retryMaxMs, giveUpAfterMs, resendMs, perEntryMax, groupMaxMs } = limits.alerts;
@@ -108,6 +113,7 @@ function notificationOf({ name, receiver }: Outbox, { alert, occasion }: Due, di
     ...((occasion === 'reminder' || occasion === 'escalation') && { occasion }),
     ...((occasion === 'reminder' || isSentAgain) && { lastSentMs: delivery.atMs }),
     isUnheard,
+    ...(receiver.groupBy && { group: groupOf(receiver.groupBy, alert) }),
     ...(formerTarget !== undefined && { formerTarget }),
   };
 }
@@ -137,7 +143,7 @@ function extraWaitMs(ports: NotifierPorts, receiver: Receiver, news: readonly Ag
 /** @param dispatch the state in which the message was made. */
 function recordsOf(
   ports: NotifierPorts,
-  { name, receiver }: Outbox,
+  { name, receiver, lane = name }: Pick<Outbox, 'name' | 'receiver'> & { readonly lane?: string },
   due: readonly Due[],
   isRefused: boolean,
   dispatch: Dispatch,
@@ -156,7 +162,7 @@ function recordsOf(
   return Array.from({ length: Math.ceil(alerts.length / perEntryMax) }, (_, at) => {
     const part = alerts.slice(at * perEntryMax, (at + 1) * perEntryMax);
     const idsOf = (isEnded: boolean) => part.filter(({ state }) => (state === 'ended') === isEnded).map(alertId);
-    return { alertsNotified: { receiver: name, fired: idsOf(false), ended: idsOf(true), ...delivery } };
+    return { alertsNotified: { receiver: lane, fired: idsOf(false), ended: idsOf(true), ...delivery } };
   });
 }
 
@@ -170,25 +176,63 @@ function fadingHosts(ports: NotifierPorts, { rules, now, offlineAlertOf }: Dispa
   return new Set(hosts.filter(isFading).map(({ hostId }) => hostId));
 }
 
-export function createNotifier(ports: NotifierPorts): Notifier {
+function noteOutcome(
+  ports: NotifierPorts,
+  outcomes: Map<string, string | null>,
+  outbox: Outbox,
+  outcome: Outcome,
+): void {
   const { clock, random } = ports;
+  const { name, receiver } = outbox;
+  const where = `${name} (${maskedUrl(receiver.url)})`;
+  if (outcome.type === 'refused' && outcomes.get(name) !== outcome.reason)
+    ports.warn(`${where} has refused alerts, which are not sent again: ${outcome.reason}`);
+  outcomes.set(name, outcome.type === 'sent' ? null : outcome.reason);
+  outbox.failures = outcome.type === 'retry' ? outbox.failures + 1 : 0;
+  if (outcome.type !== 'retry') return;
+  const backoffMs = backoffDelay(outbox.failures, { baseMs: retryBaseMs, maxMs: retryMaxMs }, random);
+  outbox.retryAt = clock.monotonic() + (outcome.afterMs ?? backoffMs);
+  if (outbox.failures === 1) ports.warn(`alerts cannot be sent to ${where}, trying again: ${outcome.reason}`);
+}
+
+const endsSince = (clock: Clock): Millis => timeRange(clock).earliestMs - giveUpAfterMs;
+
+/** For an integration of alertmanager.yml. Returns the work that gives the records, or null if no group is due. */
+function deliverGroups(
+  ports: NotifierPorts,
+  outbox: Outbox,
+  due: readonly Due[],
+  dispatch: Dispatch,
+  noted: (outcome: Outcome) => void,
+): Promise<ControlChange[]> | null {
+  const { name, receiver, groupRetries } = outbox;
+  const { alertmanager: integration, routed } = receiver;
+  if (integration === undefined || !routed?.isReady()) return null;
+  const all = flushesFor({ name, integration, routed }, dispatch, due, endsSince(ports.clock));
+  const flushes = readyFlushes(all, groupRetries, ports.clock.monotonic());
+  if (flushes.length === 0) return null;
+  const sending = sendGroups(flushes, groupRetries, {
+    ...ports,
+    notificationOf: (each) => withLogLines(ports, receiver, each, notificationOf(outbox, each, dispatch)),
+    async send(alerts) {
+      const outcome = await ports.send(receiver, alerts);
+      noted(outcome);
+      return outcome;
+    },
+  });
+  return sending.then((settled) =>
+    settled.flatMap(({ lane, atMs, isRefused, due: alerts }) =>
+      recordsOf(ports, { name, lane, receiver }, alerts, isRefused, { ...dispatch, now: atMs }),
+    ),
+  );
+}
+
+export function createNotifier(ports: NotifierPorts): Notifier {
+  const { clock } = ports;
   const outboxes = new Map<string, Outbox>();
   const outcomes = new Map<string, string | null>();
   const formerIncidents = createFormerIncidents(ports);
   let pausedUntil: Millis = 0;
-
-  function noteOutcome(outbox: Outbox, outcome: Outcome): void {
-    const { name, receiver } = outbox;
-    const where = `${name} (${maskedUrl(receiver.url)})`;
-    if (outcome.type === 'refused' && outcomes.get(name) !== outcome.reason)
-      ports.warn(`${where} has refused alerts, which are not sent again: ${outcome.reason}`);
-    outcomes.set(name, outcome.type === 'sent' ? null : outcome.reason);
-    outbox.failures = outcome.type === 'retry' ? outbox.failures + 1 : 0;
-    if (outcome.type !== 'retry') return;
-    const backoffMs = backoffDelay(outbox.failures, { baseMs: retryBaseMs, maxMs: retryMaxMs }, random);
-    outbox.retryAt = clock.monotonic() + (outcome.afterMs ?? backoffMs);
-    if (outbox.failures === 1) ports.warn(`alerts cannot be sent to ${where}, trying again: ${outcome.reason}`);
-  }
 
   async function deliver(outbox: Outbox, due: readonly Due[], dispatch: Dispatch): Promise<void> {
     const { name, receiver } = outbox;
@@ -197,7 +241,7 @@ export function createNotifier(ports: NotifierPorts): Notifier {
     const outcome = await ports.send(receiver, alerts);
     // This broker may have stopped leading meanwhile.
     if (outboxes.get(name) !== outbox) return;
-    noteOutcome(outbox, outcome);
+    noteOutcome(ports, outcomes, outbox, outcome);
     const arrived = new Set(outcome.type === 'sent' ? alerts : outcome.arrived);
     const hasArrived = alerts.map((alert) => arrived.has(alert));
     const taken = due.filter((_, at) => hasArrived[at]);
@@ -221,11 +265,22 @@ export function createNotifier(ports: NotifierPorts): Notifier {
   }
 
   function dueFor({ name, receiver, resendAt }: Outbox, dispatch: Dispatch): Due[] {
-    const endedSince = timeRange(clock).earliestMs - giveUpAfterMs;
-    const due = dispatch.dueFor(name, endedSince).filter(({ alert }) => !ports.isAnnounced(alert));
+    const due = dispatch.dueFor(name, endsSince(clock)).filter(({ alert }) => !ports.isAnnounced(alert));
     if (receiver.kind !== 'alertmanager' || clock.monotonic() < resendAt) return due;
     const alerts = new Set(due.map(({ alert }) => alert));
     return [...dispatch.knownTo(name).filter(({ alert }) => !alerts.has(alert)), ...due];
+  }
+
+  function serveGroups(outbox: Outbox, due: readonly Due[], dispatch: Dispatch): Promise<void> | null {
+    const isLeading = (): boolean => outboxes.get(outbox.name) === outbox;
+    const noted = (outcome: Outcome) => isLeading() && noteOutcome(ports, outcomes, outbox, outcome);
+    const work = clock.monotonic() < pausedUntil ? null : deliverGroups(ports, outbox, due, dispatch, noted);
+    return (
+      work?.then((records) => {
+        outbox.unrecorded = isLeading() ? records : [];
+        return record(outbox);
+      }) ?? null
+    );
   }
 
   /** Returns the work that it has begun, or null. */
@@ -233,9 +288,11 @@ export function createNotifier(ports: NotifierPorts): Notifier {
     if (outbox.unrecorded.length > 0) return record(outbox);
     // A changed receiver is tried at once: somebody may have fixed its URL.
     const isChanged = outbox.receiver !== receiver;
-    if (isChanged) Object.assign(outbox, { receiver, retryAt: 0, resendAt: 0 });
+    if (isChanged) Object.assign(outbox, { receiver, retryAt: 0, resendAt: 0, groupRetries: new Map() });
     const at = clock.monotonic();
     const due = dueFor(outbox, dispatch);
+    if (due.length === 0 && (isChanged || !outcomes.has(outbox.name))) outcomes.set(outbox.name, null);
+    if (receiver.alertmanager !== undefined) return serveGroups(outbox, due, dispatch);
     const news = due.filter(isNews).map(({ alert }) => alert);
     const awaited = {
       ...dispatch,
@@ -243,7 +300,6 @@ export function createNotifier(ports: NotifierPorts): Notifier {
       fading: receiver.kind === 'alertmanager' ? new Set<string>() : fading,
     };
     outbox.gathering = news.length === 0 ? null : gather(outbox.gathering, news, awaited, at);
-    if (due.length === 0 && (isChanged || !outcomes.has(outbox.name))) outcomes.set(outbox.name, null);
     const extraMs = extraWaitMs(ports, receiver, news);
     const isWaiting =
       at < Math.max(outbox.retryAt, pausedUntil) ||
@@ -265,6 +321,7 @@ export function createNotifier(ports: NotifierPorts): Notifier {
       const outbox = cached(outboxes, name, () => ({
         ...{ name, receiver, gathering: null, work: null, unrecorded: [] },
         ...{ retryAt: 0, failures: 0, resendAt: 0, toldAt: Number.NEGATIVE_INFINITY },
+        groupRetries: new Map(),
       }));
       outbox.work ??= serve(outbox, receiver, dispatch, fading)?.finally(() => (outbox.work = null)) ?? null;
     }

@@ -73,8 +73,8 @@ export function createReceivers(ports: ReceiversPorts): Pick<Alerts, 'receivers'
 
   function fallbackWarnings({ fallback }: Receiver, all: Receivers): string[] {
     const { choosing } = rostersOf(all).at(clock.now());
-    const takesAll = ({ fallback: isFallback, match, during, rotation }: Receiver) =>
-      !(isFallback || match || during || rotation);
+    const takesAll = ({ fallback: isFallback, match, during, rotation, alertmanager }: Receiver) =>
+      !(isFallback || match || during || rotation || alertmanager);
     const [name] = (fallback && [...choosing].find(([, other]) => takesAll(other))) || [];
     return name === undefined ? [] : [`the receiver ${name} has no match, so it leaves no alerts for a fallback`];
   }
@@ -84,10 +84,11 @@ export function createReceivers(ports: ReceiversPorts): Pick<Alerts, 'receivers'
     const rules = documents.rules();
     const rosters = rostersOf(all);
     const { onDuty, choosing } = rosters.at(clock.now());
+    const routed = (value.alertmanager && documents.receivers().get(name)) ?? value;
     function isSelected(alert: AgreedAlert): boolean {
       const rule = rules.get(alert.rule);
       if (rosters.onlyMembers.has(name) && !rule?.to.includes(name)) return false;
-      return isRoutedTo(alert, rule, [name, value], rule?.to.length ? onDuty : choosing);
+      return isRoutedTo(alert, rule, [name, routed], rule?.to.length ? onDuty : choosing);
     }
     return matching(activeAlerts(), (alert) => value.kind !== 'heartbeat' && isSelected(alert));
   }

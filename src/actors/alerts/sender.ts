@@ -2,6 +2,7 @@
 //
 // Invariants
 //   1. An alert that a service refuses costs only itself. A refused message is split in halves, until the others have arrived.
+//      A group of alertmanager.yml stays whole, because a part of it could pass for its end.
 //   2. When the caller tries again, the requests and the recipients that succeeded are not repeated. Only this process remembers them.
 //   3. No request is made while the service has asked to wait.
 //   4. Log lines never cost an alert its message, and never get into a reason, which viewers can read.
@@ -55,18 +56,20 @@ interface Part {
   readonly alerts: readonly NotifiedAlert[];
   /** Empty for all. */
   readonly recipients: readonly string[];
+  /** True to leave out the templates of alertmanager.yml. */
+  readonly isPlain?: boolean;
 }
 
 const { retryBaseMs, retryAfterMaxMs, refusalsMax, deferredMaxMs, deferredRetryMaxMs } = limits.alerts;
 
-const keyOf = ({ id, endedMs, lastSentMs, acknowledged, series }: NotifiedAlert): string =>
-  `${id} ${endedMs} ${lastSentMs} ${acknowledged?.atMs} ${series?.join()}`;
+const keyOf = ({ id, endedMs, lastSentMs, acknowledged, series, group }: NotifiedAlert): string =>
+  `${id} ${endedMs} ${lastSentMs} ${acknowledged?.atMs} ${series?.join()} ${group?.key}`;
 
 const hasArrived = (known: Progress | undefined): boolean => known?.owed.length === 0 && known.refusal === null;
 
 /** Resolves to null if the message has arrived. */
 async function attempt(send: SendMessage, clock: Clock, receiver: Receiver, part: Part): Promise<NotSent | null> {
-  const { alerts, recipients } = part;
+  const { alerts, recipients, isPlain } = part;
   const [alert] = alerts;
   try {
     // PagerDuty drops any other event for an alert that it does not know.
@@ -77,7 +80,8 @@ async function attempt(send: SendMessage, clock: Clock, receiver: Receiver, part
         if (alert.endedMs === null || !(error instanceof NotSent) || error.failure.fault !== 'message') throw error;
       });
     }
-    await send(receiver, { ...payloadOf(receiver, alerts, clock.now()), ...(recipients.length > 0 && { recipients }) });
+    const payload = payloadOf(receiver, alerts, clock.now(), isPlain);
+    await send(receiver, { ...payload, ...(recipients.length > 0 && { recipients }) });
     return null;
   } catch (error) {
     if (error instanceof NotSent) return error;
@@ -88,12 +92,39 @@ async function attempt(send: SendMessage, clock: Clock, receiver: Receiver, part
 /** Like `attempt`. A filter or a firewall may stop a message for its log lines, with any error. So it is then sent without them. */
 async function request(send: SendMessage, clock: Clock, receiver: Receiver, part: Part): Promise<NotSent | null> {
   const error = await attempt(send, clock, receiver, part);
+  // A template can give markup that the service refuses.
+  const hasTemplates = receiver.alertmanager !== undefined && receiver.kind !== 'webhook' && !part.isPlain;
+  if (hasTemplates && error?.failure.fault === 'message')
+    return request(send, clock, receiver, { ...part, isPlain: true });
   if (error === null || !part.alerts.some(({ logLines }) => logLines)) return error;
   const { failure, deferred } = error;
   if (failure.afterMs === null && deferred === null)
     return attempt(send, clock, receiver, { ...part, alerts: part.alerts.map(({ logLines: _, ...alert }) => alert) });
   // The words of the service follow the colon, and may quote the message.
   return new NotSent({ ...failure, reason: failure.reason.replace(/: .*/s, '') }, deferred);
+}
+
+function partsOf(receiver: Receiver, alerts: readonly NotifiedAlert[], { progress }: Memory, clock: Clock): Part[] {
+  // A heartbeat has no alerts.
+  if (alerts.length === 0) return [{ alerts, recipients: [] }];
+  const parts: Part[] = [];
+  /** For each group and list of recipients, the alerts of its last part. */
+  const open = new Map<string, NotifiedAlert[]>();
+  for (const alert of oldestFirst(alerts)) {
+    const known = progress.get(keyOf(alert));
+    if (known !== undefined) known.usedAt = clock.monotonic();
+    if (known?.owed.length === 0) continue;
+    const recipients = known?.owed ?? [];
+    const key = `${alert.group?.key} ${recipients.join()}`;
+    const others = open.get(key);
+    if (others !== undefined && others.length < alertsPerRequest(receiver)) others.push(alert);
+    else {
+      const part = { alerts: [alert], recipients };
+      parts.push(part);
+      open.set(key, part.alerts);
+    }
+  }
+  return parts;
 }
 
 export function createSender(send: SendMessage, clock: Clock): SendAlerts {
@@ -109,28 +140,6 @@ export function createSender(send: SendMessage, clock: Clock): SendAlerts {
     for (const [key, { usedAt }] of memory.progress)
       if (clock.monotonic() - usedAt > 2 * retryAfterMaxMs) memory.progress.delete(key);
     return memory;
-  }
-
-  function partsOf(receiver: Receiver, alerts: readonly NotifiedAlert[], { progress }: Memory): Part[] {
-    // A heartbeat has no alerts.
-    if (alerts.length === 0) return [{ alerts, recipients: [] }];
-    const parts: Part[] = [];
-    /** For each list of recipients, the alerts of its last part. */
-    const open = new Map<string, NotifiedAlert[]>();
-    for (const alert of oldestFirst(alerts)) {
-      const known = progress.get(keyOf(alert));
-      if (known !== undefined) known.usedAt = clock.monotonic();
-      if (known?.owed.length === 0) continue;
-      const recipients = known?.owed ?? [];
-      const others = open.get(recipients.join());
-      if (others !== undefined && others.length < alertsPerRequest(receiver)) others.push(alert);
-      else {
-        const part = { alerts: [alert], recipients };
-        parts.push(part);
-        open.set(recipients.join(), part.alerts);
-      }
-    }
-    return parts;
   }
 
   function retry(memory: Memory, alerts: readonly NotifiedAlert[], { reason, afterMs }: Failure): Outcome {
@@ -153,7 +162,7 @@ export function createSender(send: SendMessage, clock: Clock): SendAlerts {
         progress.set(key, { owed, refusal: progress.get(key)?.refusal ?? refusal, usedAt: clock.monotonic() });
     }
 
-    const queue = partsOf(receiver, alerts, memory);
+    const queue = partsOf(receiver, alerts, memory, clock);
     const newest = queue.at(-1)?.alerts.at(-1);
     /** True once a probe has shown that the receiver is in order. */
     let works = false;
@@ -164,7 +173,7 @@ export function createSender(send: SendMessage, clock: Clock): SendAlerts {
 
     /** A firewall or a filter for words may refuse one text in the same way as a wrong key. Then another alert still passes. */
     async function takesOthers(failed: Part): Promise<boolean> {
-      const isAlone = failed.alerts.length === 1 && queue.length === 0;
+      const isAlone = receiver.alertmanager !== undefined || (failed.alerts.length === 1 && queue.length === 0);
       if (newest === undefined || isAlone || memory.probed === keyOf(newest)) return false;
       memory.probed = keyOf(newest);
       const probe = { alerts: [newest], recipients: (queue.at(-1) ?? failed).recipients };
@@ -197,11 +206,11 @@ export function createSender(send: SendMessage, clock: Clock): SendAlerts {
       if (failure.fault === 'receiver' && !works) {
         works = await takesOthers(part);
         if (!works) return retry(memory, alerts, failure);
-        queue.splice(0, queue.length, ...partsOf(receiver, alerts, memory));
+        queue.splice(0, queue.length, ...partsOf(receiver, alerts, memory, clock));
         continue;
       }
       lastRefusal = failure.reason;
-      const half = Math.floor(part.alerts.length / 2);
+      const half = receiver.alertmanager ? 0 : Math.floor(part.alerts.length / 2);
       if (half === 0 || ++refusals > refusalsMax) note(part, failure.reason);
       else queue.unshift({ ...part, alerts: part.alerts.slice(0, half) }, { ...part, alerts: part.alerts.slice(half) });
     }

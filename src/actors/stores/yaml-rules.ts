@@ -37,6 +37,7 @@ export const isTypedInRules: IsTyped = (names, value) =>
   ['rules', 'receivers', 'recording'].includes(names[0] ?? '') &&
   !['labels', 'annotations'].includes(names.at(-2) ?? '') &&
   (TYPED_IN_RULES.has(names.at(-1) ?? '') ||
+    (names[0] === 'receivers' && names[2] === 'alertmanager') ||
     (names[0] === 'receivers' && names.length === 3 && typeof value === 'boolean'));
 
 const needsQuotes = (characters: string): string => `a text that begins with ${characters} must be in quotes`;

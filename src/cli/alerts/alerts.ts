@@ -54,6 +54,11 @@ export const alertsCommand: Command = {
       default: '1m',
       help: "apply: interval of Prometheus's recording rules whose group has none",
     },
+    'dashboard-url': {
+      value: 'URL',
+      default: '',
+      help: 'apply: address of the dashboard, for links in the messages of an alertmanager.yml',
+    },
     ...silenceFlags,
     ...drillFlags,
     json: { help: 'print JSON, as the HTTP API does' },

@@ -5,7 +5,11 @@
 //   receivers:
 //     ops: { url: https://hooks.slack.com/services/… }
 //
-// A document of the file may also be a rule file of Prometheus (prometheus-rules.ts), or a PrometheusRule or List of Kubernetes.
+// A document of the file may also be a rule file of Prometheus (prometheus-rules.ts), a PrometheusRule or List of Kubernetes, or an
+// alertmanager.yml (alertmanager-file.ts).
+import { isAlertmanagerFile } from '../../core/alerts/alertmanager/read-file.ts';
+import type { ReadIntegration } from '../../core/alerts/alertmanager/read-receivers.ts';
+import { routeTreeKind, TREE_NAME } from '../../core/alerts/alertmanager/route-tree.ts';
 import { BUILT_IN_METRICS, withBuiltIn } from '../../core/alerts/built-in.ts';
 import { inhibitionKind } from '../../core/alerts/inhibitions/inhibition.ts';
 import { receiverKind, ruleKind } from '../../core/alerts/kinds.ts';
@@ -21,6 +25,7 @@ import { isObject } from '../../core/is-object.ts';
 import { recordingRuleKind } from '../../core/promql/recording-rule.ts';
 import { checkWritten } from '../common/named-entries.ts';
 import { skipWarning } from '../common/neighbours.ts';
+import { fromAlertmanager, inhibitionName } from './alertmanager-file.ts';
 import { fromPrometheus, type ImportedRule, itemsOf, type Reporter } from './prometheus-rules.ts';
 import { type Path, readDocuments, type YamlDocument } from '../../actors/stores/yaml-documents.ts';
 
@@ -30,6 +35,7 @@ export const KINDS = {
   rules: ruleKind,
   recording: recordingRuleKind,
   inhibitions: inhibitionKind,
+  routes: routeTreeKind,
 };
 export type Section = keyof typeof KINDS;
 const SECTIONS = Object.keys(KINDS) as readonly Section[];
@@ -37,6 +43,8 @@ const SECTIONS = Object.keys(KINDS) as readonly Section[];
 /** The contents of one or more files. */
 export interface RuleFile extends Readonly<Record<Section, Map<string, RuleJson>>> {
   readonly imported: ImportedRule[];
+  /** Present if one of the files is an alertmanager.yml. `losses` counts its parts that are not kept. */
+  alertmanager?: { readonly integrations: readonly ReadIntegration[]; readonly losses: number };
   /** The interval of recording rules whose group has none. */
   readonly recordEveryMs: number;
   /** The files and resources with groups of Prometheus, as the stored rules name them. */
@@ -55,6 +63,7 @@ const EXPECTED = 'a file has rules and receivers, the groups of a Prometheus rul
 export const emptyRuleFile = (recordEveryMs = 60_000): RuleFile => ({
   recordEveryMs,
   inhibitions: new Map(),
+  routes: new Map(),
   ...{ rules: new Map(), receivers: new Map(), recording: new Map(), imported: [], sources: new Set() },
   ...{ problems: [], warnings: [], ignored: [] },
 });
@@ -70,7 +79,7 @@ function reporterFor(file: RuleFile, shownPath: string, { lineOf }: YamlDocument
         return read();
       } catch (error) {
         if (!(error instanceof VedetteError)) throw error;
-        return add(file.problems)([...path, error.field ?? ''], name, error.message);
+        return add(file.problems)([...path, ...(error.field ?? '').split('.')], name, error.message);
       }
     },
   };
@@ -90,6 +99,10 @@ function checkEntry(file: RuleFile, section: Section, name: string, body: unknow
   }
   if (section === 'recording') {
     checkWritten(recordingRuleKind, name, body);
+    return [];
+  }
+  if (section === 'routes') {
+    checkWritten(routeTreeKind, name, body);
     return [];
   }
   const rule = checkWritten(ruleKind, name, body).value;
@@ -115,6 +128,18 @@ function addSections(file: RuleFile, content: RuleJson, { attempt, warn }: Repor
         file[section].set(name, contentOf(KINDS[section], body as RuleJson));
       });
   }
+}
+
+function addAlertmanager(file: RuleFile, content: RuleJson, path: string, { note }: Reporter): void {
+  if (file.routes.size > 0)
+    throw invalidArgument('route', 'an earlier file has routes, too; a cluster has one tree of them');
+  // Each integration that uses a field of `global` reports it.
+  const losses = new Map<string, readonly [Path, string]>();
+  const read = fromAlertmanager(content, path, (place, text) => losses.set(`${place.join()} ${text}`, [place, text]));
+  for (const [place, text] of losses.values()) note(place, '', text);
+  file.routes.set(TREE_NAME, read.tree);
+  for (const [at, inhibition] of read.inhibitions.entries()) file.inhibitions.set(inhibitionName(at), inhibition);
+  file.alertmanager = { integrations: read.integrations, losses: losses.size };
 }
 
 function addDocument(file: RuleFile, content: unknown, base: Path, source: string, reporter: Reporter): void {
@@ -153,23 +178,30 @@ function addDocument(file: RuleFile, content: unknown, base: Path, source: strin
 /**
  * Adds the contents of a file to `file`.
  * @param path the name of the file in messages. @param source its name in the stored rules.
- * @param isAlone true if the command got no other file.
+ * @param given `alone` if the command got no other file, and `in a folder` if it got only its folder.
  */
 export function parseRuleFile(
   text: string,
   path: string,
   file = emptyRuleFile(),
   source = path,
-  isAlone = true,
+  given: 'alone' | 'with others' | 'in a folder' = 'alone',
 ): RuleFile {
   const documents = readDocuments(text);
   if (!Array.isArray(documents)) file.problems.push(`${path}:${documents.line}: ${documents.message}`);
   else
     for (const document of documents) {
       const reporter = reporterFor(file, path, document);
-      const skipped = reporter.attempt([], '', () => skipWarning(document.content, 'alerts', isAlone));
-      if (skipped === '') addDocument(file, document.content, [], source, reporter);
-      else if (skipped) file.ignored.push(`${path}: ${skipped}`);
+      const { content } = document;
+      // Debian keeps it beside the rules. Who applies that folder may still run Alertmanager, and would get every message twice.
+      if (isAlertmanagerFile(content) && given !== 'in a folder') {
+        reporter.attempt([], '', () => addAlertmanager(file, content, source, reporter));
+        continue;
+      }
+      const skipped = reporter.attempt([], '', () => skipWarning(content, 'alerts', given === 'alone'));
+      const advice = isAlertmanagerFile(content) ? '; to use it, name the file itself' : '';
+      if (skipped === '') addDocument(file, content, [], source, reporter);
+      else if (skipped) file.ignored.push(`${path}: ${skipped}${advice}`);
     }
   return file;
 }

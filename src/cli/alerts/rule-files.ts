@@ -23,7 +23,8 @@ export function readRuleFiles(paths: readonly string[], recordEveryMs?: number):
       file.problems.push(describeError(error));
       return;
     }
-    parseRuleFile(text, path, file, resolve(path), paths.length === 1 && paths[0] === path);
+    const given = !paths.includes(path) ? 'in a folder' : paths.length === 1 ? 'alone' : 'with others';
+    parseRuleFile(text, path, file, resolve(path), given);
   }
 
   for (const path of findFiles(paths, search)) read(path);

@@ -27,6 +27,7 @@ import {
 } from '../common/stored-documents.ts';
 import { periodOf } from '../common/time-range.ts';
 import { warnOfFailingRules } from './active.ts';
+import { isFromInhibitRules, planReceivers } from './alertmanager-file.ts';
 import { matchingText } from './matching.ts';
 import { rotationsFirst, warnOfGaps } from './on-call.ts';
 import { print, timeText } from './output.ts';
@@ -34,7 +35,7 @@ import { KINDS, type RuleFile, type Section } from './rule-file.ts';
 import { readRuleFiles } from './rule-files.ts';
 import { type Naming, nameRules } from './rule-names.ts';
 
-type Kind = Exclude<Section, 'receivers' | 'inhibitions'>;
+type Kind = Exclude<Section, 'receivers' | 'inhibitions' | 'routes'>;
 type Stored = ReadonlyMap<string, RuleJson>;
 
 /** A broker runs the query of each rule that it stores. More at a time would only delay its own rules. */
@@ -45,8 +46,9 @@ const isMissing = (error: unknown): boolean => error instanceof VedetteError && 
 /** Returns the list of a section, and its documents as a file has them. */
 async function readSection(ask: AskBrokers, section: Section) {
   const list = await readList(ask, KINDS[section]).catch((error: unknown): StoredList => {
-    // Brokers of release 0.3.0 have no inhibitions.
-    if (section === 'inhibitions' && isMissing(error)) return { answer: {}, items: new Map() };
+    // Brokers of release 0.3.0 have neither.
+    if ((section === 'inhibitions' || section === 'routes') && isMissing(error))
+      return { answer: {}, items: new Map() };
     throw error;
   });
   const contents = contentsOf(KINDS[section], list, (item) =>
@@ -76,7 +78,7 @@ export const printRules = (values: Values): Promise<number> =>
 
 export async function exportAll(values: Values, words: readonly string[]): Promise<number> {
   if (words.length > 0) throw invalidArgument('words', 'vedette alerts export takes no name');
-  return printSections(values, ['rules', 'recording', 'receivers', 'inhibitions']);
+  return printSections(values, ['rules', 'recording', 'receivers', 'inhibitions', 'routes']);
 }
 
 function filesOf(values: Values, words: readonly string[], action: string): RuleFile {
@@ -103,7 +105,14 @@ function countsText(file: RuleFile): string {
   const count = (kind: Kind) => file[kind].size + file.imported.filter((rule) => rule.kind === kind).length;
   const recording = count('recording') === 0 ? '' : `, ${countText(count('recording'), 'recording rule')}`;
   const inhibitions = file.inhibitions.size === 0 ? '' : `, ${countText(file.inhibitions.size, 'inhibition')}`;
-  return `${countText(count('rules'), 'alert rule')}${recording}, ${countText(file.receivers.size, 'receiver')}${inhibitions}`;
+  const { integrations = [], losses = 0 } = file.alertmanager ?? {};
+  const receivers = countText(
+    file.receivers.size + integrations.filter(({ body }) => body !== null).length,
+    'receiver',
+  );
+  const routes = file.routes.size === 0 ? '' : ", Alertmanager's routes";
+  const lost = losses === 0 ? '' : `. ${countText(losses, 'part')} of Alertmanager's file cannot be kept`;
+  return `${countText(count('rules'), 'alert rule')}${recording}, ${receivers}${inhibitions}${routes}${lost}`;
 }
 
 export async function check(values: Values, words: readonly string[]): Promise<number> {
@@ -122,7 +131,9 @@ async function store(ask: AskBrokers, stored: StoredSection, name: string, body:
   const { outcome, warnings, answer } = await storeDocument(ask, KINDS[stored.section], stored, { name, body, before });
   const hints: string[] = [];
   const matching = answer?.['matching'] as Json<'Matching'> | undefined;
-  if (matching !== undefined && matching.of > 0) hints.push(matchingText(name, matching));
+  // The routes that choose the alerts of an integration are stored after it.
+  if (matching !== undefined && matching.of > 0 && body['alertmanager'] === undefined)
+    hints.push(matchingText(name, matching));
   const watched = (rule: RuleJson) => rule['promql'] ?? rule['metric'];
   // The name alone decides what a rule in vedette's own form replaces.
   if (before !== undefined && body['prometheus'] === undefined && watched(before) !== watched(body))
@@ -142,34 +153,52 @@ async function store(ask: AskBrokers, stored: StoredSection, name: string, body:
 export async function apply(values: Values, words: readonly string[]): Promise<number> {
   const file = filesOf(values, words, 'apply');
   if (file.problems.length > 0) return 1;
-  if (file.receivers.size + file.rules.size + file.recording.size + file.inhibitions.size + file.imported.length === 0)
+  if (file.imported.length === 0 && (Object.keys(KINDS) as Section[]).every((section) => file[section].size === 0))
     hint(`${words.join(', ')}: there is no rule and no receiver (warning)`);
   const ask = await findBrokers(values);
   const stored = {
     receivers: await readSection(ask, 'receivers'),
     inhibitions: await readSection(ask, 'inhibitions'),
+    routes: await readSection(ask, 'routes'),
     recording: await readSection(ask, 'recording'),
     rules: await readSection(ask, 'rules'),
   };
-  // The rules of Prometheus get their names from these lists. With an old one, they could replace other rules.
-  if (file.sources.size > 0) for (const { answer } of Object.values(stored)) checkCurrent(answer, 'nothing is stored');
+  // The rules of Prometheus get their names from these lists. With an old one, they could replace other rules. So could integrations.
+  if (file.sources.size > 0 || file.alertmanager)
+    for (const { answer } of Object.values(stored)) checkCurrent(answer, 'nothing is stored');
   const stores = (section: Section, named: Stored): Step[] =>
     [...named].map(([name, body]) => ({ section, name, run: () => store(ask, stored[section], name, body) }));
-  const stages = [
-    { steps: [...stores('receivers', rotationsFirst(file)), ...stores('inhibitions', file.inhibitions)], atOnce: 1 },
-  ];
-  const remarks: string[] = [];
-  for (const section of ['recording', 'rules'] as const) {
-    const { named, leftOver, warnings } = planFor(file, section, stored[section].contents);
-    const deletion = (name: string): Step => ({
+  const deletions = (section: Section, names: Iterable<string>): Step[] =>
+    [...names].map((name) => ({
       section,
       name,
       isDeletion: true,
       run: () => askAbout(ask, KINDS[section], 'DELETE', name).then(() => ({ outcome: 'deleted' })),
-    });
+    }));
+  const replaced =
+    file.alertmanager &&
+    planReceivers(
+      file.alertmanager.integrations,
+      stored.receivers.contents,
+      file.receivers,
+      values.text('dashboard-url'),
+    );
+  const isGone = (name: string) => replaced !== undefined && isFromInhibitRules(name) && !file.inhibitions.has(name);
+  // In this order, the routes never name a receiver that is not stored.
+  const steps = [
+    ...stores('receivers', new Map([...rotationsFirst(file), ...(replaced?.named ?? [])])),
+    ...stores('inhibitions', file.inhibitions),
+    ...stores('routes', file.routes),
+    ...deletions('receivers', replaced?.leftOver ?? []),
+    ...deletions('inhibitions', [...stored.inhibitions.contents.keys()].filter(isGone)),
+  ];
+  const stages = [{ steps, atOnce: 1 }];
+  const remarks = [...(replaced?.remarks ?? [])];
+  for (const section of ['recording', 'rules'] as const) {
+    const { named, leftOver, warnings } = planFor(file, section, stored[section].contents);
     stages.push({ steps: stores(section, named), atOnce: STORED_AT_ONCE });
     remarks.push(...warnings);
-    if (values.switch('prune')) stages.push({ steps: [...leftOver].map(deletion), atOnce: 1 });
+    if (values.switch('prune')) stages.push({ steps: deletions(section, leftOver), atOnce: 1 });
     else
       for (const name of leftOver)
         remarks.push(`${name} is no longer in its file, but is still evaluated; --prune deletes it`);
@@ -177,7 +206,7 @@ export async function apply(values: Values, words: readonly string[]): Promise<n
   await runSteps(values, { sections: Object.keys(stored), stages });
   if (file.receivers.size + file.rules.size > 0) await warnOfGaps(ask);
   for (const remark of remarks) hint(`warning: ${remark}`);
-  if (file.imported.length > 1) hint(`Applied: ${countsText(file)}.`);
+  if (file.imported.length > 1 || file.alertmanager) hint(`Applied: ${countsText(file)}.`);
   return 0;
 }
 

@@ -1,5 +1,7 @@
 // `vedette prometheus check FILE`: says what the agent will make of a prometheus.yml, and which commands come next. It reads only files,
 // and connects to nothing.
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { findServer } from '../../actors/agent/kubernetes/watch.ts';
 import type { ConfigFile } from '../../actors/agent/scrape/config-ports.ts';
 import { findPaths, loadConfig, md5 } from '../../actors/agent/scrape/load-config.ts';
@@ -100,13 +102,24 @@ function nextCommands({ path, version }: ConfigFile, config: Config, ruleFiles: 
   ];
 }
 
+/** The commands that replace Alertmanager, with the file at one of its usual places. */
+function alertmanagerCommands({ path }: ConfigFile, config: Config): string[] {
+  const folders = [dirname(path), join(dirname(path), 'alertmanager'), join(dirname(path), '..', 'alertmanager')];
+  const found = folders
+    .flatMap((folder) => ['alertmanager.yml', 'alertmanager.yaml', 'config.yml'].map((name) => join(folder, name)))
+    .find((candidate) => candidate.includes('alertmanager') && existsSync(candidate));
+  if (found === undefined && config.alertmanagers.length === 0) return [];
+  const file = word(found ?? 'alertmanager.yml');
+  return [`vedette alerts check ${file}`, `sudo vedette alerts apply --dashboard-url https://DASHBOARD:8080 ${file}`];
+}
+
 async function examine(file: ConfigFile) {
   const { config, findings, named } = await loadConfig(file);
   const remarks: Remark[] = findings.map(({ isInJob: _, ...rest }) => rest);
   const [jobs, ruleFiles]: [JobReport[], string[]] = [[], []];
   const unread = new Set<string>();
   if (config === null || findings.some(({ kind }) => kind === 'error'))
-    return { jobs, ruleFiles, remarks, unread: [], commands: [] };
+    return { jobs, ruleFiles, remarks, unread: [], commands: [], withoutAlertmanager: [] };
   for (const job of config.jobs) jobs.push(await checkJob(job, file, remarks));
   for (const { path, ...place } of named) {
     const paths = await findPaths(path, file.files).catch(describeError);
@@ -125,7 +138,15 @@ async function examine(file: ConfigFile) {
   remarks.push(...rules.problems.map((text) => ruleRemark('unsupported', text, file.path)));
   remarks.push(...rules.warnings.map((text) => ruleRemark('unsupported', text, file.path)));
   remarks.push(...rules.ignored.map((text) => ruleRemark('note', text, file.path)));
-  return { jobs, ruleFiles, remarks, unread: [...unread], commands: nextCommands(file, config, ruleFiles) };
+  const commands = nextCommands(file, config, ruleFiles);
+  return {
+    jobs,
+    ruleFiles,
+    remarks,
+    unread: [...unread],
+    commands,
+    withoutAlertmanager: alertmanagerCommands(file, config),
+  };
 }
 
 function jobTable(jobs: readonly JobReport[]): string {
@@ -151,7 +172,7 @@ async function runCheck(values: Values): Promise<number> {
   await file.files
     .read(file.path)
     .catch((error: unknown) => Promise.reject(invalidArgument('words', describeError(error))));
-  const { jobs, ruleFiles, remarks, unread, commands } = await examine(file);
+  const { jobs, ruleFiles, remarks, unread, commands, withoutAlertmanager } = await examine(file);
   const ofKind = (kind: Remark['kind']) =>
     remarks.filter((one) => one.kind === kind).map(({ kind: _, ...rest }) => rest);
   const [errors, unsupported, notes] = [ofKind('error'), ofKind('unsupported'), ofKind('note')];
@@ -170,11 +191,12 @@ async function runCheck(values: Values): Promise<number> {
     ...section('Will not work:', unsupported.map(findingText)),
     ...section('Notes:', notes.map(findingText)),
     ...section('Next, as in docs/from-prometheus.md, with your own addresses:', commands),
+    ...section('To switch Alertmanager off, as in docs/from-alertmanager.md:', withoutAlertmanager),
     [`${verdict}\n`, ...section(UNREAD, unread)].join(''),
   ];
   process.stdout.write(
     values.switch('json')
-      ? jsonLine({ ok, jobs, errors, unsupported, notes, ruleFiles, unread, commands })
+      ? jsonLine({ ok, jobs, errors, unsupported, notes, ruleFiles, unread, commands, withoutAlertmanager })
       : text.join('\n'),
   );
   return ok ? 0 : 1;

@@ -4,7 +4,10 @@
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { type AgreedAlert, alertId, isFromPrometheus } from './alert-log.ts';
+import { cleaned, labelsText, managerLabels } from './alertmanager/labels.ts';
+import type { GroupName } from './alertmanager/routed.ts';
 import type { Dispatch } from './dispatch.ts';
+import { valuesOf } from './selection.ts';
 
 /** Times are monotonic. */
 export interface Gathering {
@@ -26,6 +29,13 @@ export interface Situation extends Pick<Dispatch, 'isAboutOffline'> {
 }
 
 const { groupMs, groupQuietMs, groupFirstMs, groupMaxMs } = limits.alerts;
+
+/** The group of an alert at a receiver with `groupBy`. The labels are those that its `match` sees; `...` stands for the alert's own. */
+export function groupOf(groupBy: readonly string[], alert: AgreedAlert): GroupName {
+  const named = groupBy.map((name) => [name, valuesOf(alert, name, true).join()] as const);
+  const labels = cleaned(groupBy.includes('...') ? managerLabels(alert) : Object.fromEntries(named));
+  return { key: labelsText(labels), labels };
+}
 
 export function gather(
   before: Gathering | null,

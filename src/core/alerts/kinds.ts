@@ -96,7 +96,7 @@ export const receiverKind = documentKind({
   stored: ({ former, ...receiver }: Receiver, has) => ({ ...receiver, ...(has('pagerduty-keys') && { former }) }),
   formats(receiver) {
     const ofLines: Format[] = receiver.logLines ? [{ feature: 'log-lines', field: 'logLines' }] : [];
-    const ofDuty = (['during', 'rotation'] as const).flatMap((field): Format[] =>
+    const ofDuty = (['during', 'rotation', 'groupBy', 'alertmanager'] as const).flatMap((field): Format[] =>
       receiver[field] === undefined ? [] : [{ feature: 'release-0.4', field }],
     );
     return [...ofDuty, ...needsMatchers(matchersFieldOf(receiver)), ...ofLines];

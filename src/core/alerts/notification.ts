@@ -6,6 +6,7 @@ import type { LogLine } from '../log-lines/lines.ts';
 import { shownName } from '../own-hosts.ts';
 import { ageText } from '../units.ts';
 import { type AgreedAlert, alertId } from './alert-log.ts';
+import type { GroupName } from './alertmanager/routed.ts';
 import type { Rule } from './rule.ts';
 import { FIRST_JOBS } from './stand-ins.ts';
 import { endText } from './text.ts';
@@ -41,6 +42,8 @@ export interface NotifiedAlert extends Pick<AgreedAlert, Recorded> {
   readonly isUnheard?: boolean;
   /** Where the last message about it went, if the receiver has changed since (former-keys.ts). */
   readonly formerTarget?: number;
+  /** Only the alerts of one group share a message. */
+  readonly group?: GroupName;
   /** Present only if the receiver asks for them. */
   readonly logLines?: readonly LogLine[];
 }
@@ -78,7 +81,10 @@ function withHost(text: string, host: string): string {
 }
 
 /** Alertmanager knows an alert by its labels. So those of `job-silent` name the jobs with which it began, also when some are back. */
-function sentLabels({ labels, seriesLabels = {} }: AgreedAlert): AgreedAlert['labels'] {
+export function sentLabels({
+  labels,
+  seriesLabels = {},
+}: Pick<AgreedAlert, 'labels' | 'seriesLabels'>): AgreedAlert['labels'] {
   const jobs = splitValues(seriesLabels[FIRST_JOBS]);
   if (jobs.length === 0) return labels;
   const sender = Object.entries(seriesLabels).filter(([name]) => SENDER_LABELS.includes(name));

@@ -11,22 +11,25 @@ const PARAMETERS: Readonly<Partial<Record<ReceiverKind, readonly string[]>>> = {
   pagerduty: ['routing_key'],
 };
 
+/** With the token of an app, Slack takes the messages of an alertmanager.yml. */
+const takesToken = ({ kind, alertmanager }: Receiver): boolean =>
+  WITH_TOKEN.includes(kind) || (alertmanager !== undefined && kind !== 'pagerduty' && kind !== 'email');
+
 const hasLogin = ({ username, password }: URL): boolean => username !== '' || password !== '';
 
 /** The reason why the secret is not used, or null. */
-function whySecretIsUnused({ kind, url, secret }: Receiver): string | null {
+function whySecretIsUnused(receiver: Receiver): string | null {
+  const { kind, url, secret } = receiver;
   if (secret === '' || WITH_KEY.includes(kind)) return null;
   if (kind === 'email') return 'write the password into url: smtp://USER:PASSWORD@HOST';
-  if (!WITH_TOKEN.includes(kind)) return `the url of ${kind} is all that it needs`;
+  if (!takesToken(receiver)) return `the url of ${kind} is all that it needs`;
   if (!/^[ -~]+$/.test(secret.trim())) return 'a bearer token has only printable ASCII characters';
   return kind !== 'ntfy' && hasLogin(toUrl(url)) ? 'the user and the password in url are sent in its place' : null;
 }
 
 /** '' for none. */
 export const bearerTokenOf = (receiver: Receiver): string =>
-  WITH_TOKEN.includes(receiver.kind) && whySecretIsUnused(receiver) === null
-    ? receiver.secret.trim().replace(/^Bearer +/i, '')
-    : '';
+  takesToken(receiver) && whySecretIsUnused(receiver) === null ? receiver.secret.trim().replace(/^Bearer +/i, '') : '';
 
 /** The name with which to greet a mail server. It is '' if the URL has none, or one that would not be a single word of SMTP. */
 export const helloOf = ({ searchParams }: URL): string =>
@@ -34,7 +37,7 @@ export const helloOf = ({ searchParams }: URL): string =>
 
 /** Says what a receiver has, but does not use. No text quotes a value, which may be a secret. */
 export function unusedFieldsOf(receiver: Receiver): string[] {
-  const { kind, secret, dashboard, ca, proxy = '', repeat } = receiver;
+  const { kind, secret, dashboard, ca, proxy = '', repeat, groupBy, alertmanager } = receiver;
   const url = toUrl(receiver.url);
   const known = PARAMETERS[kind];
   const others = [...url.searchParams.keys()].filter((name) => known?.includes(name) === false);
@@ -55,6 +58,13 @@ export function unusedFieldsOf(receiver: Receiver): string[] {
     kind === 'heartbeat' && dashboard !== '' && 'dashboard is not used: a heartbeat has no links',
     kind === 'heartbeat' && receiver.logLines === true && 'logLines is not used: a heartbeat has no alerts',
     kind === 'alertmanager' && repeat !== undefined && 'repeat is not used: Alertmanager has its own repeat_interval',
+    alertmanager !== undefined &&
+      (repeat ?? groupBy) !== undefined &&
+      'repeat and groupBy are not used: its routes have their own',
+    groupBy !== undefined &&
+      !alertmanager &&
+      ['pagerduty', 'alertmanager'].includes(kind) &&
+      `groupBy is not used: ${kind} groups alerts itself`,
     ca !== undefined &&
       url.protocol === 'http:' &&
       !/^https:/i.test(proxy) &&

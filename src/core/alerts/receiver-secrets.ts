@@ -4,7 +4,7 @@ import { invalidArgument } from '../errors.ts';
 import { isRotation, maskedUrl, type Receiver } from './receiver.ts';
 import { isUrl } from '../url.ts';
 
-export const shownReceiver = ({ kind, url, secret, ca, former: _, proxy, ...open }: Receiver) => ({
+export const shownReceiver = ({ kind, url, secret, ca, former: _, routed: __, proxy, ...open }: Receiver) => ({
   ...{ kind, url: maskedUrl(url), ...open },
   ...(secret !== '' && { secret: HIDDEN }),
   ...(ca !== undefined && { ca: HIDDEN }),

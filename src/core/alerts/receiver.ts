@@ -14,6 +14,7 @@ import { invalidArgument } from '../errors.ts';
 import { isObject } from '../is-object.ts';
 import { decoded, isHttp, isProxyUrl } from '../http-url.ts';
 import { checkLogin } from '../url-login.ts';
+import { parseIntegration } from './alertmanager/integration.ts';
 import { parseRotation, type Rotation } from './on-call/rotation.ts';
 import { unusedFieldsOf } from './receiver-fields.ts';
 import { parseRouting, type Routing, ROUTING_FIELDS } from './routing.ts';
@@ -79,7 +80,19 @@ function kindOf({ protocol, hostname, pathname }: URL): ReceiverKind {
 }
 
 const SECRET_FIELDS = ['url', 'secret', 'proxy', 'ca'];
-const FIELDS = ['name', 'kind', 'url', 'secret', 'dashboard', 'proxy', 'ca', 'logLines', 'rotation', ...ROUTING_FIELDS];
+const FIELDS = [
+  'name',
+  'kind',
+  'url',
+  'secret',
+  'dashboard',
+  'proxy',
+  'ca',
+  'logLines',
+  'rotation',
+  'alertmanager',
+  ...ROUTING_FIELDS,
+];
 
 /** The usual errors would quote the value. In YAML's braces, the rest of a password after a comma becomes a field without a value. */
 function checkSecretFields(written: unknown): void {
@@ -97,7 +110,7 @@ function checkSecretFields(written: unknown): void {
 export const isRotation = (json: Fields): boolean => (json['rotation'] ?? null) !== null || json['kind'] === 'rotation';
 
 function parseRotationReceiver(json: Fields): Receiver {
-  const allowed: readonly string[] = ['name', 'rotation', ...ROUTING_FIELDS];
+  const allowed: readonly string[] = ['name', 'rotation', ...ROUTING_FIELDS.filter((field) => field !== 'groupBy')];
   const isSet = (field: string) => Boolean(json[field]) && !(field === 'kind' && json[field] === 'rotation');
   const unused = Object.keys(json).find((field) => !allowed.includes(field) && isSet(field));
   if (unused !== undefined)
@@ -169,6 +182,7 @@ export function parseReceiver(written: unknown): Receiver {
     secret,
     dashboard,
     ...routing,
+    ...parseIntegration(json['alertmanager'], kind),
     ...parseLogLines(json['logLines'] ?? false),
     ...parseConnection(textOf(json, 'proxy').trim(), textOf(json, 'ca').trim()),
   };

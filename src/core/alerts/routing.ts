@@ -7,6 +7,8 @@ import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { matchNames } from '../names.ts';
 import { durationOf, durationText } from '../units.ts';
+import type { Integration } from './alertmanager/integration.ts';
+import type { Routed } from './alertmanager/routed.ts';
 import { checkFields, labelsOf, listOf } from './fields.ts';
 import { matchersOf } from './matchers.ts';
 import { parseDuring } from './on-call/hours.ts';
@@ -34,15 +36,22 @@ export interface Routing {
   readonly repeat?: string;
   /** The receiver gets alerts only at these times. Needs the format `release-0.4`. */
   readonly during?: readonly Weekly[];
+  /** Only alerts with the same values in these labels share a message. Needs the format `release-0.4`, like the next. */
+  readonly groupBy?: readonly string[];
+  /** The receiver gets only the alerts that the routes of alertmanager.yml give it. */
+  readonly alertmanager?: Integration;
+  /** Those routes, if the cluster has them. It is never stored (actors/alerts/documents.ts). */
+  readonly routed?: Routed;
 }
 
-export const ROUTING_FIELDS = ['match', 'fallback', 'after', 'repeat', 'during'] as const;
+export const ROUTING_FIELDS = ['match', 'fallback', 'after', 'repeat', 'during', 'groupBy'] as const;
 
 /** @throws VedetteError INVALID_ARGUMENT naming the field. */
 export function parseRouting(json: RuleJson): Routing {
   const match = parseMatch(json['match'] ?? {});
   const [afterMs, repeatMs] = [spanOf(json, 'after'), spanOf(json, 'repeat')];
   const during = parseDuring(json['during'] ?? []);
+  const groupBy = parseGroupBy(json);
   const fallback = json['fallback'] ?? false;
   if (typeof fallback !== 'boolean')
     throw invalidArgument(
@@ -55,7 +64,19 @@ export function parseRouting(json: RuleJson): Routing {
     ...(afterMs > 0 && { after: durationText(afterMs) }),
     ...(repeatMs > 0 && { repeat: durationText(repeatMs) }),
     ...(during.length > 0 && { during }),
+    ...(groupBy.length > 0 && { groupBy }),
   };
+}
+
+function parseGroupBy(json: RuleJson): readonly string[] {
+  const labels = listOf(json, 'groupBy');
+  const { groupByMax } = limits.alerts;
+  const areNames = labels.every((label) => !/[\s,="]/.test(label) && (label !== '...' || labels.length === 1));
+  if (areNames && labels.length <= groupByMax) return labels;
+  throw invalidArgument(
+    'groupBy',
+    `groupBy is ${JSON.stringify(labels).slice(0, 200)}; it must be a list of at most ${groupByMax} labels such as ["alertname", "team"], or ["..."] for all`,
+  );
 }
 
 function parseMatch(written: unknown): Match {
@@ -95,12 +116,15 @@ export interface Route {
 const routes = new WeakMap<Routing, Route>();
 
 export const routeOf = (routing: Routing): Route =>
-  cached(routes, routing, ({ match = {}, after = '', repeat = '' }) => {
+  cached(routes, routing, ({ match = {}, after = '', repeat = '', alertmanager, routed }) => {
     const { severity = [], hosts = [], labels = {}, matchers = [] } = match;
     const hasSeverity = matchNames(severity.map((word) => word.toLowerCase()));
     const isSelected = selectAlerts(hosts, labels, matchers, 'some');
+    const isOnRoute = (alert: Selectable): boolean =>
+      alertmanager === undefined ||
+      routed?.routesOf(alert).some(({ receiver }) => receiver === alertmanager.receiver) === true;
     return {
-      matches: (alert) => hasSeverity(alert.severity.toLowerCase()) && isSelected(alert),
+      matches: (alert) => isOnRoute(alert) && hasSeverity(alert.severity.toLowerCase()) && isSelected(alert),
       afterMs: durationOf(after) ?? 0,
       repeatMs: durationOf(repeat) ?? 0,
     };

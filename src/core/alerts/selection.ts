@@ -31,7 +31,7 @@ export const rulesOf = ({ rule, seriesLabels }: Selectable): string[] => [
  * Returns the values of a label, for each series of the alert. The labels of the alert come first, and those of its host last.
  * @param needsEach true if each value of the host must match by itself, too.
  */
-function valuesOf(alert: Selectable, name: string, needsEach: boolean): string[] {
+export function valuesOf(alert: Selectable, name: string, needsEach: boolean): string[] {
   if (name === 'severity') return [alert.severity];
   const own = findLabel(alert.labels, name);
   if (own !== undefined) return [own];

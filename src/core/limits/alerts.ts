@@ -23,6 +23,15 @@ export const alerts = {
   },
   /** The inhibitions of users, and the labels in the `equal` of one. More are refused. */
   inhibitions: { max: 500, equalMax: 50, labelLengthMax: 200 },
+  /** The routes of an alertmanager.yml. With its templates, they are one document (`control.documents`). */
+  routes: {
+    /** The instructions in the regular expressions of all routes. More are refused. */
+    regexSizesMax: 200_000,
+    /** The groups that an integration has got within this time are recorded together. */
+    unrecordedMs: 2_000,
+  },
+  /** The labels in the `groupBy` of a receiver. More are refused. */
+  groupByMax: 50,
   /** The active alerts that the answer names when a silence or a receiver is saved. */
   matchesShown: 100,
   /** A rule that has failed is evaluated again within this time, unless it comes from Prometheus. */

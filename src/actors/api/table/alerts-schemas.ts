@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { RECEIVER_KINDS } from '../../../core/alerts/receiver.ts';
 import { DAYS } from '../../../core/alerts/weekly.ts';
+import { alertmanagerSchemas, grouping } from './alertmanager-schemas.ts';
 import { Change, completeness, count, labels, mayBeOld, text, texts, time, value, version } from './common-schemas.ts';
 import { answeredOnCall, onCallSchemas, writtenOnCall } from './on-call-schemas.ts';
 
@@ -188,6 +189,7 @@ const Receiver = z.object({
   dashboard: text,
   ...routing,
   ...answeredOnCall,
+  ...grouping,
   logLines,
   proxy: text.exactOptional().describe('The proxy, without its user and password.'),
   warnings: texts,
@@ -199,6 +201,7 @@ const NewReceiver = z.strictObject({
   version: replaced,
   ...routing,
   ...writtenOnCall,
+  ...grouping,
   logLines,
   kind: z.enum(RECEIVER_KINDS).exactOptional().describe('By default, the URL decides.'),
   secret: text
@@ -289,6 +292,7 @@ const RecordingRule = z.object({
 
 export const alertSchemas = {
   ...onCallSchemas,
+  ...alertmanagerSchemas,
   Rule,
   NewRule: writtenRule.extend({ version: replaced }),
   RuleAnswer,

@@ -81,6 +81,13 @@ export const alerts = {
     saved: 'SavedInhibition',
   }),
 
+  ...documentEntries('/api/v1/alerts/routes/{name}', 'a route tree', {
+    list: 'RouteTreeList',
+    one: 'RouteTree',
+    body: 'NewRouteTree',
+    saved: 'RouteTree',
+  }),
+
   ...documentEntries(
     '/api/v1/silences/{id}',
     'a silence',

@@ -57,6 +57,9 @@ const told = z.object({
   afterMs: count.describe('The time after the firing, without the seconds in which a message waits for others.'),
   via: texts.describe('The rotations for which it is on duty.'),
   repeatMs: count.describe('The interval of its reminders; 0 for none.'),
+  integrations: texts
+    .exactOptional()
+    .describe('For a receiver of alertmanager.yml: the receivers that send for it. It may have none.'),
 });
 
 export const onCallSchemas = {

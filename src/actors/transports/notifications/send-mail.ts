@@ -63,11 +63,16 @@ const step = <T>(smtp: SMTPConnection, begin: (done: (error?: Error | null, resu
 /** The transports of nodemailer connect by themselves, and know only the trust of Node.js. So this uses the layer below them. */
 async function withServer<T>(
   url: URL,
-  options: { readonly ca: string | undefined; readonly proxy: string; readonly name: string },
+  options: {
+    readonly ca: string | undefined;
+    readonly proxy: string;
+    readonly name: string;
+    readonly mail: Payload['mail'];
+  },
   use: (smtp: SMTPConnection) => Promise<T>,
 ): Promise<T> {
   const { default: Connection } = await import('nodemailer/lib/smtp-connection');
-  const { ca, proxy, name } = options;
+  const { ca, proxy, name, mail } = options;
   const [host, secure] = [hostOf(url), url.protocol === 'smtps:'];
   const port = Number(url.port) || (secure ? 465 : 587);
   const isLocal = proxy === '' && isThisHost(host);
@@ -77,11 +82,14 @@ async function withServer<T>(
   const connection = await openTcp({ host, port }, options, signal).catch((error: unknown) => {
     throw signal.aborted ? new Error(`no connection within ${durationText(sendMs)}`) : error;
   });
+  // Otherwise the password is sent in the clear if the server does not offer STARTTLS.
+  const requireTLS = (url.password !== '' && !isLocal) || ca !== undefined || (mail?.requiresTls === true && !isLocal);
   const smtp = new Connection({
     ...{ connection, host, port, secure, name, tls: trust?.optionsFor(host) ?? { rejectUnauthorized: false } },
     ...{ connectionTimeout: sendMs, greetingTimeout: sendMs, socketTimeout: sendMs },
-    // Otherwise the password is sent in the clear if the server does not offer STARTTLS.
-    requireTLS: (url.password !== '' && !isLocal) || ca !== undefined,
+    requireTLS,
+    // People write `require_tls: false` for a server whose certificate nobody trusts.
+    ignoreTLS: mail?.requiresTls === false && !requireTLS,
   });
   try {
     await step(smtp, (done) => smtp.connect(done));
@@ -101,7 +109,7 @@ async function withServer<T>(
 
 export async function sendMail(
   { ca }: Receiver,
-  { subject, body, recipients, ...payload }: Payload,
+  { subject, body, recipients, mail, ...payload }: Payload,
   proxy: string,
 ): Promise<void> {
   // Few brokers send mail, and loading nodemailer takes a while.
@@ -113,13 +121,14 @@ export async function sendMail(
     to,
     ...(recipients !== undefined && { envelope: { from, to: [...recipients] } }),
     // Mail programs would decode `=?…?=`.
-    subject: `[vedette] ${subject.replaceAll('=?', '=\u200b?')}`,
+    subject: `${mail === undefined ? '[vedette] ' : ''}${subject.replaceAll('=?', '=\u200b?')}`,
     // Keeps out-of-office replies away.
-    headers: { 'Auto-Submitted': 'auto-generated' },
+    headers: { 'Auto-Submitted': 'auto-generated', ...mail?.headers },
     text: body,
+    ...(mail?.html && { html: mail.html }),
   }).compile();
   const envelope = message.getEnvelope();
-  const sent = await withServer(url, { ca, proxy, name: greetingOf(url, envelope.from || '') }, (smtp) =>
+  const sent = await withServer(url, { ca, proxy, mail, name: greetingOf(url, envelope.from || '') }, (smtp) =>
     step<Pick<MailError, 'rejectedErrors'>>(smtp, (done) => smtp.send(envelope, message.createReadStream(), done)),
   ).catch((error: MailError) => {
     // The other recipients have the mail from an earlier attempt.

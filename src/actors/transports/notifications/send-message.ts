@@ -1,5 +1,5 @@
 // Sends messages about alerts over HTTP and SMTP.
-import { createHmac } from 'node:crypto';
+import { createHash, createHmac } from 'node:crypto';
 import { type Answer, failureOf } from '../../../core/alerts/messages/answers.ts';
 import type { Payload } from '../../../core/alerts/messages/payloads.ts';
 import { type Receiver, withoutSecrets } from '../../../core/alerts/receiver.ts';
@@ -62,8 +62,17 @@ async function post(receiver: Receiver, { url, body, ...payload }: Payload, prox
   if (failure !== null) throw new NotSent(failure);
 }
 
-function signed({ kind, secret }: Receiver, payload: Payload, now: number): Payload {
+/** Alertmanager names an incident by the hash of its group's key. So vedette resolves those that Alertmanager has opened. */
+function withHashedKey(payload: Payload): Payload {
+  const event = JSON.parse(payload.body) as Readonly<Record<string, unknown>>;
+  const field = 'dedup_key' in event ? 'dedup_key' : 'incident_key';
+  const hash = createHash('sha256').update(String(event[field])).digest('hex');
+  return { ...payload, body: JSON.stringify({ ...event, [field]: hash }) };
+}
+
+function signed({ kind, secret, alertmanager }: Receiver, payload: Payload, now: number): Payload {
   const { url, body } = payload;
+  if (alertmanager?.type === 'pagerduty') return withHashedKey(payload);
   if (secret === '') return payload;
   if (kind === 'dingtalk') {
     const sign = createHmac('sha256', secret).update(`${now}\n${secret}`).digest('base64');

@@ -1,6 +1,7 @@
 // What messages of all kinds say about an alert, besides its text.
 import type { Millis } from '../../ids.ts';
 import { ageText } from '../../units.ts';
+import { isFromPrometheus } from '../alert-log.ts';
 import { linkMark } from '../link-mark.ts';
 import type { NotifiedAlert } from '../notification.ts';
 import type { Receiver } from '../receiver.ts';
@@ -50,6 +51,18 @@ export const logTextsOf = ({ logLines = [] }: NotifiedAlert): string[] =>
     const from = logLines.every((line) => line.unit === unit) ? '' : `${unit}: `;
     return `${new Date(atMs).toISOString().slice(11, 19)} ${from}${text}`;
   });
+
+/** The annotations that an Alertmanager gets. */
+export function managerAnnotations(alert: NotifiedAlert): NotifiedAlert['annotations'] {
+  const { text, why, annotations } = alert;
+  return {
+    ...(changesOf(alert) !== '' && { changes: changesOf(alert) }),
+    ...(alert.logLines && { log_lines: logTextsOf(alert).join('\n') }),
+    ...(Object.keys(annotations).length > 0 || isFromPrometheus(alert)
+      ? annotations
+      : { summary: text, ...(why === '' ? {} : { description: why }) }),
+  };
+}
 
 export const runbookOf = ({ annotations }: NotifiedAlert): string =>
   (annotations['runbook_url'] ?? annotations['runbook'] ?? '').trim();

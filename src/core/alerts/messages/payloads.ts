@@ -3,17 +3,18 @@ import { hash32 } from '../../hash.ts';
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
 import { shownName } from '../../own-hosts.ts';
-import { promqlLabel } from '../../prometheus/names.ts';
 import { MINUTE_MS } from '../../units.ts';
-import { alertLabels, hostOrSubject, isFromPrometheus } from '../alert-log.ts';
+import { hostOrSubject } from '../alert-log.ts';
+import { managerLabels } from '../alertmanager/labels.ts';
+import { integrationPayload } from '../alertmanager/payloads.ts';
 import { type NotifiedAlert, oldestFirst, TEST_RULE } from '../notification.ts';
 import { type Receiver, routingKeyOf } from '../receiver.ts';
 import {
-  changesOf,
   descriptionOf,
   explainedText,
   linkOf,
   logTextsOf,
+  managerAnnotations,
   occasionOf,
   runbookOf,
   safeLink,
@@ -33,6 +34,12 @@ export interface Payload {
   readonly headers?: Readonly<Record<string, string>>;
   /** If an e-mail is only for some recipients, because the others have it already. */
   readonly recipients?: readonly string[];
+  /** For an e-mail of alertmanager.yml. Its subject gets no prefix, and `html` may be ''. */
+  readonly mail?: {
+    readonly html: string;
+    readonly headers: Readonly<Record<string, string>>;
+    readonly requiresTls: boolean;
+  };
 }
 
 const bytesOf = (text: string): number => new TextEncoder().encode(text).length;
@@ -91,22 +98,11 @@ function webhookAlert(receiver: Receiver, alert: NotifiedAlert): object {
 }
 
 function alertmanagerAlert(receiver: Receiver, alert: NotifiedAlert, now: Millis): object {
-  const { rule, text, why, annotations, severityLabel, firedMs, endedMs } = alert;
+  const { rule, firedMs, endedMs } = alert;
   const link = linkOf(receiver, alert);
-  // Before version 0.27, Alertmanager refuses names with dots.
-  const labels = Object.entries(alertLabels(alert)).map(([name, text]) => [promqlLabel(name), text] as const);
   return {
-    labels: {
-      ...(severityLabel !== undefined && !isFromPrometheus(alert) && { severity: severityLabel }),
-      ...Object.fromEntries(labels),
-    },
-    annotations: {
-      ...(changesOf(alert) !== '' && { changes: changesOf(alert) }),
-      ...(alert.logLines && { log_lines: logTextsOf(alert).join('\n') }),
-      ...(Object.keys(annotations).length > 0 || isFromPrometheus(alert)
-        ? annotations
-        : { summary: text, ...(why === '' ? {} : { description: why }) }),
-    },
+    labels: managerLabels(alert),
+    annotations: managerAnnotations(alert),
     startsAt: time(firedMs),
     // Alertmanager ends an alert by itself unless it is sent again. No message says that a test has ended.
     endsAt: time(Math.max(firedMs, endedMs ?? now + (rule === TEST_RULE ? MINUTE_MS : limits.alerts.validMs))),
@@ -175,18 +171,24 @@ function ntfyHeaders(receiver: Receiver, entries: readonly Entry[], now: Millis)
 }
 
 /** A message for people stands for any number of alerts, because it counts those that it does not name. */
-export function alertsPerRequest({ kind }: Receiver): number {
+export function alertsPerRequest({ kind, alertmanager }: Receiver): number {
+  if (alertmanager !== undefined) return Number.POSITIVE_INFINITY;
   if (kind === 'pagerduty') return 1;
   return kind === 'webhook' || kind === 'alertmanager' ? limits.alerts.perRequestMax : Number.POSITIVE_INFINITY;
 }
 
-export function payloadOf(receiver: Receiver, alerts: readonly NotifiedAlert[], now: Millis): Payload {
-  const { kind, url } = receiver;
+/** @param isPlain true to leave out the templates of alertmanager.yml. */
+export function payloadOf(receiver: Receiver, alerts: readonly NotifiedAlert[], now: Millis, isPlain = false): Payload {
+  const { kind, url, alertmanager: settings } = receiver;
   const entries = entriesOf(alerts);
   const subject = titleOf(entries, now, TITLE_LENGTH_MAX);
   const text = (format: TextFormat): string => messageText(format, receiver, entries, now);
   const json = (body: unknown, to = url): Payload => ({ url: to, subject, body: JSON.stringify(body) });
   const [address = ''] = url.split('?');
+  if (settings !== undefined) {
+    const ownText = kind in FORMATS ? text(FORMATS[kind as keyof typeof FORMATS]) : '';
+    return integrationPayload({ receiver, settings, alerts, ownText, isPlain, nowMs: now });
+  }
   switch (kind) {
     case 'email':
       return { url, subject, body: text(FORMATS.email) };
@@ -227,7 +229,7 @@ export function payloadOf(receiver: Receiver, alerts: readonly NotifiedAlert[], 
     case 'rotation':
     case 'webhook': {
       const listed = oldestFirst(alerts).map((alert) => webhookAlert(receiver, alert));
-      return json({ id: messageId(alerts), title: subject, alerts: listed });
+      return json({ id: messageId(alerts), title: subject, groupLabels: alerts[0]?.group?.labels, alerts: listed });
     }
   }
 }

@@ -5,6 +5,7 @@ interface Told {
   readonly afterMs: number;
   readonly via: readonly string[];
   readonly repeatMs: number;
+  readonly integrations?: readonly string[];
 }
 
 interface Result {
@@ -30,7 +31,8 @@ function spanText(ms: number): string {
   return ms % 60_000 === 0 ? `${ms / 60_000} min` : `${ms / 1_000} s`;
 }
 
-function whoText({ name, via, repeatMs }: Told): string {
+function whoText({ name, via, repeatMs, integrations }: Told): string {
+  if (integrations?.length === 0) return `nobody: ${name} has no integration`;
   const reminded = repeatMs === 0 ? '' : `, and again every ${spanText(repeatMs)}`;
   return `${name}${via.length === 0 ? '' : ` (on duty for ${via.join(', ')})`}${reminded}`;
 }

@@ -1,0 +1,164 @@
+// The functions and methods of Alertmanager's templates (https://prometheus.io/docs/alerting/latest/notifications/).
+import { decoded } from '../../http-url.ts';
+import type { Dialect } from '../../templates/dialect.ts';
+import { limited, textOf } from '../../templates/format.ts';
+import {
+  asList,
+  asNumber,
+  asText,
+  fieldOf,
+  fn,
+  FUNCTIONS,
+  MANY,
+  ofText,
+  type TemplateFunction,
+} from '../../templates/functions.ts';
+import { HUMANIZERS } from '../../templates/humanize.ts';
+import { isList, isMap, isStruct, templateError, type Value } from '../../templates/values.ts';
+import {
+  asTime,
+  DURATION_METHODS,
+  durationOf,
+  formatTime,
+  inZone,
+  isDuration,
+  isTime,
+  RFC_3339,
+  TIME_METHODS,
+  timeOf,
+} from './go-time.ts';
+
+type Texts = ReadonlyMap<string, Value>;
+type Methods<Of> = Readonly<Record<string, (of: Of, argument: Value | undefined) => Value>>;
+
+const SHARED =
+  'not eq ne lt le gt ge len index slice print println printf html urlquery title toUpper toLower match reReplaceAll safeHtml';
+/** The units of work (core/work.ts) for each item that a method or `toJson` goes through. */
+const ITEM_UNITS = 2;
+
+/** The name of the alert comes first. */
+const pairsOf = (texts: Texts): Value[] =>
+  [...texts]
+    .sort(([a], [b]) => Number(b === 'alertname') - Number(a === 'alertname'))
+    .map(([name, value]) => ({ fields: new Map<string, Value>().set('Name', name).set('Value', value) }));
+
+const join = (list: readonly Value[], separator: Value | undefined): string =>
+  list.reduce<string>((text, item, at) => limited(`${text}${at === 0 ? '' : asText(separator)}${asText(item)}`), '');
+
+const withStatus = (status: string) => (alerts: readonly Value[]) =>
+  alerts.filter((alert) => fieldOf(alert, 'Status') === status);
+const column = (name: string) => (pairs: readonly Value[]) => pairs.map((pair) => fieldOf(pair, name));
+const pairsText = (pairs: readonly Value[]): string =>
+  join(
+    pairs.map((pair) => `${textOf(fieldOf(pair, 'Name'))}=${textOf(fieldOf(pair, 'Value'))}`),
+    ', ',
+  );
+
+const LIST_METHODS: Methods<readonly Value[]> = {
+  Firing: withStatus('firing'),
+  Resolved: withStatus('resolved'),
+  Names: column('Name'),
+  Values: column('Value'),
+  Join: join,
+  String: pairsText,
+};
+
+const MAP_METHODS: Methods<Texts> = {
+  SortedPairs: pairsOf,
+  Names: (texts) => column('Name')(pairsOf(texts)),
+  Values: (texts) => column('Value')(pairsOf(texts)),
+  String: (texts) => pairsText(pairsOf(texts)),
+  Remove(texts, names) {
+    const removed = new Set(asList(names));
+    return new Map([...texts].filter(([name]) => !removed.has(name)));
+  },
+};
+
+function callOn<Of>(methods: Methods<Of>, of: Of, name: string, argument: Value | undefined): Value | undefined {
+  return Object.hasOwn(methods, name) ? methods[name]?.(of, argument) : undefined;
+}
+
+function toJson(value: Value, spend: (units: number) => void): string {
+  spend(ITEM_UNITS);
+  if (isTime(value)) return `"${formatTime(RFC_3339, value.atMs, value.zone)}"`;
+  if (isDuration(value)) return String(value.lengthMs * 1e6);
+  if (typeof value === 'bigint') return String(value);
+  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
+  if (isList(value)) return limited(`[${value.map((item) => toJson(item, spend)).join()}]`);
+  const keyOf = (name: string): string => (isStruct(value) ? name.charAt(0).toLowerCase() + name.slice(1) : name);
+  const entries = [...(isStruct(value) ? value.fields : value)];
+  return limited(`{${entries.map(([name, item]) => `${JSON.stringify(keyOf(name))}:${toJson(item, spend)}`).join()}}`);
+}
+
+function dict(values: readonly Value[]): Value {
+  if (values.length % 2 === 1) throw templateError('dict takes a value for each key');
+  const pairs = values.flatMap((key, at) => (at % 2 === 0 ? [[asText(key), values[at + 1] ?? null] as const] : []));
+  return new Map(pairs.sort(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+/** A loop could otherwise put a list into a list until printing it overflows the stack. */
+function flat(values: readonly Value[]): readonly Value[] {
+  const isShallow = (value: Value, levels: number): boolean => {
+    const items = isList(value) ? value : isMap(value) ? [...value.values()] : null;
+    return items === null || (levels > 0 && items.every((item) => isShallow(item, levels - 1)));
+  };
+  if (values.every((value) => isShallow(value, 3))) return values;
+  throw templateError('lists and maps are nested too deeply');
+}
+
+function base64Decoded(text: string): string {
+  if (!/^(?:[\w-]{4})*(?:[\w-]{2}==|[\w-]{3}=)?$/.test(text)) throw templateError('the text is not in base64');
+  const bytes = atob(text.replaceAll('-', '+').replaceAll('_', '/'));
+  return new TextDecoder().decode(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0)));
+}
+
+const base64Of = (text: string): string =>
+  btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(''))
+    .replaceAll('+', '-')
+    .replaceAll('/', '_');
+
+function urlUnescaped(text: string): string {
+  const plain = decoded(text.replaceAll('+', ' '));
+  if (plain === null) throw templateError('the text has a wrong escape with %');
+  return plain;
+}
+
+const OWN: Readonly<Record<string, TemplateFunction>> = {
+  join: fn(2, 2, ([separator, list]) => join(asList(list), separator)),
+  trimSpace: ofText((text) => text.trim()),
+  safeUrl: ofText((text) => text),
+  urlUnescape: ofText(urlUnescaped),
+  base64encode: ofText(base64Of),
+  base64decode: ofText(base64Decoded),
+  stringSlice: fn(0, MANY, (values) => values.map(asText)),
+  list: fn(0, MANY, flat),
+  append: fn(1, MANY, ([list, ...values], { spend }) => {
+    spend(ITEM_UNITS * asList(list).length);
+    return [...asList(list), ...flat(values)];
+  }),
+  dict: fn(0, MANY, (values) => dict(flat(values))),
+  toJson: fn(1, 1, ([value = null], { spend }) => toJson(value, spend)),
+  now: fn(0, 0, (_, { nowMs }) => timeOf(nowMs)),
+  since: fn(1, 1, ([time], { nowMs }) => durationOf(nowMs - asTime(time).atMs)),
+  date: fn(2, 2, ([layout, time]) => formatTime(asText(layout), asTime(time).atMs, asTime(time).zone)),
+  tz: fn(2, 2, ([zone, time]) => inZone(asText(zone), asTime(time))),
+  humanizeDuration: fn(
+    1,
+    1,
+    ([value]) => HUMANIZERS['humanizeDuration']?.(isDuration(value) ? value.lengthMs / 1_000 : asNumber(value)) ?? '',
+  ),
+};
+
+export const ALERTMANAGER: Dialect = {
+  functions: new Map([...[...FUNCTIONS].filter(([name]) => SHARED.split(' ').includes(name)), ...Object.entries(OWN)]),
+  variables: {},
+  method(of, name, [argument], { spend }) {
+    if (isTime(of)) return callOn(TIME_METHODS, of, name, argument);
+    if (isDuration(of)) return callOn(DURATION_METHODS, of, name, argument);
+    if (isList(of)) {
+      spend(ITEM_UNITS * of.length);
+      return callOn(LIST_METHODS, of, name, argument);
+    }
+    return isMap(of) ? callOn(MAP_METHODS, of, name, argument) : undefined;
+  },
+};

@@ -1,0 +1,101 @@
+// Reads the values of alertmanager.yml. Each function throws a VedetteError INVALID_ARGUMENT whose field is the path of the value, with dots.
+import { invalidArgument, VedetteError } from '../../errors.ts';
+import type { Millis } from '../../ids.ts';
+import { isObject } from '../../is-object.ts';
+import { promqlDuration } from '../../promql/literals.ts';
+import { checkFields } from '../fields.ts';
+import { type LabelMatcher, parseMatchers } from '../matchers.ts';
+
+export type Json = Readonly<Record<string, unknown>>;
+
+/** Puts a key before the field of an error. */
+export function within<T>(key: string | number, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof VedetteError)) throw error;
+    const inner = error.field === undefined || error.field === 'body' ? '' : `.${error.field}`;
+    throw invalidArgument(`${key}${inner}`, error.message);
+  }
+}
+
+/** The reader of YAML keeps most numbers and switches as they were typed, and JSON does not. */
+function scalarOf(value: unknown, field: string): string {
+  if (['string', 'number', 'boolean'].includes(typeof value)) return String(value);
+  if (value === null || value === undefined) return '';
+  // The value may be a secret.
+  throw invalidArgument(field, `${field} must be a text: put it in quotes`);
+}
+
+export const textIn = (json: Json, field: string): string => scalarOf(json[field], field);
+
+export function flagIn(json: Json, field: string, preset: boolean): boolean {
+  const text = textIn(json, field);
+  if (text === '') return preset;
+  if (/^(?:true|y|yes|on)$/i.test(text)) return true;
+  if (/^(?:false|n|no|off)$/i.test(text)) return false;
+  throw invalidArgument(field, `${field} is ${JSON.stringify(text)}; it must be true or false`);
+}
+
+export function countIn(json: Json, field: string): number {
+  const text = textIn(json, field);
+  if (/^\d{0,15}$/.test(text)) return Number(text);
+  throw invalidArgument(field, `${field} is ${JSON.stringify(text)}; it must be a whole number`);
+}
+
+export function spanIn(json: Json, field: string, preset: Millis): Millis {
+  const text = textIn(json, field);
+  const ms = text === '' ? preset : text === '0' ? 0 : promqlDuration(text);
+  if (ms !== null && Number.isSafeInteger(ms)) return ms;
+  throw invalidArgument(field, `${field} is ${JSON.stringify(text)}; it must be a duration such as 30s, 5m or 1h30m`);
+}
+
+export function itemsIn<T>(json: Json, field: string, read: (item: unknown, at: number) => T): T[] {
+  const list = json[field] ?? [];
+  if (!Array.isArray(list)) throw invalidArgument(field, `${field} must be a list: begin each of its items with "- "`);
+  return list.map((item: unknown, at) => within(`${field}.${at}`, () => read(item, at)));
+}
+
+export const textsIn = (json: Json, field: string): string[] => itemsIn(json, field, (item) => scalarOf(item, field));
+
+export function mapIn(json: Json, field: string): Json {
+  const value = json[field] ?? {};
+  if (isObject(value)) return value;
+  throw invalidArgument(field, `${field} must have keys and values, such as "name: value"`);
+}
+
+/** An item of a list may be empty. */
+export const fieldsIn = (written: unknown, known: readonly string[], what: string): Json =>
+  checkFields(written ?? {}, known, what);
+
+/** In Alertmanager's syntax for matchers. */
+export const quoted = (text: string): string => `"${text.replace(/["\\]/g, '\\$&').replaceAll('\n', String.raw`\n`)}"`;
+
+export interface Conditions {
+  readonly texts: readonly string[];
+  readonly matchers: readonly (LabelMatcher & { readonly isFromMatchRe: boolean })[];
+}
+
+/** Reads `match`, `match_re` and `matchers`. @param prefix such as `source_`. */
+export function conditionsIn(json: Json, prefix = ''): Conditions {
+  function ofMap(field: string, op: string): string[] {
+    const map = mapIn(json, field);
+    return Object.keys(map).map((name) => {
+      const value = within(field, () => textIn(map, name));
+      return `${/^\w+$/.test(name) ? name : quoted(name)}${op}${quoted(value)}`;
+    });
+  }
+  const parts = {
+    match: ofMap(`${prefix}match`, '='),
+    match_re: ofMap(`${prefix}match_re`, '=~'),
+    // An empty list in braces matches everything.
+    matchers: textsIn(json, `${prefix}matchers`).filter((text) => !/^(?:\{\s*\})?$/.test(text.trim())),
+  };
+  const matchers = Object.entries(parts).flatMap(([field, texts]) =>
+    within(`${prefix}${field}`, () => parseMatchers(texts)).map((matcher) => ({
+      ...matcher,
+      isFromMatchRe: field === 'match_re',
+    })),
+  );
+  return { texts: Object.values(parts).flat(), matchers };
+}

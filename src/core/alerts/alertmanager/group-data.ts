@@ -1,0 +1,115 @@
+// The data of a message about a group. A webhook gets it as JSON, and templates as `.`.
+import type { Millis } from '../../ids.ts';
+import { mapOf, type Struct, type Value } from '../../templates/values.ts';
+import { isFromPrometheus } from '../alert-log.ts';
+import { linkOf, managerAnnotations } from '../messages/facts.ts';
+import type { NotifiedAlert } from '../notification.ts';
+import type { Receiver } from '../receiver.ts';
+import type { Labels } from '../selection.ts';
+import { formatTime, RFC_3339, timeOf, ZERO_TIME } from './go-time.ts';
+import type { Integration } from './integration.ts';
+import { cleaned, commonOf, compareLabels, fingerprintOf, managerLabels } from './labels.ts';
+import { groupAt, type GroupName, routesTo } from './routed.ts';
+
+type Status = 'firing' | 'resolved';
+
+interface GroupAlert {
+  readonly status: Status;
+  readonly labels: Labels;
+  readonly annotations: Labels;
+  readonly startsAt: Millis;
+  readonly endsAt: Millis;
+  readonly generatorURL: string;
+  readonly fingerprint: string;
+}
+
+export interface GroupData {
+  readonly receiver: string;
+  readonly status: Status;
+  readonly alerts: readonly GroupAlert[];
+  readonly groupLabels: Labels;
+  readonly commonLabels: Labels;
+  readonly commonAnnotations: Labels;
+  readonly externalURL: string;
+  readonly groupKey: string;
+  readonly truncatedAlerts: number;
+}
+
+function groupAlert(receiver: Receiver, alert: NotifiedAlert): GroupAlert {
+  const { firedMs, endedMs } = alert;
+  const labels = cleaned(managerLabels({ ...alert, severityLabel: alert.severity }));
+  // A template that lists the annotations would show those that vedette adds.
+  const annotations = isFromPrometheus(alert) && !alert.logLines ? alert.annotations : managerAnnotations(alert);
+  return {
+    status: endedMs === null ? 'firing' : 'resolved',
+    labels,
+    annotations,
+    startsAt: firedMs,
+    endsAt: endedMs === null ? ZERO_TIME : Math.max(firedMs, endedMs),
+    generatorURL: linkOf(receiver, alert),
+    fingerprint: fingerprintOf(labels),
+  };
+}
+
+/** A test, and an alarm that cannot be recorded, come without a group. */
+function groupOf({ routed }: Receiver, { receiver }: Integration, alert: NotifiedAlert | undefined): GroupName {
+  if (alert?.group !== undefined) return alert.group;
+  const alone = { key: '{}', groupBy: ['...'] };
+  if (alert === undefined) return groupAt(alone, {});
+  const [route = alone] = routed === undefined ? [] : routesTo(routed, receiver, { ...alert, hostLabels: {} });
+  // Its end must not resolve the incident of a group with other alerts.
+  const { key } = groupAt(alone, cleaned(managerLabels(alert)));
+  return { ...groupAt(route, cleaned(managerLabels(alert))), key };
+}
+
+export function groupData(receiver: Receiver, integration: Integration, notified: readonly NotifiedAlert[]): GroupData {
+  const group = groupOf(receiver, integration, notified[0]);
+  const all = notified.map((alert) => groupAlert(receiver, alert)).sort((a, b) => compareLabels(a.labels, b.labels));
+  const alerts = all.slice(0, Number(integration['max_alerts']) || undefined);
+  return {
+    // Alertmanager escapes the name for a regular expression.
+    receiver: integration.receiver.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&'),
+    status: alerts.some(({ status }) => status === 'firing') ? 'firing' : 'resolved',
+    alerts,
+    groupLabels: group.labels,
+    commonLabels: commonOf(alerts.map(({ labels }) => labels)),
+    commonAnnotations: commonOf(alerts.map(({ annotations }) => annotations)),
+    externalURL: receiver.dashboard,
+    groupKey: group.key,
+    truncatedAlerts: all.length - alerts.length,
+  };
+}
+
+export function webhookJson({ groupKey, truncatedAlerts, ...data }: GroupData): object {
+  const alerts = data.alerts.map((alert) => ({
+    ...alert,
+    startsAt: formatTime(RFC_3339, alert.startsAt),
+    endsAt: formatTime(RFC_3339, alert.endsAt),
+  }));
+  return { ...data, alerts, version: '4', groupKey, truncatedAlerts };
+}
+
+const struct = (fields: Readonly<Record<string, Value>>): Struct => ({ fields: new Map(Object.entries(fields)) });
+
+/** @param ownText the message that vedette would write. */
+export const templateData = (data: GroupData, ownText: string): Struct =>
+  struct({
+    Receiver: data.receiver,
+    Status: data.status,
+    Alerts: data.alerts.map((alert) =>
+      struct({
+        Status: alert.status,
+        Labels: mapOf(alert.labels),
+        Annotations: mapOf(alert.annotations),
+        StartsAt: timeOf(alert.startsAt),
+        EndsAt: timeOf(alert.endsAt),
+        GeneratorURL: alert.generatorURL,
+        Fingerprint: alert.fingerprint,
+      }),
+    ),
+    GroupLabels: mapOf(data.groupLabels),
+    CommonLabels: mapOf(data.commonLabels),
+    CommonAnnotations: mapOf(data.commonAnnotations),
+    ExternalURL: data.externalURL,
+    VedetteText: ownText,
+  });

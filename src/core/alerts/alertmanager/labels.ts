@@ -1,0 +1,90 @@
+// How Alertmanager names and orders alerts and groups. Webhooks keep these names, so they must stay the same as there.
+import { labelOf } from '../../names.ts';
+import { promqlLabel } from '../../prometheus/names.ts';
+import { alertLabels, isFromPrometheus } from '../alert-log.ts';
+import type { Labels, Selectable } from '../selection.ts';
+
+type Labelled = Pick<Selectable, 'rule' | 'subject' | 'labels'> & { readonly severityLabel?: string | undefined };
+
+/** The labels that an Alertmanager gets. Before version 0.27, it refuses names with dots. */
+export function managerLabels(alert: Labelled): Labels {
+  const { severityLabel } = alert;
+  const labels = Object.entries(alertLabels(alert)).map(([name, text]) => [promqlLabel(name), text] as const);
+  return {
+    ...(severityLabel !== undefined && !isFromPrometheus(alert) && { severity: severityLabel }),
+    ...Object.fromEntries(labels),
+  };
+}
+
+/** Sorts them by name. A label without a value does not exist. */
+export const cleaned = (labels: Labels): Labels =>
+  Object.fromEntries(
+    Object.entries(labels)
+      .filter(([, value]) => value !== '')
+      .sort(([a], [b]) => (a < b ? -1 : 1)),
+  );
+
+const SEPARATOR_BYTE = 255;
+const utf8 = new TextEncoder();
+
+/** FNV-1a with 64 bits, in two halves. @param labels cleaned ones. */
+export function fingerprintOf(labels: Labels): string {
+  let high = 0xcbf29ce4;
+  let low = 0x84222325;
+  for (const text of Object.entries(labels).flat())
+    for (const byte of [...utf8.encode(text), SEPARATOR_BYTE]) {
+      const mixed = (low ^ byte) >>> 0;
+      // The prime is 2^40 + 435.
+      high = (high * 435 + mixed * 256 + Math.floor((mixed * 435) / 2 ** 32)) >>> 0;
+      low = (mixed * 435) >>> 0;
+    }
+  return [high, low].map((half) => half.toString(16).padStart(8, '0')).join('');
+}
+
+const GO_ESCAPES: Readonly<Record<string, string>> = {
+  '\u0007': 'a',
+  '\b': 'b',
+  '\f': 'f',
+  '\n': 'n',
+  '\r': 'r',
+  '\t': 't',
+  '\v': 'v',
+};
+
+/** Go's `%q`. */
+function goQuoted(text: string): string {
+  const escaped = text.replace(/["\\]|[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu, (one) => {
+    const code = one.codePointAt(0) ?? 0;
+    const hex = (letter: string, width: number): string => `\\${letter}${code.toString(16).padStart(width, '0')}`;
+    if ('"\\'.includes(one) || one in GO_ESCAPES) return `\\${GO_ESCAPES[one] ?? one}`;
+    return code < 0x80 ? hex('x', 2) : code <= 0xffff ? hex('u', 4) : hex('U', 8);
+  });
+  return `"${escaped}"`;
+}
+
+/** `{alertname="Down", job="node"}` @param labels cleaned ones. */
+export const labelsText = (labels: Labels): string =>
+  `{${Object.entries(labels)
+    .map(([name, value]) => `${name}=${goQuoted(value)}`)
+    .join(', ')}}`;
+
+/** By job, by instance, by the number of labels, and then by their values. */
+export function compareLabels(a: Labels, b: Labels): number {
+  function compare(name: string, missing: number): number {
+    const one = labelOf(a, name);
+    const other = labelOf(b, name);
+    if (one === other) return 0;
+    if (one === undefined || other === undefined) return one === undefined ? missing : -missing;
+    return one < other ? -1 : 1;
+  }
+  const first = compare('job', 1) || compare('instance', 1) || Object.keys(a).length - Object.keys(b).length;
+  if (first !== 0) return first;
+  const names = Object.keys({ ...a, ...b }).sort();
+  return names.map((name) => compare(name, -1)).find((order) => order !== 0) ?? 0;
+}
+
+/** The labels or annotations that all have, with the same value. */
+export const commonOf = ([first = {}, ...others]: readonly Labels[]): Labels =>
+  Object.fromEntries(
+    Object.entries(first).filter(([name, value]) => others.every((other) => (labelOf(other, name) ?? '') === value)),
+  );

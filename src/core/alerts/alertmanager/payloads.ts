@@ -1,0 +1,210 @@
+// The messages of the integrations of alertmanager.yml, in the form in which Alertmanager sends them.
+import type { Millis } from '../../ids.ts';
+import { isObject } from '../../is-object.ts';
+import { toUrl } from '../../url.ts';
+import { clip, html, oneLine } from '../messages/markup.ts';
+import type { Payload } from '../messages/payloads.ts';
+import type { NotifiedAlert } from '../notification.ts';
+import { type Receiver, routingKeyOf } from '../receiver.ts';
+import { calling } from './default-templates.ts';
+import type { Json } from './fields.ts';
+import { createFiller, type Filler } from './filler.ts';
+import { groupData, templateData, webhookJson } from './group-data.ts';
+import type { Integration, IntegrationType } from './integration.ts';
+
+interface Message {
+  readonly receiver: Receiver;
+  readonly settings: Integration;
+  readonly fill: Filler;
+  readonly isFiring: boolean;
+  readonly groupKey: string;
+  /** The message that vedette would write for this service. */
+  readonly ownText: string;
+}
+
+const TITLE_LENGTH_MAX = 1_024;
+const DISCORD_LENGTHS = { title: 256, description: 4_096, content: 2_000 };
+const DISCORD_COLORS = { firing: 0x992d22, resolved: 0x2ecc71 };
+const TELEGRAM_LENGTH_MAX = 4_096;
+
+const withoutEmpty = (fields: Json): Json =>
+  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== '' && value !== undefined));
+
+const objectsIn = (list: unknown): Json[] => (Array.isArray(list) ? list.filter(isObject) : []);
+
+/** Call it last, so that it knows of all failures. */
+function withFailure(fill: Filler, text: string, escape = (plain: string) => plain): string {
+  return fill.failure() === '' ? text : `${text}\n\n(${escape(oneLine(fill.failure()))})`.trimStart();
+}
+
+function slack({ settings, fill }: Message): Json {
+  const usual = (field: string): string => fill.text(field, calling(`slack.default.${field.replace('_', '')}`));
+  const short = settings['short_fields'] ?? false;
+  const outer = {
+    channel: fill.of('channel', String(settings['channel'] ?? '')),
+    username: usual('username'),
+    icon_emoji: usual('icon_emoji'),
+    icon_url: usual('icon_url'),
+    link_names: settings['link_names'] || undefined,
+    text: fill.text('message_text'),
+  };
+  const attachment = {
+    title: clip(usual('title'), TITLE_LENGTH_MAX),
+    ...Object.fromEntries(
+      ['title_link', 'pretext', 'fallback', 'callback_id', 'footer', 'color'].map((field) => [field, usual(field)]),
+    ),
+    image_url: fill.text('image_url'),
+    thumb_url: fill.text('thumb_url'),
+    fields: settings['fields'] && objectsIn(fill.nested('fields')).map((field) => ({ short, ...field })),
+    actions: fill.nested('actions'),
+    mrkdwn_in: settings['mrkdwn_in'] ?? ['fallback', 'pretext', 'text'],
+  };
+  const text = withFailure(fill, usual('text'), html.escape);
+  return withoutEmpty({ ...outer, attachments: [{ ...withoutEmpty(attachment), text }] });
+}
+
+function discord({ fill, isFiring }: Message): Json {
+  const usual = (field: string): string => fill.text(field, calling(`discord.default.${field}`));
+  const outer = withoutEmpty({ username: fill.text('username'), avatar_url: fill.text('avatar_url') });
+  const content = clip(usual('content'), DISCORD_LENGTHS.content);
+  const title = clip(usual('title'), DISCORD_LENGTHS.title);
+  const description = clip(withFailure(fill, usual('message')), DISCORD_LENGTHS.description);
+  return {
+    ...outer,
+    content,
+    embeds: [{ title, description, color: DISCORD_COLORS[isFiring ? 'firing' : 'resolved'] }],
+  };
+}
+
+function msteams({ fill, isFiring }: Message): Json {
+  const usual = (field: string): string => fill.text(field, calling(`msteams.default.${field}`));
+  return {
+    '@context': 'http://schema.org/extensions',
+    type: 'MessageCard',
+    title: usual('title'),
+    summary: usual('summary'),
+    text: withFailure(fill, usual('text')),
+    themeColor: isFiring ? '8C1A1A' : '2DC72D',
+  };
+}
+
+function msteamsv2({ fill, isFiring }: Message): Json {
+  const usual = (field: string): string => fill.text(field, calling(`msteamsv2.default.${field}`));
+  const heading = { weight: 'Bolder', size: 'Medium', style: 'heading', color: isFiring ? 'Attention' : 'Good' };
+  const body = [
+    { type: 'TextBlock', text: usual('title'), wrap: true, ...heading },
+    { type: 'TextBlock', text: withFailure(fill, usual('text')), wrap: true },
+  ];
+  const content = {
+    $schema: 'http://adaptivecards.io/schemas/adaptive-card.json',
+    type: 'AdaptiveCard',
+    version: '1.2',
+    body,
+  };
+  return { type: 'message', attachments: [{ contentType: 'application/vnd.microsoft.card.adaptive', content }] };
+}
+
+function telegram({ receiver, settings, fill, ownText }: Message): Json {
+  const mode = String(settings['parse_mode'] ?? 'HTML');
+  const filled = fill.text('message', calling('telegram.default.message'), mode === 'HTML');
+  // vedette's own text is HTML.
+  const isHtml = mode === 'HTML' || filled === ownText;
+  const text = isHtml ? withFailure(fill, filled, html.escape) : filled;
+  return withoutEmpty({
+    ...Object.fromEntries(toUrl(receiver.url).searchParams),
+    // A cut could leave a tag open.
+    text: text.length <= TELEGRAM_LENGTH_MAX ? text : isHtml ? ownText : clip(text, TELEGRAM_LENGTH_MAX),
+    parse_mode: isHtml ? 'HTML' : mode,
+    message_thread_id: settings['message_thread_id'] || undefined,
+    disable_notification: settings['disable_notifications'] || undefined,
+    disable_web_page_preview: true,
+  });
+}
+
+const DETAILS = {
+  firing: '{{ template "pagerduty.default.instances" .Alerts.Firing }}',
+  resolved: '{{ template "pagerduty.default.instances" .Alerts.Resolved }}',
+  num_firing: '{{ len .Alerts.Firing }}',
+  num_resolved: '{{ len .Alerts.Resolved }}',
+};
+
+/** The transport replaces the key of the group with its hash. */
+function pagerduty({ receiver, settings, fill, isFiring, groupKey }: Message): Json {
+  const action = isFiring ? 'trigger' : 'resolve';
+  const summary = clip(fill.text('description', calling('pagerduty.default.description')), TITLE_LENGTH_MAX);
+  const client = fill.text('client', calling('pagerduty.default.client'));
+  const sender = withoutEmpty({ client, client_url: fill.text('client_url', calling('pagerduty.default.clientURL')) });
+  const about = withoutEmpty({
+    source: fill.text('source') || client || 'vedette',
+    severity: fill.text('severity') || 'error',
+    class: fill.text('class'),
+    component: fill.text('component'),
+    group: fill.text('group'),
+  });
+  const links = objectsIn(fill.nested('links')).filter(({ href }) => href);
+  const images = objectsIn(fill.nested('images')).filter(({ src }) => src);
+  const details = {
+    ...Object.fromEntries(Object.entries(DETAILS).map(([name, source]) => [name, fill.of('details', source)])),
+    ...(fill.nested('details') as Json | undefined),
+    ...withoutEmpty({ template_error: fill.failure() }),
+  };
+  const key = routingKeyOf(receiver);
+  if (settings['events_api_v1'])
+    return { service_key: key, incident_key: groupKey, event_type: action, description: summary, ...sender, details };
+  const payload = { summary, ...about, custom_details: details };
+  return { routing_key: key, dedup_key: groupKey, event_action: action, ...sender, links, images, payload };
+}
+
+function email({ receiver, settings, fill, ownText }: Message): Payload {
+  const url = toUrl(receiver.url);
+  for (const name of ['from', 'to']) {
+    const written = url.searchParams.get(name) ?? '';
+    if (!written.includes('{{')) continue;
+    // A mail without a recipient goes to its sender, so that somebody learns of it.
+    url.searchParams.set(name, fill.of(name, written).trim() || (url.searchParams.get('from') ?? ''));
+    url.search = url.search.replaceAll('+', '%20');
+  }
+  const given = Object.entries((fill.nested('headers') ?? {}) as Readonly<Record<string, string>>);
+  const isSubject = ([name]: readonly [string, string]): boolean => name.toLowerCase() === 'subject';
+  const subject = given.find(isSubject)?.[1] || fill.text('subject', calling('email.default.subject'));
+  const text = fill.text('text');
+  const page = fill.text('html', calling('email.default.html'), true);
+  const body = withFailure(fill, text || ownText);
+  const mail = {
+    html: page === '' ? '' : withFailure(fill, page, html.escape),
+    headers: Object.fromEntries(given.filter((header) => !isSubject(header))),
+    requiresTls: settings['require_tls'] !== false,
+  };
+  return { url: url.href, subject: oneLine(subject), body, mail };
+}
+
+const BODIES: Readonly<Record<Exclude<IntegrationType, 'webhook' | 'email'>, (message: Message) => Json>> = {
+  slack,
+  discord,
+  msteams,
+  msteamsv2,
+  telegram,
+  pagerduty,
+};
+
+export interface Request {
+  readonly receiver: Receiver;
+  readonly settings: Integration;
+  readonly alerts: readonly NotifiedAlert[];
+  readonly ownText: string;
+  /** See filler.ts. */
+  readonly isPlain: boolean;
+  readonly nowMs: Millis;
+}
+
+export function integrationPayload({ receiver, settings, alerts, ownText, isPlain, nowMs }: Request): Payload {
+  const { type } = settings;
+  const data = groupData(receiver, settings, alerts);
+  if (type === 'webhook') return { url: receiver.url, subject: '', body: JSON.stringify(webhookJson(data)) };
+  const templates = receiver.routed?.tree.templates;
+  const fill = createFiller({ settings, data: templateData(data, ownText), templates, isPlain, nowMs });
+  const message = { receiver, settings, fill, isFiring: data.status === 'firing', groupKey: data.groupKey, ownText };
+  if (type === 'email') return email(message);
+  const [address = ''] = type === 'telegram' ? receiver.url.split('?') : [receiver.url];
+  return { url: address, subject: '', body: JSON.stringify(BODIES[type](message)) };
+}

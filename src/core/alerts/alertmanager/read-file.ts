@@ -1,0 +1,197 @@
+// Converts an alertmanager.yml to documents: its tree of routes, a receiver for each integration, and inhibitions.
+//
+// Invariant: a mistake that could send alerts to the wrong people is an error. Any other part that is not kept is named with its place.
+import { didYouMean } from '../../did-you-mean.ts';
+import { invalidArgument, VedetteError } from '../../errors.ts';
+import { isObject } from '../../is-object.ts';
+import { calledBy, parseTemplate, type Template } from '../../templates/parse.ts';
+import { inhibitionKind } from '../inhibitions/inhibition.ts';
+import { ALERTMANAGER } from './dialect.ts';
+import { conditionsIn, fieldsIn, itemsIn, type Json, mapIn, textIn, textsIn, within } from './fields.ts';
+import {
+  INTEGRATION_FIELDS,
+  type Path,
+  readIntegration,
+  type ReadIntegration,
+  type ReadPorts,
+} from './read-receivers.ts';
+import { INTERVAL_FIELDS, parseRouteTree, type RouteTree, type TreeRoute } from './route-tree.ts';
+
+export interface FilePorts extends ReadPorts {
+  /** Returns the paths that a pattern with wildcards matches. */
+  findFiles(pattern: string): readonly string[];
+  /** The time zone of this host. */
+  readonly localZone: string;
+}
+
+export interface AlertmanagerFile {
+  /** The document of the routes. */
+  readonly tree: Json;
+  readonly integrations: readonly ReadIntegration[];
+  readonly inhibitions: readonly Json[];
+}
+
+export const isAlertmanagerFile = (content: unknown): content is Json =>
+  isObject(content) && Object.hasOwn(content, 'route');
+
+/** They are about Alertmanager's own process. */
+const PROCESS_FIELDS = ['tracing', 'event_recorder'];
+const FILE_FIELDS = ['global', 'route', 'receivers', 'inhibit_rules', 'templates', ...INTERVAL_FIELDS];
+const OTHER_SERVICES = [
+  'opsgenie',
+  'victorops',
+  'pushover',
+  'sns',
+  'webex',
+  'wechat',
+  'jira',
+  'incidentio',
+  'rocketchat',
+];
+
+/** vedette ends each alert itself, so `resolve_timeout` has nothing to do. The fields of other services are named with their integrations. */
+const GLOBAL_FIELD = new RegExp(
+  `^(?:resolve_timeout|http_config|pagerduty_url|telegram_api_url|slack_app_url|smtp_(?:from|smarthost|hello|require_tls|tls_config|force_implicit_tls|auth_username|auth_identity)|(?:smtp_auth_(?:password|secret)|slack_(?:api_url|app_token)|telegram_bot_token|mattermost_webhook_url)(?:_file)?|(?:${OTHER_SERVICES.join('|')})_\\w+)$`,
+);
+
+function readReceivers(content: Json, ports: FilePorts): { names: Set<string>; integrations: ReadIntegration[] } {
+  const global = mapIn(content, 'global');
+  for (const field of Object.keys(global))
+    if (!GLOBAL_FIELD.test(field)) ports.lose(['global', field], `${field} is not supported`);
+  const names = new Set<string>();
+  const integrations = itemsIn(content, 'receivers', (written, at) => {
+    const json = mapIn({ receiver: written }, 'receiver');
+    const receiver = textIn(json, 'name');
+    if (receiver === '') throw invalidArgument('name', 'a receiver needs a name; write "null" in quotes');
+    if (names.has(receiver)) throw invalidArgument('name', `two receivers have the name ${JSON.stringify(receiver)}`);
+    names.add(receiver);
+    return Object.entries(json).flatMap(([field, list]) => {
+      const path = ['receivers', at, field];
+      if (INTEGRATION_FIELDS.includes(field))
+        return itemsIn(json, field, (item, place) =>
+          readIntegration({ receiver, field, path: [...path, place] }, item, global, ports),
+        );
+      if (field === 'name' || list === null || (Array.isArray(list) && list.length === 0)) return [];
+      const isService = OTHER_SERVICES.includes(field.replace(/_configs$/, ''));
+      const hint = isService ? ', so its alerts do not get there' : didYouMean(field, INTEGRATION_FIELDS, '');
+      ports.lose(path, `${receiver}: ${field} is not supported${hint}`);
+      return [];
+    });
+  });
+  return { names, integrations: integrations.flat() };
+}
+
+function readInhibitions(content: Json): Json[] {
+  const sides = ['source', 'target'].flatMap((side) =>
+    ['match', 'match_re', 'matchers'].map((field) => `${side}_${field}`),
+  );
+  return itemsIn(content, 'inhibit_rules', (written) => {
+    const json = fieldsIn(written, ['name', 'equal', ...sides], 'rule of inhibit_rules');
+    function side(prefix: string): readonly string[] {
+      const { texts } = conditionsIn(json, prefix);
+      return texts.length > 0 ? texts : ['alertname=~".*"'];
+    }
+    const body = { source: side('source_'), target: side('target_'), equal: textsIn(json, 'equal') };
+    inhibitionKind.parse('inhibition', body, { now: 0 });
+    return body;
+  });
+}
+
+/** Returns the reason why `run` has failed, or ''. */
+function failureOf(run: () => void): string {
+  try {
+    run();
+    return '';
+  } catch (error) {
+    if (error instanceof VedetteError) return error.message;
+    throw error;
+  }
+}
+
+/** Returns the texts of the files that can be used. */
+function readTemplates(content: Json, { findFiles, readFile, lose }: FilePorts): string[] {
+  const sources: string[] = [];
+  for (const [at, pattern] of textsIn(content, 'templates').entries()) {
+    const paths = findFiles(pattern);
+    const hint = pattern.startsWith('/') ? '. If Alertmanager runs in a container, write the path on this host' : '';
+    if (paths.length === 0) lose(['templates', at], `no file on this host matches ${pattern}${hint}`);
+    for (const path of paths) {
+      const failure = failureOf(() => {
+        const source = readFile(path).replace(/\r\n?/g, '\n');
+        parseTemplate(source, ALERTMANAGER, new Map());
+        sources.push(source);
+      });
+      if (failure !== '') lose(['templates', at], `the templates of ${path} are left out: ${failure}`);
+    }
+  }
+  return sources;
+}
+
+/** @throws VedetteError if the template cannot be filled in. */
+function checkTemplate(source: string, known: ReadonlyMap<string, Template>): void {
+  const defined = new Map(known);
+  const called = new Set(calledBy(parseTemplate(source, ALERTMANAGER, defined)));
+  for (const name of called) {
+    const template = defined.get(name);
+    if (template === undefined) throw invalidArgument('template', `there is no template ${JSON.stringify(name)}`);
+    for (const inner of calledBy(template)) called.add(inner);
+  }
+}
+
+const OWN_PAGES = /ExternalURL\s*-?\}\}\/#\//;
+const NO_PAGES = "a link to a page of Alertmanager leads to vedette's first page";
+
+function checkTemplates(value: unknown, path: Path, tree: RouteTree, lose: ReadPorts['lose']): void {
+  if (typeof value === 'object' && value !== null)
+    for (const [key, item] of Object.entries(value)) checkTemplates(item, [...path, key], tree, lose);
+  if (typeof value !== 'string') return;
+  const failure = failureOf(() => checkTemplate(value, tree.templates));
+  if (failure !== '')
+    lose(path, `${path.at(-1)} gets its default, because its template cannot be filled in: ${failure}`);
+  else if (OWN_PAGES.test(value)) lose(path, NO_PAGES);
+}
+
+/** Copies the routes or the time intervals without what a tree cannot have. */
+function kept(value: unknown, path: Path, ports: FilePorts): unknown {
+  if (Array.isArray(value)) return value.map((item, at) => kept(item, [...path, at], ports));
+  if (!isObject(value) || ['match', 'match_re'].includes(String(path.at(-1)))) return value;
+  const fields = Object.entries(value).flatMap(([field, item]) => {
+    if (field === 'labels' && path[0] === 'route') {
+      ports.lose([...path, field], 'the labels of a route are not supported');
+      return [];
+    }
+    if (field !== 'location' || item !== 'Local') return [[field, kept(item, [...path, field], ports)] as const];
+    ports.lose([...path, field], `Local is taken as ${ports.localZone}, the time zone of this host`);
+    return [[field, ports.localZone] as const];
+  });
+  return Object.fromEntries(fields);
+}
+
+function checkNames({ receiver, routes }: TreeRoute, names: ReadonlySet<string>): void {
+  if (!names.has(receiver))
+    throw invalidArgument(
+      'receiver',
+      `there is no receiver ${JSON.stringify(receiver)}${didYouMean(receiver, [...names], '')}`,
+    );
+  for (const [at, route] of routes.entries()) within(`routes.${at}`, () => checkNames(route, names));
+}
+
+/** @throws VedetteError INVALID_ARGUMENT whose field is a path with dots. */
+export function readAlertmanagerFile(written: Json, ports: FilePorts): AlertmanagerFile {
+  const content = fieldsIn(written, [...FILE_FIELDS, ...PROCESS_FIELDS], 'configuration of Alertmanager');
+  for (const field of PROCESS_FIELDS) if (field in content) ports.lose([field], `${field} is not supported`);
+  const { names, integrations } = readReceivers(content, ports);
+  const templates = readTemplates(content, ports);
+  if (templates.some((source) => OWN_PAGES.test(source))) ports.lose(['templates'], NO_PAGES);
+  const parts = ['route', ...INTERVAL_FIELDS].filter((field) => (content[field] ?? null) !== null);
+  const tree = parseRouteTree({
+    ...Object.fromEntries(parts.map((field) => [field, kept(content[field], [field], ports)])),
+    ...(templates.length > 0 && { templates }),
+  });
+  within('route', () => checkNames(tree.root, names));
+  for (const { body, path } of integrations) {
+    const { receiver: _, ...settings } = (body?.['alertmanager'] ?? {}) as Json;
+    checkTemplates(settings, path, tree, ports.lose);
+  }
+  return { tree: tree.written, integrations, inhibitions: readInhibitions(content) };
+}

@@ -1,0 +1,70 @@
+// Joins the tree of routes and the receivers of its integrations.
+//
+// Invariant: the tree sees the labels that an Alertmanager would get from vedette, so nothing changes when that is switched off.
+import { isFromPrometheus } from '../alert-log.ts';
+import { sentLabels } from '../notification.ts';
+import type { Labels, Selectable } from '../selection.ts';
+import { cleaned, labelsText, managerLabels } from './labels.ts';
+import { allRoutes, type RouteTree, routesFor, type TreeRoute } from './route-tree.ts';
+
+export interface Routed {
+  readonly tree: RouteTree;
+  /** False until this broker has read the external labels, which routes may ask for. */
+  isReady(): boolean;
+  labelsOf(alert: Selectable): Labels;
+  routesOf(alert: Selectable): readonly TreeRoute[];
+}
+
+interface Known {
+  /** What the labels depend on, besides the alert's own. */
+  readonly inputs: readonly unknown[];
+  readonly labels: Labels;
+  readonly routes: readonly TreeRoute[];
+}
+
+/** @param externalLabels returns null until they are read. */
+export function createRouted(tree: RouteTree, externalLabels: () => Labels | null): Routed {
+  // Every receiver asks about every alert in each round.
+  const known = new WeakMap<Labels, Known>();
+
+  function find(alert: Selectable): Known {
+    const external = isFromPrometheus(alert) ? externalLabels() : null;
+    const inputs = [alert.rule, alert.subject, alert.severity, alert.seriesLabels, external];
+    const before = known.get(alert.labels);
+    if (before?.inputs.every((input, at) => input === inputs[at])) return before;
+    const own = managerLabels({ ...alert, labels: sentLabels(alert), severityLabel: alert.severity });
+    const labels = cleaned({ ...external, ...own });
+    const found = { inputs, labels, routes: routesFor(tree.root, labels) };
+    known.set(alert.labels, found);
+    return found;
+  }
+
+  return {
+    tree,
+    isReady: () => externalLabels() !== null,
+    labelsOf: (alert) => find(alert).labels,
+    routesOf: (alert) => find(alert).routes,
+  };
+}
+
+/**
+ * The routes on which an alert reaches a receiver of the file. It can also get there without one, such as a test, or the cause of alerts
+ * that are held back. Then the receiver's first route counts.
+ */
+export function routesTo(routed: Routed, receiver: string, alert: Selectable): readonly TreeRoute[] {
+  const isTo = (route: TreeRoute): boolean => route.receiver === receiver;
+  const own = routed.routesOf(alert).filter(isTo);
+  return own.length > 0 ? own : [allRoutes(routed.tree.root).find(isTo) ?? routed.tree.root];
+}
+
+/** The alerts of a group share a message. */
+export interface GroupName {
+  readonly key: string;
+  readonly labels: Labels;
+}
+
+export function groupAt({ key, groupBy }: Pick<TreeRoute, 'key' | 'groupBy'>, all: Labels): GroupName {
+  const isKept = ([name]: readonly [string, string]): boolean => groupBy.includes(name) || groupBy.includes('...');
+  const labels = Object.fromEntries(Object.entries(all).filter(isKept));
+  return { key: `${key}:${labelsText(labels)}`, labels };
+}

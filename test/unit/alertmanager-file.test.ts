@@ -1,0 +1,228 @@
+// What `vedette alerts check` says about an alertmanager.yml, and the messages of its integrations.
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { planReceivers } from '../../src/cli/alerts/alertmanager-file.ts';
+import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
+import { readRuleFiles } from '../../src/cli/alerts/rule-files.ts';
+import { parseRouteTree } from '../../src/core/alerts/alertmanager/route-tree.ts';
+import { createRouted } from '../../src/core/alerts/alertmanager/routed.ts';
+import { contains, parseTimeInterval } from '../../src/core/alerts/alertmanager/time-intervals.ts';
+import { receiverKind } from '../../src/core/alerts/kinds.ts';
+import { type Payload, payloadOf } from '../../src/core/alerts/messages/payloads.ts';
+import { ABOUT_CLUSTER, type NotifiedAlert } from '../../src/core/alerts/notification.ts';
+import { parseReceiver } from '../../src/core/alerts/receiver.ts';
+import { tempDirectory } from '../support/temp.ts';
+
+const test = suite('alertmanager.yml');
+const directory = tempDirectory('alertmanager-file');
+const PATH = join(directory, 'alertmanager.yml');
+const read = (text: string) => parseRuleFile(text, 'am.yml', undefined, PATH);
+const ROUTE = 'route: { receiver: ops }\n';
+
+test('each part that is not kept is named with its line, and without its secret', () => {
+  const { problems, ignored, alertmanager } = read(`global:
+  http_config: { tls_config: { insecure_skip_verify: true } }
+templates: [none/*.tmpl]
+route: { receiver: ops, labels: { a: b } }
+receivers:
+- name: ops
+  opsgenie_configs: [{ api_key: hunter2 }]
+  slack_configs:
+  - api_url: <hunter2>
+  - api_url: https://chat.example.com/hunter2
+    titel: a
+    text: '{{ template "mine" . }}'
+  webhook_configs:
+  - url_file: missing
+  - url: http://example.com/
+    http_config: { oauth2: { client_secret: hunter2 } }
+`);
+  assert.equal(problems, []);
+  const expected = [
+    /:7: ops: opsgenie_configs is not supported/,
+    /:9: ops: this item of slack_configs is left out: api_url must begin with https/,
+    /:2: the certificate is always checked/,
+    /:11: titel is not supported; did you mean title/,
+    /:14: ops: this item of webhook_configs is left out: .*missing does not exist/,
+    /:16: oauth2 is not supported/,
+    /:3: no file on this host matches none/,
+    /:4: the labels of a route/,
+    /:12: text gets its default.*no template "mine"/,
+  ];
+  for (const [at, pattern] of expected.entries()) assert.match(ignored[at] ?? '', pattern);
+  assert.equal([ignored.length, alertmanager?.losses], [expected.length, expected.length]);
+  assert.not.match(ignored.join(), 'hunter2');
+});
+
+test('a mistake that could misroute alerts is an error with its line', () => {
+  const problemOf = (route: string, rest = '') =>
+    read(
+      `receivers: [{ name: ops }]\nroute:\n  receiver: ops\n  routes:\n  - continue: yes\n  - ${route}\n${rest}`,
+    ).problems.join();
+  assert.match(problemOf('receiver: opps'), /:6: there is no receiver "opps"; did you mean ops/);
+  assert.match(problemOf('matcher: [a=b]'), /:6: a route has no field "matcher"/);
+  assert.match(problemOf('match_re: { a: "*b" }'), /:6: .*write \.\* for any text/);
+  assert.match(problemOf('group_wait: 30'), /:6: group_wait is "30"/);
+  assert.match(problemOf('mute_time_intervals: [night]'), /:6: there is no time interval "night"/);
+  const night = 'time_intervals:\n- name: a\n  time_intervals:\n  - times: [{ start_time: 22:00, end_time: 06:00 }]';
+  assert.match(problemOf('{}', night), /:10: end_time must be after start_time/);
+  assert.match(problemOf('{}', 'inhibit_rules:\n- source_matchers: [a]'), /:8: .*write a label/);
+});
+
+test('secrets come from files and from global, and answers hide them', () => {
+  writeFileSync(join(directory, 'password'), '\ufeffp@ss/wörd\r\n');
+  const { ignored, alertmanager } = read(`${ROUTE}global:
+  smtp_smarthost: mail.example.com:465
+  smtp_from: Alerts <a@example.com>
+  smtp_auth_username: a@example.com
+  smtp_auth_password_file: password
+receivers:
+- name: ops
+  email_configs: [{ to: 'b+x@example.com, c@example.com' }]
+  webhook_configs: [{ url: 'http://example.com/', http_config: { basic_auth: { username: u, password: 007 } } }]
+  telegram_configs: [{ bot_token: '1:abc', chat_id: -1001234567890123456 }]
+`);
+  assert.equal(ignored, []);
+  const receivers = alertmanager?.integrations.map(({ body }) => parseReceiver(body)) ?? [];
+  assert.equal(
+    receivers.map(({ url }) => decodeURIComponent(url)),
+    [
+      'smtps://a@example.com:p@ss/wörd@mail.example.com:465/?from=Alerts <a@example.com>&to=b+x@example.com, c@example.com',
+      'http://u:007@example.com/',
+      'https://api.telegram.org/bot1:abc/sendMessage?chat_id=-1001234567890123456',
+    ],
+  );
+  assert.not.match(JSON.stringify(receivers.map((one) => receiverKind.shown(one))), /p%40ss|007|abc/);
+});
+
+test('an integration keeps its name, replaces no other receiver, and stays if its secret cannot be read', () => {
+  const plan = (receivers: string, stored: ReadonlyMap<string, Readonly<Record<string, unknown>>>) =>
+    planReceivers(read(`${ROUTE}receivers: [${receivers}]`).alertmanager?.integrations ?? [], stored, new Map(), '');
+  const hook = 'webhook_configs: [{ url: "http://a/" }]';
+  const own = new Map([['ops', { kind: 'slack' }]]);
+  const first = plan(
+    `{ name: ops, ${hook} }, { name: a b, ${hook} }, { name: a/b, ${hook} }, { name: 库, ${hook} }`,
+    own,
+  );
+  assert.equal([...first.named.keys()], ['ops-webhook', 'a-b', 'a-b-webhook', 'receiver']);
+  const second = plan(
+    `{ name: ops, webhook_configs: [{ url_file: no }] }, { name: a/b, ${hook} }`,
+    new Map([...own, ...first.named]),
+  );
+  assert.equal([[...second.named.keys()], second.leftOver], [['a-b-webhook'], ['a-b', 'receiver']]);
+});
+
+test('the file is skipped in a folder, where Alertmanager may still use it', () => {
+  const folder = join(directory, 'etc');
+  mkdirSync(folder);
+  writeFileSync(join(folder, 'alertmanager.yml'), `${ROUTE}receivers: [{ name: ops }]`);
+  assert.match(readRuleFiles([folder]).ignored.join(), 'name the file itself');
+  assert.is(readRuleFiles([join(folder, 'alertmanager.yml')]).routes.size, 1);
+});
+
+test('time intervals know zones, the ends of months, and years', () => {
+  const has = (interval: object, time: string) => contains(parseTimeInterval(interval), Date.parse(time));
+  const office = {
+    times: [{ start_time: '09:00', end_time: '17:00' }],
+    weekdays: ['Monday:friday'],
+    location: 'Australia/Sydney',
+  };
+  const times = [
+    '2027-01-03T21:59Z',
+    '2027-01-03T22:00Z',
+    '2027-01-04T06:00Z',
+    '2027-07-04T22:30Z',
+    '2027-01-08T23:00Z',
+  ];
+  assert.equal(
+    times.map((time) => has(office, time)),
+    [false, true, false, false, false],
+  );
+  const last = { days_of_month: ['-2:-1'], months: ['february:3'], years: ['2028:2029'] };
+  const days = ['2028-02-27', '2028-02-28', '2029-02-27', '2029-03-31', '2029-04-30', '2030-02-28'];
+  assert.equal(
+    days.map((day) => has(last, day)),
+    [false, true, true, true, false, false],
+  );
+});
+
+const ALERT: NotifiedAlert = {
+  ...ABOUT_CLUSTER,
+  id: 'Full/a/1',
+  rule: 'Full',
+  severity: 'critical',
+  value: 1,
+  text: 'The disk <b> is full',
+  why: '',
+  firedMs: Date.parse('2027-07-01T10:00:00.120Z'),
+  endedMs: null,
+  labels: { alertname: 'Full', owner: 'x+y@example.com' },
+  annotations: { summary: 'a < b' },
+};
+
+function messageOf(field: string, config: object, templates = ''): Payload {
+  writeFileSync(join(directory, 'own.tmpl'), templates);
+  const file = read(
+    JSON.stringify({
+      templates: ['own.tmpl'],
+      route: { receiver: 'ops' },
+      receivers: [{ name: 'ops', [field]: [config] }],
+    }),
+  );
+  const routed = createRouted(parseRouteTree(file.routes.get('alertmanager')), () => ({}));
+  const receiver = { ...parseReceiver(file.alertmanager?.integrations[0]?.body), routed };
+  return payloadOf(receiver, [ALERT], ALERT.firedMs + 90_000);
+}
+
+function slackText(text: string, templates = ''): string {
+  const { body } = messageOf('slack_configs', { api_url: 'http://a/', text }, templates);
+  return (JSON.parse(body) as { attachments: { text: string }[] }).attachments[0]?.text ?? '';
+}
+
+test('templates have the functions of newer versions of Alertmanager', () => {
+  const cases = {
+    '{{ .StartsAt | tz "Europe/Berlin" | date "2.1.06 15:04 MST Z07:00" }}': '1.7.27 12:00 CEST +02:00',
+    '{{ since .StartsAt }} {{ since .StartsAt | humanizeDuration }}': '1m30s 1m 30s',
+    '{{ dict "a" (append (list 1) .Annotations) | toJson }}': '{"a":[1,{"summary":"a < b"}]}',
+    '{{ " ü? " | trimSpace | base64encode }} {{ "w7w_" | base64decode }} {{ "a+%26" | urlUnescape }}': 'w7w_ ü? a &',
+    '{{ .Labels.Names.Join "+" }}{{ block "b" .Status }} {{ $ }}{{ end }}': 'alertname+owner firing',
+  };
+  for (const [source, text] of Object.entries(cases))
+    assert.is(slackText(`{{ range .Alerts }}${source}{{ end }}`), text);
+});
+
+test("a template that fails gives vedette's own text, and the reason", () => {
+  const endless = '{{ define "a" }}{{ template "a" . }}{{ end }}';
+  assert.match(slackText('{{ index .Alerts 5 }}'), /The disk &lt;b&gt; is full.*text has failed: index out of range/s);
+  assert.match(slackText('{{ template "a" . }}', endless), /is full.*too deeply/s);
+  const nesting = '{{ $l := list }}{{ range 9999 }}{{ $l = list $l }}{{ end }}{{ $l }}';
+  assert.match(slackText(nesting), /is full.*nested too deeply/s);
+});
+
+test('a mail has the recipients, subject and HTML of its templates, with values escaped', () => {
+  const config = {
+    smarthost: 'a:25',
+    from: 'a@b',
+    to: '{{ .CommonLabels.owner }}',
+    headers: { subject: 'Oh: {{ .Status }}', 'Reply-To': 'c@d' },
+  };
+  const html = '{{ define "email.default.html" }}<p>{{ .CommonAnnotations.summary }}{{ "<br>" | safeHtml }}{{ end }}';
+  const { url, subject, body, mail } = messageOf('email_configs', config, html);
+  assert.equal([new URL(url).searchParams.get('to'), subject], ['x+y@example.com', 'Oh: firing']);
+  assert.equal(mail, { html: '<p>a &lt; b<br>', headers: { 'Reply-To': 'c@d' }, requiresTls: true });
+  assert.match(body, 'The disk <b> is full');
+});
+
+test('without templates, each service gets the usual title and the text of vedette', () => {
+  for (const field of ['discord_configs', 'msteams_configs', 'msteamsv2_configs', 'mattermost_configs'])
+    assert.match(
+      messageOf(field, { webhook_url: 'http://a/' }).body,
+      /\[FIRING:1\] {2}\(Full x\+y@example.com\).*The disk/,
+    );
+  const { url, body } = messageOf('pagerduty_configs', { service_key: 'k' });
+  assert.match(`${url} ${body}`, /create_event.json {"service_key":"k".*"event_type":"trigger".*summary: a < b/);
+});
+
+test.run();
