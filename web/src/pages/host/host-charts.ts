@@ -117,6 +117,7 @@ export const CHARTED: readonly string[] = [
   ...[1, 5, 15].map((minutes) => `system.cpu.load_average.${minutes}m`),
   ...['system.memory.usage', 'system.memory.limit', 'system.memory.utilization', 'system.paging.usage'],
   ...['system.uptime', 'hw.temperature', 'container.cpu.usage', 'container.memory.usage', ...TRAFFIC],
+  ...['info', 'restarts', 'exit_code', 'problem'].map((part) => `container.${part}`),
 ];
 
 export const hostCharts: readonly HostChart[] = [
