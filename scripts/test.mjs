@@ -46,6 +46,7 @@ const NEEDS = {
   debootstrap: { programs: ['debootstrap'], debian: 'debootstrap', variable: 'VEDETTE_DEBOOTSTRAP' },
   'systemd-nspawn': { programs: ['systemd-nspawn'], debian: 'systemd-container', variable: 'VEDETTE_SYSTEMD_NSPAWN' },
   dockerd: { programs: ['dockerd'], debian: 'docker.io', variable: 'VEDETTE_DOCKERD' },
+  podman: { programs: ['podman'], debian: 'podman', variable: 'VEDETTE_PODMAN' },
   busybox: { programs: ['busybox'], debian: 'busybox-static', variable: 'VEDETTE_BUSYBOX' },
   zsh: { programs: ['zsh'], debian: 'zsh', variable: 'VEDETTE_ZSH' },
   fish: { programs: ['fish'], debian: 'fish', variable: 'VEDETTE_FISH' },

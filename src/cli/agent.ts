@@ -21,7 +21,6 @@ import { limits } from '../core/limits.ts';
 import { splitSelectors } from '../core/names.ts';
 import { parseDuration } from '../core/units.ts';
 import { hasUnescapedLogin } from '../core/url-login.ts';
-import { repeat } from '../streams/repeat.ts';
 import { containersFlag, startContainers } from './common/containers.ts';
 import type { Command, Flag, Values } from './common/flags.ts';
 import { httpOptionsOf, scrapeHttpFlags } from './common/http-flags.ts';
@@ -32,6 +31,7 @@ import { serviceFlags, servicesOf } from './common/services.ts';
 import { reporterFlags, runReporter } from './common/reporter.ts';
 import { fail, reloadOnHangUp } from './common/process.ts';
 import { protectData } from './common/protect-data.ts';
+import { keepHeapSmall } from './common/small-heap.ts';
 import { SUMMARIES } from './summaries.ts';
 
 export const scrapeFlag: Flag = {
@@ -89,12 +89,6 @@ export const agentCommand: Command = {
 };
 
 const TEXTFILE_JOB = 'textfile';
-const COLLECT_EVERY_MS = 2 * 60_000;
-
-/** An agent makes so little garbage that V8 would collect it only every half hour. `gc` exists if bin/vedette started this process. */
-function collectGarbage(): void {
-  globalThis.gc?.({ type: 'major', execution: 'sync', flavor: 'last-resort' });
-}
 
 async function runAgent(values: Values): Promise<number> {
   const hostId = parseHostName(values.text('host-id'), 'host-id');
@@ -131,7 +125,7 @@ async function runAgent(values: Values): Promise<number> {
     makeDataDirectory(disk, directory);
     const { clock, warn } = ports;
     // With many targets, the heap is large and V8 collects it by itself. A forced collection would pause the agent for seconds.
-    if (watchConfig === null) repeat(clock, COLLECT_EVERY_MS, collectGarbage);
+    if (watchConfig === null) keepHeapSmall(clock);
     const waitingDisk = () => createWaitingDisk({ disk, clock, warn, failed: fail, waitsFor: isSystemError });
     const queueIn = (path: string, warnOf = warn, on = waitingDisk()) =>
       openQueue({ disk: on, directory: path, clock, crc32c, warn: warnOf, limits: limits.agent });

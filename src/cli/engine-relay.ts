@@ -4,9 +4,11 @@ import { ENGINE_SOCKETS, relaySocket } from '../actors/transports/containers/fin
 import { serveRelay } from '../actors/transports/containers/relay.ts';
 import { RUNTIMES } from '../core/containers/container.ts';
 import { invalidArgument } from '../core/errors.ts';
+import { createRealClock } from '../streams/real-clock.ts';
 import type { Command } from './common/flags.ts';
 import { say } from './common/log.ts';
 import { stopSignal } from './common/process.ts';
+import { keepHeapSmall } from './common/small-heap.ts';
 import { SUMMARIES } from './summaries.ts';
 
 export const engineRelayCommand: Command = {
@@ -19,6 +21,7 @@ export const engineRelayCommand: Command = {
     if (runtime === undefined) throw invalidArgument('words', `say which engine: ${RUNTIMES.join(' or ')}`);
     const engine = askEngine(ENGINE_SOCKETS[runtime], '');
     const server = await serveRelay(engine, relaySocket(runtime), values.switch('journal'));
+    keepHeapSmall(createRealClock());
     say(`the relay of ${runtime} is ready at ${relaySocket(runtime)}`);
     await stopSignal();
     server.close();

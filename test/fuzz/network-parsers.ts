@@ -8,6 +8,9 @@ import { serveSession } from '../../src/actors/transports/quic/webtransport-sess
 import { tokenIn } from '../../src/actors/access/token-header.ts';
 import { findToken, hashOf, parseToken } from '../../src/actors/access/tokens.ts';
 import { parseAggregate, parseTopK } from '../../src/actors/queries/aggregate-messages.ts';
+import { parseEvent, parseList } from '../../src/core/containers/docker-api.ts';
+import { lastLinesOf } from '../../src/core/containers/last-lines.ts';
+import { describeContainer } from '../support/memory-engine.ts';
 import { checkConfig } from '../../src/actors/control/cluster-config.ts';
 import { idOf, parseBrowserMessage } from '../../src/actors/dashboard/browser-messages.ts';
 import { checkBody } from '../../src/actors/api/check-body.ts';
@@ -255,6 +258,8 @@ function readRemoteRead(bytes: Uint8Array): void {
     throw error instanceof MalformedMessage ? invalidArgument('body', error.message) : error;
   }
 }
+const inspected = describeContainer('a'.repeat(64), 'web', NOW);
+const containerLog = Buffer.from('\x01\0\0\0\0\0\0\x1b2023-11-14T22:13:20Z panic\n');
 
 export const networkParsers: readonly Parser[] = [
   ofMessages(
@@ -549,6 +554,18 @@ export const networkParsers: readonly Parser[] = [
     ],
     decodeHeaders,
   ),
+  ofValues(
+    'lists of containers',
+    [[{ Id: inspected.Id, State: 'exited', Status: 'Exited (3) 1 second ago' }]],
+    parseList,
+  ),
+  ofValues('containers', [inspected], (json) => lastLinesOf(json, containerLog)),
+  ofValues(
+    'events of containers',
+    [{ Action: 'die', Actor: { ID: inspected.Id, Attributes: { exitCode: '3' } } }],
+    parseEvent,
+  ),
+  ofBytes('logs of containers', [containerLog], (log) => lastLinesOf(inspected, log)),
   ofBytes('Huffman codes', [Buffer.from('f1e3c2e5f23a6ba0ab90f4ff', 'hex')], decodeHuffman),
   ofBytes(
     'frames of HTTP/3',

@@ -80,6 +80,16 @@ test('the sandbox of an agent does not hide the processes of other users', () =>
   assert.not.match(unit, /ProtectProc|ProcSubset|PrivatePIDs|PrivateUsers/);
 });
 
+test('an agent comes with relays that have no network, and pass on lines only with --journal', () => {
+  const relayOf = (...flags: [string, string][]) =>
+    textOf(planInstall('agent', new Map(flags), archive), '/etc/systemd/system/vedette-podman.service');
+  assert.match(relayOf(), '\nExecStart=/opt/vedette/bin/vedette engine-relay podman\n');
+  assert.match(relayOf(), /\nPrivateNetwork=yes\n.*\nCapabilityBoundingSet=\n/s);
+  assert.match(relayOf(['journal', 'true']), 'engine-relay podman --journal\n');
+  assert.is(relayOf(['containers', 'off']), '');
+  assert.is(planInstall('broker', new Map(), archive).files.length, 2);
+});
+
 test('the unit may write to a data directory elsewhere, and may use a port below 1024', () => {
   const data = planInstall('broker', new Map([['data', '/srv/my disk']]), archive);
   assert.match(textOf(data, '/etc/systemd/system/vedette-broker.service'), 'ReadWritePaths="/srv/my disk"\n');

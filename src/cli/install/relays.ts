@@ -31,7 +31,10 @@ PathExists=${ENGINE_SOCKETS[runtime]}
 WantedBy=multi-user.target
 `;
 
-/** It has the agent's group, so that only the agent can reach its socket. That group may also read the agent's token, which is hidden. */
+/**
+ * It has the agent's group, so that only the agent can reach its socket. That group may also read the agent's token, which is hidden.
+ * With RuntimeDirectoryPreserve, systemd would move the socket of a dynamic user to where only root can reach it.
+ */
 function serviceText(runtime: Runtime, command: readonly string[], configDirectory: string): string {
   const group = groupOf(runtime);
   return `[Unit]
@@ -47,7 +50,6 @@ RestartSec=3
 
 RuntimeDirectory=vedette-${runtime}
 RuntimeDirectoryMode=0750
-RuntimeDirectoryPreserve=restart
 UMask=0007
 InaccessiblePaths=-${configDirectory} -${STATE_DIRECTORY}
 PrivateNetwork=yes

@@ -16,6 +16,8 @@ export interface History {
   excused: string;
   /** The run during which the engine went away. It may have stopped the container unheard. */
   interrupted: string;
+  /** The run during which the engine crashed. It stops such a container when it returns, but nobody has asked for that. */
+  lost: string;
   /** The last ones, oldest first. */
   crashes: readonly { readonly atMs: Millis; readonly runMs: Millis; readonly reason: string }[];
   /** The reason with which its restart loop began; null outside of one. */
@@ -47,6 +49,7 @@ export const newHistory = (): History => ({
   exitCode: null,
   excused: '',
   interrupted: '',
+  lost: '',
   crashes: [],
   loop: null,
   isUnhealthy: false,
@@ -99,6 +102,7 @@ export function failureOf(container: Container, history: History): string | null
   const { state, exitCode, startedMs, finishedMs, isAutoRemoved } = container;
   if (history.excused === runOf(container) || isJob(container, history)) return null;
   if (container.cannotStart) return 'it cannot start';
+  if (state === 'exited' && history.lost === runOf(container)) return 'its engine has crashed';
   if (state !== 'exited' || exitCode === 0 || wasStopped(container, history)) return null;
   return isAutoRemoved && finishedMs - startedMs < youngMs ? null : reasonOf(container, history, exitCode);
 }
@@ -116,10 +120,11 @@ export function noteChange(before: Container, after: Container, history: History
   if (after.state === 'running') {
     history.excused = '';
     history.interrupted = '';
+    history.lost = '';
   }
   const count = after.restarts - before.restarts;
   if (count <= 0) return;
-  const isBetweenRuns = after.finishedMs >= after.startedMs;
+  const isBetweenRuns = after.state === 'restarting' || after.state === 'exited';
   const runMs = isBetweenRuns ? after.finishedMs - after.startedMs : (after.finishedMs - before.startedMs) / count;
   const exitCode = isBetweenRuns ? after.exitCode : history.exitCode;
   if (exitCode !== 0 || runMs < plannedRunMs)

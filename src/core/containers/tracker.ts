@@ -29,8 +29,8 @@ export interface Tracker {
   /** Up to this time, all events were heard; 0 before the first list of this boot. */
   heardMs(): Millis;
   hear(event: ContainerEvent): void;
-  /** Call this when the engine has ended the events. */
-  interrupted(): void;
+  /** Marks the containers that run: `interrupted` when the engine has ended the events, and `lost` when it has crashed. */
+  interrupt(how: 'interrupted' | 'lost'): void;
   /** @param list newest first. @param isAfterGap true if events may have been lost. */
   listed(list: readonly Listed[], isAfterGap: boolean, nowMs: Millis): void;
   /** Takes the next container that must be inspected. */
@@ -166,9 +166,9 @@ export function createTracker(text: string, boot: string): Tracker {
       const one = follow(event.id);
       if (one !== undefined) hear(one.history, event);
     },
-    interrupted() {
+    interrupt(how) {
       for (const { container, history } of followed.values())
-        if (container !== null && !hasEnded(container)) history.interrupted = runOf(container);
+        if (container !== null && !hasEnded(container)) history[how] = runOf(container);
     },
     listed(list, isAfterGap, nowMs) {
       firstMs ||= nowMs;

@@ -5,8 +5,8 @@ import type { Line } from '../../../core/log-lines/lines.ts';
 
 /** Each question rejects if the engine does not answer it. */
 export interface Engine {
-  /** Resolves to false if the engine has been stopped on purpose, or is on its way down or up. Ask nothing else then. */
-  isRunning(signal: AbortSignal): Promise<boolean>;
+  /** `stopped` also stands for an engine on its way down or up. Ask nothing else unless it is `running`. */
+  status(signal: AbortSignal): Promise<'running' | 'stopped' | 'crashed'>;
   /** All containers, newest first. */
   list(signal: AbortSignal): Promise<readonly Listed[]>;
   /** Resolves to null if the container does not exist. */

@@ -59,6 +59,7 @@ export function followEngine({ engine, tracker, clock, asked }: FollowPorts): Fo
 
   function openEvents(): void {
     const own = new AbortController();
+    const openedAt = clock.monotonic();
     const sinceMs = Math.min(clock.now(), Math.max(tracker.heardMs() || clock.now(), clock.now() - REPLAY_MAX_MS));
     const hear: Parameters<Engine['follow']>[1] = (event) => {
       tracker.hear(event);
@@ -66,7 +67,9 @@ export function followEngine({ engine, tracker, clock, asked }: FollowPorts): Fo
     };
     const ended = () => {
       events = null;
-      if (!stopping.signal.aborted) tracker.interrupted();
+      if (!stopping.signal.aborted) tracker.interrupt('interrupted');
+      // systemd restarts a crashed engine before the next round. Events that cannot be opened must not cause more rounds.
+      if (clock.monotonic() - openedAt > askEveryMs) gather();
     };
     events = own;
     isAfterGap = true;
@@ -89,7 +92,12 @@ export function followEngine({ engine, tracker, clock, asked }: FollowPorts): Fo
   }
 
   async function askAll(): Promise<EngineStatus> {
-    if (!(await ask(engine.isRunning))) return 'stopped';
+    const status = await ask(engine.status);
+    if (status === 'stopped') return status;
+    if (status === 'crashed') {
+      tracker.interrupt('lost');
+      throw unavailable('it has crashed');
+    }
     if (events === null) openEvents();
     if (isAfterGap || clock.monotonic() >= listAt) {
       const nowMs = clock.now();

@@ -23,22 +23,36 @@ const isOnDemand = (root: string): boolean =>
 export function askEngine(socket: string, root: string): Engine {
   // Docker removes this file when it ends in good order.
   const pidFile = `${socket.replace(/\.sock$/, '')}.pid`;
+  const lives = (pid: string) => pid !== '' && existsSync(`${root}/proc/${pid}`);
+  const runOf = (id: string, pid: string, beganMs: number) => ({
+    id,
+    pid,
+    beganMs,
+    // The option hidepid hides it.
+    isVisible: lives(pid),
+    hasAnswered: false,
+    hungUpAt: Number.NEGATIVE_INFINITY,
+  });
   /** The present run of the engine. */
-  let run = { id: '', pid: '', beganMs: 0, hasAnswered: false, hungUpAt: Number.NEGATIVE_INFINITY };
+  let run = runOf('', '', 0);
   let isPodman = false;
   const { get, follow } = socketHttp(socket, () => {
     run.hungUpAt = performance.now();
   });
 
-  function isStopped(): boolean {
+  /** Null if only the engine itself can tell. */
+  function statusByFiles(): 'stopped' | 'crashed' | null {
     const file = statSync(socket, { throwIfNoEntry: false });
-    if (file === undefined) return true;
+    if (file === undefined) return 'stopped';
     const pid = existsSync(pidFile) ? readWord(pidFile) : '';
-    if (pid === '' && (run.pid !== '' || (socket === root + ENGINE_SOCKETS.docker && isOnDemand(root)))) return true;
+    if (pid === '' && (run.pid !== '' || (socket === root + ENGINE_SOCKETS.docker && isOnDemand(root))))
+      return 'stopped';
     const id = `${pid} ${file.ctimeMs}`;
-    const beganMs = () => Math.max(file.ctimeMs, statSync(pidFile, { throwIfNoEntry: false })?.ctimeMs ?? 0);
-    if (id !== run.id) run = { id, pid, beganMs: beganMs(), hasAnswered: false, hungUpAt: Number.NEGATIVE_INFINITY };
-    return pid !== '' && performance.now() - run.hungUpAt < changeMs && existsSync(`${root}/proc/${pid}`);
+    if (id !== run.id)
+      run = runOf(id, pid, Math.max(file.ctimeMs, statSync(pidFile, { throwIfNoEntry: false })?.ctimeMs ?? 0));
+    if (!run.isVisible) return null;
+    if (!lives(pid)) return existsSync(pidFile) ? 'crashed' : 'stopped';
+    return performance.now() - run.hungUpAt < changeMs ? 'stopped' : null;
   }
 
   const isStarting = () => !run.hasAnswered && Math.abs(Date.now() - run.beganMs) < changeMs;
@@ -56,17 +70,17 @@ export function askEngine(socket: string, root: string): Engine {
   }
 
   return {
-    async isRunning(signal) {
-      if (isStopped()) return false;
+    async status(signal) {
+      const known = statusByFiles();
+      if (known !== null) return known;
       try {
         // An engine that is starting takes connections long before it answers. The caller's timeout would be a failure.
         await ping(isStarting() ? AbortSignal.timeout(answerMs / 2) : signal);
-        return true;
+        return 'running';
       } catch (error) {
-        if (isStopped() || isStarting()) return false;
-        // systemd leaves the socket behind, and Podman's containers do not need its service.
-        if (isPodman && (error as NodeJS.ErrnoException).code === 'ECONNREFUSED') return false;
-        throw error;
+        // systemd leaves Podman's socket behind, and its containers do not need its service.
+        const isLeft = isPodman && (error as NodeJS.ErrnoException).code === 'ECONNREFUSED';
+        return statusByFiles() ?? (isLeft || isStarting() ? 'stopped' : Promise.reject(error));
       }
     },
     list: async (signal) => parseList(jsonOf(await get('/containers/json?all=1', signal))),

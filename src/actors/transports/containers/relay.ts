@@ -15,7 +15,7 @@ import type { Engine } from '../../agent/containers/engine.ts';
 import { http } from '../node-http.ts';
 import { jsonOf, socketHttp } from './socket-http.ts';
 
-const QUESTION = /^\/(?:running|list|(?:inspect|lines)\/[0-9a-f]{64}|events\/\d{1,15})$/;
+const QUESTION = /^\/(?:status|list|(?:inspect|lines)\/[0-9a-f]{64}|events\/\d{1,15})$/;
 const CONNECTIONS_MAX = 16;
 /** An agent that does not read its events is cut off. */
 const UNSENT_BYTES_MAX = limits.containers.eventBytesMax;
@@ -36,7 +36,7 @@ export async function serveRelay(engine: Engine, socket: string, hasLines: boole
 
   async function answer(path: string, response: ServerResponse, signal: AbortSignal): Promise<unknown> {
     const [, question, word = ''] = path.split('/');
-    if (question === 'running') return engine.isRunning(signal);
+    if (question === 'status') return engine.status(signal);
     if (question === 'events') return engine.follow(Number(word), (event) => passOn(event, response), signal);
     if (question === 'list') {
       const list = await engine.list(signal);
@@ -77,7 +77,7 @@ export function askRelay(socket: string): Engine {
 
   return {
     // systemd removes the socket when somebody stops the relay.
-    isRunning: async (signal) => existsSync(socket) && ask<boolean>('/running', signal),
+    status: async (signal) => (existsSync(socket) ? ask('/status', signal) : 'stopped'),
     list: (signal) => ask<Listed[]>('/list', signal),
     inspect: (id, signal) => ask<Container | null>(`/inspect/${id}`, signal),
     lastLines: (id, signal) => ask<Line[]>(`/lines/${id}`, signal),

@@ -45,7 +45,10 @@ export function socketHttp(socketPath: string, hungUp: () => void = () => {}): S
       call.on('socket', (socket) => {
         if (agent === shared && !socket.listeners('end').includes(hungUp)) socket.on('end', hungUp);
       });
-      call.on('error', reject);
+      call.on('error', (error: NodeJS.ErrnoException) => {
+        if (call.reusedSocket && (error.code === 'EPIPE' || error.code === 'ECONNRESET')) hungUp();
+        reject(error);
+      });
     });
 
   return {

@@ -1,0 +1,40 @@
+// A real Podman with its service, in the namespaces of a Docker machine, which ends it. Its containers have that machine's network.
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { until } from '../../scenarios/engine/live/until.ts';
+import { quoted } from './commands.ts';
+import { type DockerMachine, IMAGE } from './docker.ts';
+
+const PODMAN = process.env['VEDETTE_PODMAN'] ?? 'podman';
+
+/** Podman keeps a cache in /var/lib, wherever its storage is. Only these namespaces see the mount. */
+const SET_UP = `
+set -e
+mount -t tmpfs lib /var/lib
+cat >podman.conf <<END
+[containers]
+netns = "host"
+log_driver = "k8s-file"
+default_ulimits = []
+default_sysctls = []
+[engine]
+cgroup_manager = "cgroupfs"
+events_logger = "file"
+runtime = "runc"
+lock_type = "file"
+[network]
+network_config_dir = "$PWD/networks"
+END
+printf '[storage]\\ndriver = "vfs"\\ngraphroot = "%s"\\nrunroot = "/run/containers"\\n' "$PWD/podman" >storage.conf`;
+
+export async function startPodman(machine: DockerMachine) {
+  const { directory } = machine;
+  const pathOf = (file: string) => quoted(join(directory, file));
+  const podman = `env -u DOCKER_CONFIG CONTAINERS_CONF=${pathOf('podman.conf')} CONTAINERS_STORAGE_CONF=${pathOf('storage.conf')} ${quoted(PODMAN)}`;
+  const socket = join(directory, 'podman.sock');
+  await machine.run(SET_UP);
+  await machine.run(`tar -C /run/image -c . | ${podman} import --quiet --change 'ENV PATH=/bin' - ${IMAGE}`);
+  machine.start(`${podman} system service --time=0 unix://${quoted(socket)} >podman.log 2>&1`);
+  await until('Podman listens', () => existsSync(socket), 60_000);
+  return { socket, podman: (...args: string[]) => machine.run(`${podman} ${args.map(quoted).join(' ')}`) };
+}

@@ -1,0 +1,407 @@
+// What the agent says about the containers of an engine in memory. test/machines/containers.test.ts has real engines.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { type ContainerWatcher, watchEngines } from '../../src/actors/agent/containers/containers.ts';
+import '../../src/actors/agent/containers/watch-engine.ts';
+import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createMemoryEngine, SECRET } from '../support/memory-engine.ts';
+import { until } from '../support/until.ts';
+
+const test = suite('containers');
+const COMPOSE = { 'com.docker.compose.project': 'shop', 'com.docker.compose.service': 'web' };
+
+function createHost() {
+  const clock = createVirtualClock({ startMs: 1_700_000_000_000 });
+  const docker = createMemoryEngine(clock);
+  const state = { saved: '', boot: 'first', hasEngine: true, warnings: [] as string[] };
+  /** Every problem and every name that any sample has had. */
+  const told = new Set<string>();
+  const named = new Set<string>();
+  let watcher: ContainerWatcher | null = null;
+
+  function series(wanted: string, value?: number): string[] {
+    const found: string[] = [];
+    watcher?.addTo(
+      {
+        add(metric, labels, own) {
+          const text = [...Object.values(labels), ...(value === undefined ? [own] : [])].join(' ');
+          if (metric === `container.${wanted}` && own === (value ?? own)) found.push(text);
+        },
+      },
+      0,
+    );
+    return found.sort();
+  }
+  const problems = () => series('problem', 1);
+
+  async function pass(seconds: number): Promise<void> {
+    for (let second = 0; second < seconds; second++) {
+      clock.advance(1_000);
+      await new Promise(setImmediate);
+      for (const problem of problems()) told.add(problem);
+      for (const name of series('restarts')) named.add(name);
+    }
+  }
+
+  async function startAgent(): Promise<void> {
+    watcher = watchEngines({
+      clock,
+      boot: state.boot,
+      warn: (message) => void state.warnings.push(message),
+      findEngine: async (runtime) => (runtime === 'docker' && state.hasEngine ? docker.engine : null),
+      fileOf: () => ({ load: () => state.saved, save: (_, text) => void (state.saved = text) }),
+    });
+    await watcher.listContainers();
+  }
+
+  function stopAgent(): void {
+    watcher?.stop();
+    watcher = null;
+  }
+
+  const failing = () => watcher?.failingThings() ?? [];
+  return {
+    ...docker,
+    state,
+    series,
+    problems,
+    pass,
+    startAgent,
+    stopAgent,
+    failing,
+    named,
+    told: () => [...told].sort(),
+  };
+}
+
+async function watchedHost() {
+  const host = createHost();
+  await host.startAgent();
+  return host;
+}
+
+test('a crash is told with its cause and its last lines, until the container runs or is removed', async () => {
+  const { run, create, pass, problems, series, failing, state } = await watchedHost();
+  const web = run('web', { labels: COMPOSE });
+  const killed = run('killed');
+  const hungry = run('hungry');
+  const reloaded = run('reloaded');
+  await pass(15);
+  assert.equal(series('info', 1).at(-1), 'shop:1 web shop running');
+  web.exit(3);
+  killed.exit(137);
+  hungry.set({ OOMKilled: true });
+  hungry.exit(137);
+  reloaded.emit('kill', { signal: '1' });
+  reloaded.exit(1);
+  create('typo').set({ Error: 'no such file', ExitCode: 127 });
+  await pass(2);
+  assert.equal(problems(), [
+    'hungry failed out of memory',
+    'killed failed killed (exit code 137)',
+    'reloaded failed exit code 1',
+    'typo failed it cannot start',
+    'web failed shop exit code 3',
+  ]);
+  assert.ok(series('exit_code').includes('web 3'));
+  const [thing] = failing();
+  assert.is(thing?.name, 'container/web');
+  assert.is((await thing?.readLines(new AbortController().signal))?.[0]?.text, 'last words of /web');
+  assert.not.match(state.saved, SECRET);
+  web.start();
+  killed.remove();
+  await pass(2);
+  assert.equal(series('problem', 0), ['killed failed killed (exit code 137)', 'web failed shop exit code 3']);
+  await pass(310);
+  assert.equal(series('problem', 0), []);
+});
+
+test('a stopped container that cannot start again is told, although the engine has no event for that', async () => {
+  const { run, pass, told } = await watchedHost();
+  const web = run('web');
+  await pass(15);
+  web.stop();
+  await pass(15);
+  web.set({ Error: 'port is already allocated', ExitCode: 128 });
+  await pass(35);
+  assert.equal(told(), ['web failed it cannot start']);
+});
+
+test('stops, restarts, replacements and jobs are quiet, and a stopped container stays listed', async () => {
+  const { run, pass, told, series } = await watchedHost();
+  const stopped = [137, 143, 1].map((code) => ({ code, container: run(`stopped-${code}`, { restart: 'always' }) }));
+  const restarted = run('restarted');
+  const old = run('web', { labels: COMPOSE });
+  const jobs = [
+    run('waited-for', { attached: true }),
+    run('waited-for-rm', { attached: true, rm: true }),
+    run('web-run-1', { labels: { ...COMPOSE, 'com.docker.compose.oneoff': 'True' } }),
+    run('k8s_app', { labels: { 'io.kubernetes.pod.name': 'app' } }),
+  ];
+  const done = run('done');
+  const brief = run('brief', { rm: true });
+  await pass(3);
+  brief.exit(1);
+  await pass(15);
+  for (const { container, code } of stopped) container.stop(code);
+  for (const job of jobs) job.exit(1);
+  done.exit(0);
+  old.stop(2);
+  old.remove();
+  run('web', { labels: COMPOSE });
+  for (let round = 0; round < 5; round++) {
+    restarted.stop(1);
+    await pass(3);
+    restarted.start();
+    await pass(10);
+  }
+  assert.equal(told(), []);
+  assert.ok(series('info', 1).includes('shop:1 stopped-137 exited'));
+});
+
+test('the crash of a container with --rm is told until another one has its name, or for an hour', async () => {
+  const { run, pass, problems } = await watchedHost();
+  const both = ['api', 'web'].map((name) => run(name, { rm: true }));
+  await pass(15);
+  for (const one of both) one.exit(4);
+  await pass(60);
+  assert.equal(problems(), ['api failed exit code 4', 'web failed exit code 4']);
+  run('web', { rm: true });
+  await pass(2);
+  assert.equal(problems(), ['api failed exit code 4']);
+  await pass(3_600);
+  assert.equal(problems(), []);
+});
+
+for (const [code, runSeconds] of [
+  [1, 1],
+  [0, 5],
+  [2, 120],
+] as const)
+  test(`a loop of ${runSeconds} s with the exit code ${code} is one problem without a gap, until it runs on`, async () => {
+    const { run, pass, problems, told } = await watchedHost();
+    const web = run('web', { restart: 'always' });
+    let wasTold = false;
+    for (let round = 0; round < 12; round++) {
+      await pass(runSeconds);
+      assert.ok(!wasTold || problems().length === 1);
+      web.exit(code);
+      await pass(runSeconds > 10 ? 0 : Math.min(60, Math.floor(0.1 * 2 ** round)));
+      web.start();
+      wasTold = problems().length > 0;
+    }
+    assert.equal(told(), [`web restarting exit code ${code}`]);
+    await pass(Math.max(30, 2 * runSeconds) + 10);
+    assert.equal(problems(), []);
+  });
+
+test('a loop stays one problem when the engine gives up, and ends with a stop', async () => {
+  const { run, pass, problems, told } = await watchedHost();
+  const both = ['given-up', 'stopped'].map((name) => run(name, { restart: 'always' }));
+  for (let round = 0; round < 5; round++) {
+    await pass(8);
+    for (const one of both) one.exit(1);
+    for (const one of both) one.start();
+  }
+  await pass(8);
+  both[0]?.exit(1, false);
+  both[1]?.stop();
+  await pass(900);
+  assert.equal(told(), ['given-up restarting exit code 1', 'stopped restarting exit code 1']);
+  assert.equal(problems(), ['given-up restarting exit code 1']);
+});
+
+test('a few crashes at a deploy, and a worker that ends with 0 each minute, are no loop', async () => {
+  const { run, pass, told } = await watchedHost();
+  const web = run('web', { restart: 'always' });
+  const worker = run('worker', { restart: 'always' });
+  for (const seconds of [1, 1, 1, 2, 3, 6]) {
+    await pass(seconds);
+    web.exit(1);
+    web.start();
+  }
+  for (let round = 0; round < 6; round++) {
+    await pass(61);
+    worker.exit(0);
+    worker.start();
+  }
+  assert.equal(told(), []);
+});
+
+test('the attempts of Swarm to run a task are one loop', async () => {
+  const { run, pass, problems } = await watchedHost();
+  for (const letter of 'abcd') {
+    const task = run(`web.1.${letter.repeat(25)}`);
+    await pass(4);
+    task.exit(1);
+    await pass(6);
+  }
+  assert.equal(problems(), ['web.1 restarting exit code 1']);
+});
+
+test('a container is unhealthy until a check passes, also across a restart, but not for a pause', async () => {
+  const { run, pass, problems } = await watchedHost();
+  const web = run('web');
+  const db = run('db');
+  web.health('unhealthy');
+  db.set({ Status: 'paused', Health: { Status: 'unhealthy', FailingStreak: 0 } });
+  await pass(2);
+  assert.equal(problems(), ['db paused', 'web unhealthy']);
+  web.stop();
+  web.start().health('starting');
+  db.set({ Status: 'running' });
+  db.emit('unpause');
+  await pass(20);
+  assert.equal(problems(), ['web unhealthy']);
+  web.health('healthy');
+  await pass(2);
+  assert.equal(problems(), []);
+});
+
+test('what had ended before the first watch is shown and not told, also if the engine comes later', async () => {
+  const host = createHost();
+  host.run('old').exit(3);
+  host.run('frozen').set({ Status: 'paused' });
+  host.create('typo').set({ Error: 'no such file' });
+  host.state.hasEngine = false;
+  await host.startAgent();
+  await host.pass(20);
+  assert.equal(host.series('engine.ok'), []);
+  host.state.hasEngine = true;
+  await host.pass(5);
+  await until('the engine is watched', () => host.series('engine.ok').length > 0);
+  host.stopAgent();
+  await host.startAgent();
+  await host.pass(60);
+  assert.equal(host.series('info', 1), ['shop:1 frozen paused', 'shop:1 old exited', 'shop:1 typo created']);
+  assert.equal(host.told(), []);
+});
+
+for (const hasEvents of [true, false])
+  test(`a problem survives a restart of the agent, and a crash meanwhile is told, ${hasEvents ? 'with' : 'without'} events`, async () => {
+    const { run, pass, problems, stopAgent, startAgent, world } = await watchedHost();
+    const before = run('before');
+    const meanwhile = run('meanwhile');
+    const stopped = run('stopped');
+    const killed = run('killed');
+    await pass(15);
+    before.exit(137);
+    await pass(5);
+    stopAgent();
+    await pass(5);
+    meanwhile.exit(1);
+    stopped.stop();
+    killed.exit(137);
+    run('new').exit(2);
+    if (!hasEvents) world.events = [];
+    await pass(600);
+    await startAgent();
+    assert.equal(problems(), [
+      'before failed killed (exit code 137)',
+      ...(hasEvents ? ['killed failed killed (exit code 137)'] : []),
+      'meanwhile failed exit code 1',
+      'new failed exit code 2',
+    ]);
+  });
+
+test('a reboot is quiet, but a container that had failed stays so, and one that cannot start now is told', async () => {
+  const { run, pass, problems, stopAgent, startAgent, world, state } = await watchedHost();
+  const failed = run('failed');
+  const early = run('early');
+  const lost = run('lost');
+  const blocked = run('blocked', { restart: 'always' });
+  await pass(15);
+  failed.exit(3);
+  await pass(120);
+  early.exit(1);
+  await pass(3);
+  stopAgent();
+  await pass(60);
+  lost.exit(255);
+  blocked.set({ Status: 'exited', ExitCode: 128, Error: 'no such device' });
+  world.events = [];
+  state.boot = 'second';
+  await startAgent();
+  await pass(60);
+  assert.equal(problems(), ['blocked failed it cannot start', 'failed failed exit code 3']);
+});
+
+test('a restart of the engine is quiet, also if its last events are lost, but not what it loses in a crash', async () => {
+  const { run, pass, told, world, endEvents, series } = await watchedHost();
+  const stopped = run('stopped');
+  const lost = run('lost');
+  await pass(15);
+  world.status = 'stopped';
+  endEvents();
+  await pass(5);
+  stopped.stop(1);
+  lost.exit(255);
+  world.events = [];
+  await pass(60);
+  assert.equal(series('engine.ok'), ['docker 1']);
+  world.status = 'running';
+  await pass(10);
+  assert.equal(told(), ['lost failed exit code 255']);
+});
+
+test('a container that does not return after a crash of the engine is told, although the engine stops it', async () => {
+  const { run, pass, told, world, endEvents } = await watchedHost();
+  const web = run('web');
+  const db = run('db', { restart: 'always' });
+  await pass(15);
+  world.status = 'crashed';
+  endEvents();
+  await pass(2);
+  web.stop(0);
+  db.stop();
+  db.start();
+  world.status = 'running';
+  await pass(10);
+  assert.equal(told(), ['web failed its engine has crashed']);
+});
+
+test('an engine that hangs is told, and the problems of its containers stay', async () => {
+  const { run, pass, problems, world, series, state } = await watchedHost();
+  run('web').exit(3);
+  await pass(2);
+  world.status = 'hanging';
+  await pass(600);
+  assert.equal(series('engine.ok'), ['docker 0']);
+  assert.equal(problems(), ['web failed exit code 3']);
+  assert.equal(series('info'), []);
+  world.status = 'running';
+  await pass(15);
+  assert.equal(series('engine.ok'), ['docker 1']);
+  assert.equal(state.warnings, [
+    'watching the containers of docker: no answer within 4 s',
+    'watching the containers of docker works again',
+  ]);
+});
+
+test('thousands of short-lived containers get few series and take little room, and a crash among them is told', async () => {
+  const { run, pass, told, named, state, world } = await watchedHost();
+  const web = run('web');
+  for (let second = 0; second < 200; second++) {
+    for (let job = 0; job < 15; job++) run(`job-${second}-${job}`, { rm: job > 4, attached: true }).exit(job % 2);
+    if (second === 150) web.exit(3);
+    await pass(1);
+  }
+  await pass(60);
+  assert.equal(told(), ['web failed exit code 3']);
+  assert.is(named.size, 100);
+  assert.ok(state.saved.length < 200_000, String(state.saved.length));
+  assert.ok(world.inspections < 3_100, String(world.inspections));
+});
+
+test('a damaged file counts as none', async () => {
+  for (const saved of ['{', 'null', '{"heardMs":1,"followed":[["a",{"container":{}}]]}']) {
+    const host = createHost();
+    host.state.saved = saved;
+    host.run('web');
+    await host.startAgent();
+    await host.pass(15);
+    assert.equal(host.series('info', 1), ['shop:1 web running']);
+  }
+});
+
+test.run();
