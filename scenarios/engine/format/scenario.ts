@@ -81,7 +81,7 @@ const fields = record({
     'receivers',
     alertReceivers,
     presetOf(alertReceivers),
-    'Receivers by name, with match, after and repeat',
+    'Receivers by name, with match, after, repeat, during and rotation',
   ),
   checks: field(
     'checks',

@@ -36,6 +36,7 @@ function describer(dispatch: Dispatch): (alert: AgreedAlert) => AlertJson {
     const rule = dispatch.rules.get(alert.rule);
     const isActive = state !== 'ended';
     const holding = isActive ? dispatch.heldBy(alert) : undefined;
+    const nextOnDuty = state === 'firing' && acknowledged === null && to.length > 0 && dispatch.duty.nextFor(alert);
     return {
       ...{ id: alertId(alert), hostId: hostOrSubject(alert), host, rule: alert.rule, severity, annotations },
       ...{ state, beganMs, sinceMs, firedMs, value, text, labels, to, notified, notifiedOfEnd },
@@ -47,6 +48,7 @@ function describer(dispatch: Dispatch): (alert: AgreedAlert) => AlertJson {
           ? null
           : { text: explanation.text, startMs: explanation.startMs, endMs: explanation.endMs },
       escalations: dispatch.escalationsOf(alert),
+      ...(nextOnDuty && { nextOnDuty }),
       heldBy: holding === undefined ? '' : alertId(holding),
       replacedBy: isActive ? [...new Set(dispatch.standIns.of(alert).map((other) => other.rule))] : [],
       silencedBy: silences.flatMap(([id, silence]) => (isActive && selectionOf(silence)(alert) ? id : [])),

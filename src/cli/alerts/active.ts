@@ -20,8 +20,9 @@ function stateText({ state, acknowledged, heldBy, replacedBy = [] }: Json<'Alert
   return heldBy === '' ? state : 'firing, held: its host is offline';
 }
 
-const notifiedText = ({ notified, refusedBy }: Json<'Alert'>): string =>
-  notified.map((name) => (refusedBy.includes(name) ? `${name} (refused)` : name)).join(', ') || '–';
+const notifiedText = ({ notified, refusedBy, nextOnDuty }: Json<'Alert'>): string =>
+  notified.map((name) => (refusedBy.includes(name) ? `${name} (refused)` : name)).join(', ') ||
+  (nextOnDuty ? `nobody is on duty until ${timeText(nextOnDuty.atMs)}` : '–');
 
 /** Says which rules fail. Their alerts are missing from every list. */
 export async function warnOfFailingRules(ask: AskBrokers): Promise<void> {

@@ -122,6 +122,10 @@ const Alert = z.object({
   escalations: z
     .array(z.object({ receiver: text, atMs: time }))
     .describe('The receivers that will get the alert unless somebody acknowledges it.'),
+  nextOnDuty: z
+    .object({ receivers: texts, atMs: time })
+    .exactOptional()
+    .describe('Present while the alert waits, because nobody is on duty for it and no fallback takes it.'),
   heldBy: text.describe('The id of the alert about its offline host, because of which this one is not sent; or empty.'),
   replacedBy: texts
     .optional()

@@ -29,6 +29,8 @@ function notificationText(alert: Alert, silencedUntil: number): string {
     refusedBy.length > 0 && `refused by ${LIST.format(refusedBy)}`,
     replacedBy.length > 0 && `the receivers of ${LIST.format(replacedBy)} get that alert instead`,
     heldBy !== '' && `held back until ${hostName(host)} is online again`,
+    alert.nextOnDuty &&
+      `nobody is on duty: it goes to ${LIST.format(alert.nextOnDuty.receivers)} at ${whenText(alert.nextOnDuty.atMs)}`,
     ...alert.escalations.map(({ receiver, atMs }) => `goes to ${receiver} at ${whenText(atMs)} unless acknowledged`),
   ];
   return parts.filter(Boolean).join(' · ') || 'nobody was notified';

@@ -9,6 +9,7 @@ import { Active } from './active.tsx';
 import { type AlertsData, createAlertsData } from './alerts-data.ts';
 import { FailingRules } from './failing-rules.tsx';
 import { History } from './history.tsx';
+import { OnCall } from './on-call/on-call.tsx';
 import { Receivers } from './receivers.tsx';
 import { Rules } from './rules.tsx';
 import { endOf, untilText } from './silence-text.ts';
@@ -106,6 +107,9 @@ export function Alerts() {
         </Show>
       </div>
       <Notices data={data} />
+      <Show when={['active', 'receivers'].includes(tab().id)}>
+        <OnCall data={data} isAlways={tab().id === 'receivers'} />
+      </Show>
       <Switch fallback={<Active data={data} search={search} onEdit={setDraft} />}>
         <Match when={tab().id === 'history'}>
           <History search={search} />

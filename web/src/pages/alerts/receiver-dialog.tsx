@@ -13,8 +13,10 @@ import {
   namesIn,
 } from '../../parts/form-dialog.tsx';
 import type { Receiver } from './alerts-data.ts';
+import { createHoursForm, HoursFields } from './on-call/hours-fields.tsx';
+import { createRotationForm, RotationFields } from './on-call/rotation-fields.tsx';
 
-type Kind = Exclude<Receiver['kind'], 'rotation'>;
+type Kind = Receiver['kind'];
 
 /** For each kind: its name, an example of its URL, and what its secret is, if it has one. */
 const KINDS: Readonly<Record<Kind, readonly [name: string, url: string, secret?: string]>> = {
@@ -31,6 +33,7 @@ const KINDS: Readonly<Record<Kind, readonly [name: string, url: string, secret?:
   pagerduty: ['PagerDuty', 'https://events.pagerduty.com/v2/enqueue', 'Integration key'],
   alertmanager: ['Alertmanager', 'http://HOST:9093/api/v2/alerts'],
   heartbeat: ['Heartbeat', 'the URL that a watchdog expects to be called'],
+  rotation: ['Rotation of other receivers', ''],
 };
 
 /** One list: without the braces that an item may have. */
@@ -64,15 +67,9 @@ const Switch = (props: { label: string; isOn: boolean; onChange: (isOn: boolean)
   </label>
 );
 
-/** @param before missing for a new receiver. */
-export function ReceiverDialog(props: {
-  before?: Receiver | undefined;
-  name: string;
-  url: string;
-  onClose: () => void;
-}) {
-  // A copy, because the page keeps reloading the receiver.
-  const before = props.before && { ...props.before };
+function createReceiverForm(before: Receiver | undefined, props: { name: string; url: string }) {
+  const hours = createHoursForm(before?.during);
+  const rotation = createRotationForm(before?.rotation);
   const { severity = [], hosts = [], labels = {}, matchers = [] } = before?.match ?? {};
   const [isFallback, setFallback] = createSignal(before?.fallback === true);
   const [hasLogLines, setLogLines] = createSignal(before?.logLines === true);
@@ -88,7 +85,6 @@ export function ReceiverDialog(props: {
   };
   const [form, setForm] = createStore({ ...first });
   const bound = (name: keyof typeof form) => ({ value: form[name], onInput: (text: string) => setForm(name, text) });
-  const about = () => (form.kind === '' ? undefined : KINDS[form.kind as Kind]);
 
   /** A field that was not touched keeps its value, even if its text would be read differently. */
   const routing = () => ({
@@ -102,22 +98,46 @@ export function ReceiverDialog(props: {
       }),
     },
     ...(isFallback() && { fallback: true }),
-    ...(hasLogLines() && { logLines: true }),
     after: form.after.trim(),
     repeat: form.repeat.trim(),
+    ...hours.body(),
+  });
+
+  const address = () => ({
+    dashboard: form.dashboard,
+    ...(form.url !== '' && { url: form.url.trim() }),
+    ...(form.kind !== '' && { kind: form.kind as Kind }),
+    ...(form.secret !== '' && { secret: form.secret }),
+    ...(form.kind !== 'heartbeat' && hasLogLines() && { logLines: true }),
   });
 
   async function save(): Promise<Json<'SavedReceiver'>> {
     // With the version, the brokers keep the fields that the dialog does not send.
     const body: Json<'NewReceiver'> = {
-      ...{ version: before?.version ?? 0, dashboard: form.dashboard },
-      ...(form.url !== '' && { url: form.url.trim() }),
-      ...(form.kind !== '' && { kind: form.kind as Kind }),
-      ...(form.secret !== '' && { secret: form.secret }),
+      version: before?.version ?? 0,
+      ...(form.kind === 'rotation' ? { rotation: rotation.body() } : address()),
       ...(form.kind !== 'heartbeat' && routing()),
     };
     return request('PUT /api/v1/alerts/receivers/{name}', { params: { name: form.name }, body });
   }
+
+  return { form, setForm, bound, isFallback, setFallback, hasLogLines, setLogLines, hours, rotation, save };
+}
+
+/** @param before missing for a new receiver. */
+export function ReceiverDialog(props: {
+  before?: Receiver | undefined;
+  all: readonly Receiver[];
+  name: string;
+  url: string;
+  onClose: () => void;
+}) {
+  // A copy, because the page keeps reloading the receiver.
+  const before = props.before && { ...props.before };
+  const { form, setForm, bound, isFallback, setFallback, hasLogLines, setLogLines, hours, rotation, save } =
+    createReceiverForm(before, props);
+  const about = () => (form.kind === '' ? undefined : KINDS[form.kind as Kind]);
+  const others = () => props.all.flatMap(({ name, kind }) => (kind === 'heartbeat' || name === form.name ? [] : name));
 
   return (
     <FormDialog title={before?.name ?? 'New receiver'} action="Save receiver" save={save} onClose={props.onClose}>
@@ -127,12 +147,14 @@ export function ReceiverDialog(props: {
         </Show>
         <KindField kind={form.kind} isNew={before === undefined} onChoose={(kind) => setForm('kind', kind)} />
       </div>
-      <Field
-        label="URL"
-        hint={before ? `unchanged: ${before.url}` : (about()?.[1] ?? 'https://… or smtp://…')}
-        required={!before}
-        {...bound('url')}
-      />
+      <Show when={form.kind !== 'rotation'} fallback={<RotationFields form={rotation} names={others()} />}>
+        <Field
+          label="URL"
+          hint={before?.url ? `unchanged: ${before.url}` : (about()?.[1] ?? 'https://… or smtp://…')}
+          required={!before?.url}
+          {...bound('url')}
+        />
+      </Show>
       <Show when={about()?.[2]}>
         {(label) => <Field label={label()} type="password" hint={before ? 'unchanged' : ''} {...bound('secret')} />}
       </Show>
@@ -145,6 +167,13 @@ export function ReceiverDialog(props: {
         }
       >
         <h3>Which alerts</h3>
+        <Show when={before?.memberOf}>
+          {(names) => (
+            <p class="muted small">
+              It gets the alerts of {names().join(', ')} in its shifts. A filter here adds others, at any time.
+            </p>
+          )}
+        </Show>
         <div class="pair">
           <Field label="Severities" hint="all; or critical" {...bound('severity')} />
           <Field label="Hosts" hint="all; or db-*, web-1" {...bound('hosts')} />
@@ -152,13 +181,16 @@ export function ReceiverDialog(props: {
         <Field label="Labels of the alert or host" hint="any; or team=storage" {...bound('labels')} />
         <Field label="Matchers, as in Alertmanager" hint={MATCHERS_HINT} {...bound('matchers')} />
         <Switch label="Only alerts that go to no other receiver" isOn={isFallback()} onChange={setFallback} />
+        <HoursFields form={hours} />
         <h3>While nobody acknowledges</h3>
         <div class="pair">
           <Field label="Send only after" hint="at once; or 15m" {...bound('after')} />
           <Field label="Remind every" hint="never; or 4h" {...bound('repeat')} />
         </div>
-        <Field label="Address of the dashboard, for links" {...bound('dashboard')} />
-        <Switch label="Add log lines, which may hold secrets" isOn={hasLogLines()} onChange={setLogLines} />
+        <Show when={form.kind !== 'rotation'}>
+          <Field label="Address of the dashboard, for links" {...bound('dashboard')} />
+          <Switch label="Add log lines, which may hold secrets" isOn={hasLogLines()} onChange={setLogLines} />
+        </Show>
       </Show>
     </FormDialog>
   );

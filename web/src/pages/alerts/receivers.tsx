@@ -1,8 +1,9 @@
 // The list of receivers, and the form for a new one.
 import { createSignal, For, Show } from 'solid-js';
+import { hoursText, rotationText } from '../../../../src/core/alerts/on-call/duty-text.ts';
 import { dashboardUrl } from '../../frame/address.ts';
 import { selectorText } from '../../parts/form-dialog.tsx';
-import { spanText } from '../../parts/format.ts';
+import { count, spanText } from '../../parts/format.ts';
 import { activeAlerts } from '../../store/alerts.ts';
 import { DeleteButton } from '../../parts/delete-button.tsx';
 import { may } from '../../store/session.ts';
@@ -10,12 +11,18 @@ import type { AlertsData, Receiver } from './alerts-data.ts';
 import { ReceiverDialog } from './receiver-dialog.tsx';
 
 /** `critical alerts of db-*, after 15 min, again every 4 h` */
-function routingText({ kind, match = {}, fallback, after, repeat, logLines }: Receiver): string {
+function routingText(receiver: Receiver): string {
+  const { kind, match = {}, fallback, after, repeat, logLines, during, rotation, memberOf } = receiver;
   const { severity, hosts, ...others } = match;
   if (kind === 'heartbeat') return 'called every minute';
   const which = `${severity?.join(' or ') ?? 'all'} alerts${hosts ? ` of ${hosts.join(', ')}` : ''}`;
+  const own = `${which}${selectorText(others) && ` with ${selectorText(others)}`}${fallback ? ' that go to no other receiver' : ''}`;
   return [
-    `${which}${selectorText(others) && ` with ${selectorText(others)}`}${fallback ? ' that go to no other receiver' : ''}`,
+    ...(memberOf ? [`the alerts of ${memberOf.join(', ')} in its shifts`] : []),
+    ...(!memberOf || receiver.match || fallback ? [own] : []),
+    ...(rotation ? [`to ${rotationText({ ...rotation, shift: spanText(rotation.shift) })}`] : []),
+    ...(rotation?.overrides ? [count(rotation.overrides.length, 'override')] : []),
+    ...(during ? [hoursText(during)] : []),
     ...(after ? [`after ${spanText(after)}`] : []),
     ...(repeat ? [`again every ${spanText(repeat)}`] : []),
     ...(logLines ? ['with log lines'] : []),
@@ -26,6 +33,22 @@ const failureOf = (name: string) =>
   activeAlerts().find(
     ({ rule, hostId, state }) => rule === 'receiver-failing' && hostId === name && state !== 'recovering',
   );
+
+function Delete(props: { receiver: Receiver; data: AlertsData }) {
+  function question(): string {
+    const { name, rotation, memberOf } = props.receiver;
+    if (rotation) return `Delete the rotation ${name}? Those of its receivers that have no filter then get all alerts.`;
+    return `Delete the receiver ${name}?${memberOf ? ` Its shifts in ${memberOf.join(', ')} go to the next one.` : ''}`;
+  }
+  const params = () => ({ name: props.receiver.name });
+  return (
+    <DeleteButton
+      label={`Delete ${props.receiver.name}`}
+      question={question()}
+      onDelete={() => props.data.change('DELETE /api/v1/alerts/receivers/{name}', { params: params() })}
+    />
+  );
+}
 
 export function Receivers(props: { data: AlertsData }) {
   const [sent, setSent] = createSignal('');
@@ -88,13 +111,7 @@ export function Receivers(props: { data: AlertsData }) {
                 {sent() === entry.name ? 'sent' : 'Test'}
               </button>
             </Show>
-            <DeleteButton
-              label={`Delete ${entry.name}`}
-              question={`Delete the receiver ${entry.name}?`}
-              onDelete={() =>
-                props.data.change('DELETE /api/v1/alerts/receivers/{name}', { params: { name: entry.name } })
-              }
-            />
+            <Delete receiver={entry} data={props.data} />
           </div>
         )}
       </For>
@@ -138,6 +155,7 @@ export function Receivers(props: { data: AlertsData }) {
         {({ before }) => (
           <ReceiverDialog
             before={before}
+            all={props.data.receivers() ?? []}
             name={name()}
             url={url()}
             onClose={() => {
