@@ -142,8 +142,8 @@ test('on a phone, the controls of Hosts take two lines until they are opened', a
 
 test('each role sees only the buttons that it may use', async () => {
   for (const [role, expected] of [
-    ['viewer', []],
-    ['operator', ['Acknowledge', 'Silence 1 h', 'Plan a silence', 'Silence']],
+    ['viewer', ['Drill']],
+    ['operator', ['Acknowledge', 'Silence 1 h', 'Plan a silence', 'Silence', 'Drill']],
   ] as const) {
     await page.route('**/api/v1/session', (route) => route.fulfill({ json: { token: { id: '1', name: '', role } } }));
     await page.goto(`${cluster.url}/alerts?rule=q1`);
@@ -157,6 +157,49 @@ test('each role sees only the buttons that it may use', async () => {
     }
     assert.equal(seen, expected);
   }
+  assert.equal(problems, []);
+});
+
+test('an admin sets up a rotation with hours and an override, sees who is on call, and runs a drill', async () => {
+  await page.unroute('**/api/v1/session');
+  for (const name of ['ana', 'ben']) await put(`alerts/receivers/${name}`, { url: `${cluster.url}/api/nothing`, after: '1h' });
+  await page.goto(`${cluster.url}/alerts?tab=receivers`);
+  await button('New receiver').click();
+  const dialog = page.getByRole('dialog');
+  await dialog.getByLabel('Name').fill('pager');
+  await dialog.getByLabel('Kind').selectOption('rotation');
+  await dialog.getByLabel('Receivers, in the order').fill('ana, ben');
+  await dialog.getByLabel('The first shift begins').fill('2024-01-01T09:00');
+  await dialog.getByLabel('Time zone of the shifts').fill('Europe/Berlin');
+  await button('Add override').click();
+  await dialog.getByLabel('On duty instead').fill('ben');
+  await dialog.getByLabel('From').fill('2024-02-01T00:00');
+  await dialog.getByLabel('Until').fill('2099-01-01T00:00');
+  await button('Add hours').click();
+  for (const day of ['sat', 'sun']) await dialog.getByLabel(day, { exact: true }).check();
+  await dialog.getByRole('group', { name: 'Hours 1' }).getByLabel('From').fill('00:00');
+  await dialog.getByLabel('To', { exact: true }).fill('00:00');
+  await button('Save receiver').click();
+  await button('Close').click();
+  await page.getByRole('region', { name: 'On call' }).getByText('pager ben').waitFor();
+
+  const stored = async () => {
+    const { during, rotation } = (await cluster.json('/api/v1/alerts/receivers/pager')) as unknown as Json<'Receiver'>;
+    return { during, rotation };
+  };
+  const first = await stored();
+  assert.equal([first.during?.[0]?.days.length, first.during?.[0]?.to], [7, '24:00']);
+  await button('pager').click();
+  await button('Save receiver').click();
+  await button('Close').click();
+  assert.equal(await stored(), first);
+
+  await button('Drill').click();
+  await dialog.getByLabel('Host or check').fill('web-1');
+  await dialog.getByLabel('It fires at').fill('sun 03:00');
+  await button('Run drill').click();
+  await dialog.getByText('ben (on duty for pager)').waitFor();
+  assert.equal(await dialog.getByLabel('Told', { exact: true }).locator('dt').allInnerTexts(), ['at once', 'after 1 h']);
   assert.equal(problems, []);
 });
 

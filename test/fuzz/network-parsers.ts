@@ -465,6 +465,16 @@ export const networkParsers: readonly Parser[] = [
     [
       { name: 'a', url: 'https://hooks.slack.com/x', secret: 's' },
       { url: 'smtp://u:p@host/?from=a@b&to=c@d', kind: 'email' },
+      {
+        during: [{ days: ['mon-fri'], from: '09:00', to: '17:00', zone: 'UTC' }],
+        rotation: {
+          receivers: ['a', 'b'],
+          start: '2027-01-04T09:00',
+          shift: '7d',
+          zone: 'Europe/Berlin',
+          overrides: [{ receiver: 'c', from: 1_800_000_000_000, until: '2027-02-01T00:00:00+01:00' }],
+        },
+      },
       { url: 'http://a/', match: { severity: ['a'], hosts: ['b*'], labels: { c: 'd' } }, after: '5m', repeat: '1h' },
       {
         url: 'https://events.pagerduty.com/v2/enqueue?routing_key=k',

@@ -305,4 +305,42 @@ test('`checks` adds, applies, lists and deletes checks, and prints no secret', a
   assert.not.match(output, 'secret');
 });
 
+test('hours and rotations are checked, applied, listed, drilled, and exported as they were written', async () => {
+  const file = join(directory, 'on-call.yml');
+  const team = (members: string) => `receivers:
+  ana: { url: 'http://127.0.0.1:1/a' }
+  ben: { url: 'http://127.0.0.1:1/b' }
+  pager:
+    match: { labels: { team: night } }
+    during: [{ days: [sat, sun], zone: UTC }]
+    rotation: { receivers: [${members}], start: 1704099600000, shift: 1w, zone: Europe/Berlin }
+`;
+  const { receivers } = JSON.parse((await alerts('receivers', '--json', '--brokers', grpc)).output) as Json<'ReceiverList'>;
+  for (const { name } of receivers) await fetch(`http://${http}/api/v1/alerts/receivers/${name}`, { method: 'DELETE' });
+  writeFileSync(file, team('ana, pager'));
+  assert.equal(await alerts('check', file), {
+    code: 1,
+    output: 'pager: the rotation contains itself: pager → pager. Take one of them out\n',
+  });
+  assert.match((await put('receivers/own', { rotation: { receivers: 'own', start: 0, shift: '1d' } })).error?.message ?? '', 'contains itself');
+
+  writeFileSync(file, team('ana, ben'));
+  const gap = 'pager: nobody is on duty for its alerts: mon 00:00 to sat 00:00 (UTC). They wait';
+  assert.match((await alerts('check', file)).output, gap);
+  const applied = await alerts('apply', file, '--brokers', grpc);
+  assert.match(applied.output, gap);
+  assert.not.match(applied.output, 'the rotation names');
+  assert.match((await alerts('receivers', '--brokers', grpc)).output, /pager +rotation +ana, ben in shifts of 7d.* until .*, then /);
+
+  const drill = (...more: string[]) => alerts('drill', '--label', 'team=night', '--brokers', grpc, ...more);
+  const sunday = JSON.parse((await drill('--at', '2024-01-14T03:00Z', '--json')).output) as Json<'Drill'>;
+  assert.equal(sunday.receivers, [{ name: 'ben', afterMs: 0, via: ['pager'], repeatMs: 0 }]);
+  assert.match((await drill('--at', 'wed 12:00')).output, 'nobody is told then: nobody is on duty');
+
+  const exported = JSON.parse((await alerts('export', '--json', '--brokers', grpc)).output).receivers;
+  assert.is(exported.pager.rotation.start, 1_704_099_600_000);
+  writeFileSync(file, JSON.stringify({ receivers: exported }));
+  assert.is((await alerts('apply', file, '--brokers', grpc)).output.match(/is stored already/g)?.length, 3);
+});
+
 test.run();

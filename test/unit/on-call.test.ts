@@ -177,6 +177,7 @@ test('warnings name the hours that nobody covers, and what becomes of their aler
   assert.match(warnings({ it }), `${gap} They wait for the next one on duty`);
   assert.is(warnings({ it, rest: { fallback: true } }), `${gap} The fallback rest gets them then`);
   assert.is(warnings({ it, weekend }), '');
+  assert.match(warnings({ it, boss: { after: '15m' } }), `${gap} boss gets them only after 15m`);
   assert.is(warnings({ it: { ...it, match: { severity: ['critical'] } }, chat: {} }), '');
   assert.match(warnings({ it, weekend: { ...weekend, match: { hosts: ['db'] } } }), gap);
   assert.match(warnings({ it, weekend }, ['it']), 'nobody is on duty for the alerts of the rule hot: sat 00:00');

@@ -1,7 +1,7 @@
 // Finds the times at which nobody is on duty for the alerts of a receiver or a rotation, and words them.
 import type { Millis } from '../../ids.ts';
 import { shortList } from '../../units.ts';
-import type { Match } from '../routing.ts';
+import { type Match, routeOf } from '../routing.ts';
 import { type Receivers, type Roster, rostersOf } from './roster.ts';
 import { wallText } from './wall-clock.ts';
 
@@ -9,8 +9,8 @@ export interface Gap {
   readonly from: Millis;
   /** Infinity if no end is in sight. */
   readonly until: Millis;
-  /** The fallbacks that take its alerts in all of it. */
-  readonly fallbacks: readonly string[];
+  /** The receivers that take its alerts in all of it: those with a longer `after`, and then the fallbacks. */
+  readonly instead: readonly string[];
 }
 
 const GAPS_SHOWN = 7;
@@ -33,15 +33,16 @@ export function gapsOf(name: string, receivers: Receivers, to: readonly string[]
   const own = receivers.get(name);
   const able = [...receivers].filter(([, other]) => includes(other.match, own?.match));
   const isAsked = (other: string) => (to.length === 0 ? !rosters.onlyMembers.has(other) : to.includes(other));
-  const covering = able.filter(([other, { fallback }]) => (fallback ? own?.fallback : isAsked(other)));
-  const fallbacks = able.flatMap(([other, { fallback }]) => (fallback ? other : []));
+  const asked = able.filter(([other, { fallback }]) => (fallback ? own?.fallback : isAsked(other)));
+  const covering = asked.filter(([, other]) => routeOf(other).afterMs <= routeOf(own ?? {}).afterMs);
+  const standIns = [...asked, ...able.filter(([, { fallback }]) => fallback)].map(([other]) => other);
   const isCovered = ({ ways }: Roster) => covering.some(([other]) => ways.has(other));
   const gaps: Gap[] = [];
   let open: Gap | undefined;
   for (const roster of rosters.from(now))
     if (!isCovered(roster)) {
-      const onDuty = (open?.fallbacks ?? fallbacks).filter((other) => roster.ways.has(other));
-      open = { from: open?.from ?? Math.max(roster.from, now), until: Number.POSITIVE_INFINITY, fallbacks: onDuty };
+      const onDuty = (open?.instead ?? standIns).filter((other) => roster.ways.has(other));
+      open = { from: open?.from ?? Math.max(roster.from, now), until: Number.POSITIVE_INFINITY, instead: onDuty };
     } else if (open !== undefined) {
       gaps.push({ ...open, until: roster.from });
       open = undefined;

@@ -5,7 +5,7 @@ import type { Millis } from '../../ids.ts';
 import type { Receiver } from '../receiver.ts';
 import type { Rule } from '../rule.ts';
 import { zoneWarnings } from '../unclear-zones.ts';
-import { gapsOf, gapsText } from './gaps.ts';
+import { type Gap, gapsOf, gapsText } from './gaps.ts';
 import { type Receivers, rostersOf } from './roster.ts';
 import { membersOf } from './rotation.ts';
 import { lacksOffset } from './wall-clock.ts';
@@ -54,6 +54,14 @@ function rotationWarnings(name: string, receivers: Receivers): string[] {
   ];
 }
 
+function outcomeOf(gaps: readonly Gap[], receivers: Receivers): string {
+  const names = gaps.map(({ instead: [first = ''] }) => first);
+  if (names.includes('')) return 'They wait for the next one on duty: add a receiver for these hours, or a fallback';
+  const late = names.find((name) => !receivers.get(name)?.fallback);
+  if (late === undefined) return `The fallback ${names[0]} gets them then`;
+  return `${late} gets them only after ${receivers.get(late)?.after}, and so leaves none for a fallback`;
+}
+
 function gapWarnings(name: string, receivers: Receivers, rules: Iterable<Rule>, now: Millis): string[] {
   const { during, rotation } = receivers.get(name) ?? {};
   if (during === undefined && rotation === undefined) return [];
@@ -69,10 +77,7 @@ function gapWarnings(name: string, receivers: Receivers, rules: Iterable<Rule>, 
     const gaps = gapsOf(name, receivers, to, now);
     const times = gapsText(gaps, zone, now);
     if (gaps.length === 0 || byTimes.has(times)) continue;
-    const outcome = gaps.every(({ fallbacks }) => fallbacks.length > 0)
-      ? `The fallback ${gaps[0]?.fallbacks[0]} gets them then`
-      : 'They wait for the next one on duty: add a receiver for these hours, or a fallback';
-    byTimes.set(times, `nobody is on duty for ${what}: ${times}. ${outcome}`);
+    byTimes.set(times, `nobody is on duty for ${what}: ${times}. ${outcomeOf(gaps, receivers)}`);
   }
   return [...byTimes.values()];
 }
