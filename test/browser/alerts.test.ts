@@ -162,7 +162,8 @@ test('each role sees only the buttons that it may use', async () => {
 
 test('an admin sets up a rotation with hours and an override, sees who is on call, and runs a drill', async () => {
   await page.unroute('**/api/v1/session');
-  for (const name of ['ana', 'ben']) await put(`alerts/receivers/${name}`, { url: `${cluster.url}/api/nothing`, after: '1h' });
+  for (const name of ['ana', 'ben'])
+    await put(`alerts/receivers/${name}`, { url: `${cluster.url}/api/nothing`, after: '1h' });
   await page.goto(`${cluster.url}/alerts?tab=receivers`);
   await button('New receiver').click();
   const dialog = page.getByRole('dialog');
@@ -199,7 +200,10 @@ test('an admin sets up a rotation with hours and an override, sees who is on cal
   await dialog.getByLabel('It fires at').fill('sun 03:00');
   await button('Run drill').click();
   await dialog.getByText('ben (on duty for pager)').waitFor();
-  assert.equal(await dialog.getByLabel('Told', { exact: true }).locator('dt').allInnerTexts(), ['at once', 'after 1 h']);
+  assert.equal(await dialog.getByLabel('Told', { exact: true }).locator('dt').allInnerTexts(), [
+    'at once',
+    'after 1 h',
+  ]);
   assert.equal(problems, []);
 });
 

@@ -315,14 +315,19 @@ test('hours and rotations are checked, applied, listed, drilled, and exported as
     during: [{ days: [sat, sun], zone: UTC }]
     rotation: { receivers: [${members}], start: 1704099600000, shift: 1w, zone: Europe/Berlin }
 `;
-  const { receivers } = JSON.parse((await alerts('receivers', '--json', '--brokers', grpc)).output) as Json<'ReceiverList'>;
+  const { receivers } = JSON.parse(
+    (await alerts('receivers', '--json', '--brokers', grpc)).output,
+  ) as Json<'ReceiverList'>;
   for (const { name } of receivers) await fetch(`http://${http}/api/v1/alerts/receivers/${name}`, { method: 'DELETE' });
   writeFileSync(file, team('ana, pager'));
   assert.equal(await alerts('check', file), {
     code: 1,
     output: 'pager: the rotation contains itself: pager → pager. Take one of them out\n',
   });
-  assert.match((await put('receivers/own', { rotation: { receivers: 'own', start: 0, shift: '1d' } })).error?.message ?? '', 'contains itself');
+  assert.match(
+    (await put('receivers/own', { rotation: { receivers: 'own', start: 0, shift: '1d' } })).error?.message ?? '',
+    'contains itself',
+  );
 
   writeFileSync(file, team('ana, ben'));
   const gap = 'pager: nobody is on duty for its alerts: mon 00:00 to sat 00:00 (UTC). They wait';
@@ -330,7 +335,10 @@ test('hours and rotations are checked, applied, listed, drilled, and exported as
   const applied = await alerts('apply', file, '--brokers', grpc);
   assert.match(applied.output, gap);
   assert.not.match(applied.output, 'the rotation names');
-  assert.match((await alerts('receivers', '--brokers', grpc)).output, /pager +rotation +ana, ben in shifts of 7d.* until .*, then /);
+  assert.match(
+    (await alerts('receivers', '--brokers', grpc)).output,
+    /pager +rotation +ana, ben in shifts of 7d.* until .*, then /,
+  );
 
   const drill = (...more: string[]) => alerts('drill', '--label', 'team=night', '--brokers', grpc, ...more);
   const sunday = JSON.parse((await drill('--at', '2024-01-14T03:00Z', '--json')).output) as Json<'Drill'>;

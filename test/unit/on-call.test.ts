@@ -64,6 +64,7 @@ function story(written: Written, to: readonly string[] = []) {
 
   return {
     until,
+    escalations: () => [...alerts.active.values()].flatMap(dispatch().escalationsOf).map(({ receiver }) => receiver),
     fire(time: string, series = ['a']) {
       until(time);
       const facts = { rule: 'hot', subject: 'db', host: 'db', severity: 'critical', beganMs: now, firedMs: now };
@@ -122,6 +123,17 @@ test('a second rotation escalates, although its members are those of the first',
   });
   fire('mon 03:00');
   assert.equal(until('mon 08:00'), ['mon 03:00 ana fired', 'mon 04:00 ben escalation']);
+});
+
+test('an escalation that is due after a handover is announced for the next one, and goes there', () => {
+  const { fire, until, escalations } = story({
+    ana: {},
+    ben: {},
+    pager: { rotation: daily('ana', 'ben'), after: '2h' },
+  });
+  fire('mon 08:00');
+  assert.equal([until('mon 08:30'), escalations()], [[], ['ben']]);
+  assert.equal(until('mon 12:00'), ['mon 10:00 ben escalation']);
 });
 
 test('off duty, a member gets only what its own match or a rule gives it', () => {

@@ -134,7 +134,7 @@ export function createDispatch(state: DispatchState): Dispatch {
       return [...receivers].flatMap(([name, receiver]) => {
         const { afterMs } = duty.timingOf(alert, name) ?? routeOf(receiver);
         const isAhead = afterMs > 0 && !alert.notified.includes(name) && isChosen(alert, name, receiver);
-        return isAhead ? { receiver: name, atMs: alert.raisedMs + afterMs } : [];
+        return isAhead ? duty.escalationAt(alert, name, alert.raisedMs + afterMs) : [];
       });
     },
     dueFor(name, endedSince) {

@@ -91,8 +91,22 @@ const formatOf = (timeZone: string): Intl.DateTimeFormat =>
     () => new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' }),
   );
 
+/** By zone and day; null on a day on which the clocks are set. `Intl` is too slow for a search through months of shifts. */
+const offsets = new Map<string, Millis | null>();
+const OFFSETS_MAX = 10_000;
+
 /** The time by which the clocks in a zone are ahead of UTC. */
 export function offsetAt(zone: string, at: Millis): Millis {
+  const midnight = at - withinDay(at);
+  if (offsets.size >= OFFSETS_MAX) offsets.clear();
+  const allDay = cached(offsets, `${zone} ${midnight / DAY_MS}`, () => {
+    const first = readOffset(zone, midnight);
+    return first === readOffset(zone, midnight + DAY_MS) ? first : null;
+  });
+  return allDay ?? readOffset(zone, at);
+}
+
+function readOffset(zone: string, at: Millis): Millis {
   const [, sign, time = '00:00'] = /GMT(\D)(\d\d:\d\d)/.exec(formatOf(zone).format(at)) ?? [];
   return (sign === '+' ? 1 : -1) * sinceMidnight(time);
 }

@@ -172,7 +172,7 @@ export const alerts = {
     overridesMax: 500,
     /** The search for the next receiver on duty, and for hours that nobody covers, ends after this time or so many changes. */
     aheadMs: 100 * 24 * 60 * 60 * 1000,
-    changesMax: 1_000,
+    changesMax: 500,
     /** A drill follows its alert to the next handover within this time, and through at most so many changes. */
     drillAheadMs: 31 * 24 * 60 * 60 * 1000,
     drillStepsMax: 200,

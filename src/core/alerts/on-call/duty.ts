@@ -23,11 +23,16 @@ export interface Duty {
   isTakenBefore(alert: Selectable & Handled, name: string): boolean;
   /** True if the receiver has come on duty again since this time. */
   isBackSince(alert: Selectable, name: string, sinceMs: Millis): boolean;
+  /** The receiver that an escalation to this one will reach at that time; none if it is off duty then. */
+  escalationAt(alert: Selectable, name: string, atMs: Millis): { readonly receiver: string; readonly atMs: Millis }[];
   /** The receivers that the alert waits for, and until when. Undefined if somebody is on duty for it, or nobody will be. */
   nextFor(alert: Selectable): { readonly receivers: string[]; readonly atMs: Millis } | undefined;
   /** False while the end waits for the receiver's hours, and if it has been due since before `givenUpMs`. */
   isEndDue(alert: AgreedAlert, name: string, givenUpMs: Millis): boolean;
 }
+
+const hasOneOf = (roster: Roster, ways: readonly Way[]): boolean =>
+  ways.some(({ chooser, receiver }) => roster.ways.get(chooser)?.receiver === receiver);
 
 export function createDuty(
   receivers: Receivers,
@@ -57,9 +62,6 @@ export function createDuty(
     const own = waysIn(current, alert, name);
     return own.length > 0 ? own : all.filter(({ chooser }) => current.choosing.has(chooser));
   }
-
-  const hasOneOf = (roster: Roster, ways: readonly Way[]): boolean =>
-    ways.some(({ chooser, receiver }) => roster.ways.get(chooser)?.receiver === receiver);
 
   const isAlways = ({ chooser, receiver }: Way): boolean => chooser === receiver && !receivers.get(chooser)?.during;
 
@@ -109,6 +111,12 @@ export function createDuty(
         if (!hasOneOf(roster, ways)) return true;
       }
       return false;
+    },
+    escalationAt(alert, name, atMs) {
+      if (atMs < current.until) return [{ receiver: name, atMs }];
+      const { ways } = rosters.at(atMs);
+      const names = new Set(currentWays(alert, name).flatMap(({ chooser }) => ways.get(chooser)?.receiver ?? []));
+      return [...names].map((receiver) => ({ receiver, atMs }));
     },
     nextFor(alert) {
       if (!isMeantForAny(alert)) return undefined;

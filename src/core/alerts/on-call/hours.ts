@@ -20,9 +20,26 @@ export function parseDuring(written: unknown): Weekly[] {
   });
 }
 
+interface Stretch {
+  readonly from: Millis;
+  readonly until: Millis;
+  readonly isOpen: boolean;
+}
+
+/** A roster changes far more often than a single window does. */
+const latest = new WeakMap<Weekly, Stretch>();
+
+function stretchAt(window: Weekly, at: Millis): Stretch {
+  const known = latest.get(window);
+  if (known !== undefined && known.from <= at && at < known.until) return known;
+  const stretch = { from: at, until: nextChange(window, at), isOpen: isWithin(window, at) };
+  latest.set(window, stretch);
+  return stretch;
+}
+
 export const isDuring = (during: readonly Weekly[] | undefined, at: Millis): boolean =>
-  during?.some((window) => isWithin(window, at)) ?? true;
+  during?.some((window) => stretchAt(window, at).isOpen) ?? true;
 
 /** The next moment at which one of the windows begins or ends. */
 export const nextEdge = (during: readonly Weekly[] | undefined, after: Millis): Millis =>
-  Math.min(...(during ?? []).map((window) => nextChange(window, after)));
+  Math.min(...(during ?? []).map((window) => stretchAt(window, after).until));

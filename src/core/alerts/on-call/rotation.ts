@@ -118,8 +118,13 @@ const momentsOf = (rotation: Rotation): Moments =>
     })),
   }));
 
-/** The number of the shift at this time, or -1 before the first, and its end. */
-function shiftAt(rotation: Rotation, at: Millis): { readonly number: number; readonly until: Millis } {
+interface Shift {
+  /** -1 before the first. */
+  readonly number: number;
+  readonly until: Millis;
+}
+
+function findShift(rotation: Rotation, at: Millis): Shift {
   const { start, shiftMs } = momentsOf(rotation);
   const { zone = 'UTC' } = rotation;
   if (at < start) return { number: -1, until: start };
@@ -130,6 +135,17 @@ function shiftAt(rotation: Rotation, at: Millis): { readonly number: number; rea
     const until = momentOf(zone, first + (number + 1) * shiftMs);
     if (until > at) return { number, until };
   }
+}
+
+/** A roster changes far more often than a single rotation does. */
+const latest = new WeakMap<Rotation, Shift & { readonly from: Millis }>();
+
+function shiftAt(rotation: Rotation, at: Millis): Shift {
+  const known = latest.get(rotation);
+  if (known !== undefined && known.from <= at && at < known.until) return known;
+  const shift = { ...findShift(rotation, at), from: at };
+  latest.set(rotation, shift);
+  return shift;
 }
 
 export interface Turn {
