@@ -390,7 +390,7 @@ export interface Scenario {
   };
   /** Alert rules by name, as in /api/v1/alerts/rules */
   readonly rules?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
-  /** Receivers by name, with match, after and repeat */
+  /** Receivers by name, with match, after, repeat, during and rotation */
   readonly receivers?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   /** Checks by name, as in /api/v1/checks. Their services are simulated */
   readonly checks?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;

@@ -253,7 +253,7 @@ test('short shifts leave no gap and never go back while the clocks are set', () 
       const turn = turnAt(rotation, at, () => true);
       assert.ok(turn.receiver !== undefined && turn.until > at);
       assert.equal(
-        turnAt(rotation, Math.floor(at + part * (turn.until - 1 - at)), () => true),
+        turnAt({ ...rotation }, Math.floor(at + part * (turn.until - 1 - at)), () => true),
         turn,
       );
     }),
