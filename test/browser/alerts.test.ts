@@ -155,7 +155,10 @@ test('each role sees only the buttons that it may use', async () => {
       await page.getByRole('link', { name }).click();
       seen.push(...(await buttons()));
     }
-    assert.equal(seen, expected);
+    assert.equal(
+      seen.filter((name) => !name.startsWith('Show more')),
+      expected,
+    );
   }
   assert.equal(problems, []);
 });

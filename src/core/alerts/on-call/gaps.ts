@@ -31,7 +31,9 @@ function includes(wide: Match = {}, narrow: Match = {}): boolean {
 export function gapsOf(name: string, receivers: Receivers, to: readonly string[], now: Millis): Gap[] {
   const rosters = rostersOf(receivers);
   const own = receivers.get(name);
-  const able = [...receivers].filter(([, other]) => includes(other.match, own?.match));
+  const able = [...receivers].filter(
+    ([other, { match, alertmanager }]) => other === name || (alertmanager === undefined && includes(match, own?.match)),
+  );
   const isAsked = (other: string) => (to.length === 0 ? !rosters.onlyMembers.has(other) : to.includes(other));
   const asked = able.filter(([other, { fallback }]) => (fallback ? own?.fallback : isAsked(other)));
   const covering = asked.filter(([, other]) => routeOf(other).afterMs <= routeOf(own ?? {}).afterMs);

@@ -10,7 +10,7 @@ import { cached } from '../../cached.ts';
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
 import type { Receiver } from '../receiver.ts';
-import { routeOf } from '../routing.ts';
+import { routeOf, type Routing } from '../routing.ts';
 import { isDuring, nextEdge } from './hours.ts';
 import { membersOf, turnAt } from './rotation.ts';
 
@@ -84,9 +84,12 @@ function rosterAt(receivers: Receivers, onlyMembers: ReadonlySet<string>, from: 
   return { from, until, ways, waysTo, onDuty, choosing };
 }
 
+const choosesItself = ({ match, fallback, alertmanager }: Routing = {}): boolean =>
+  Boolean(match ?? fallback ?? alertmanager);
+
 function createRosters(receivers: Receivers): Rosters {
   const members = [...receivers.values()].flatMap(({ rotation }) => (rotation ? membersOf(rotation) : []));
-  const onlyMembers = new Set(members.filter((name) => !receivers.get(name)?.match && !receivers.get(name)?.fallback));
+  const onlyMembers = new Set(members.filter((name) => !choosesItself(receivers.get(name))));
   // Each round asks again, and about every alert.
   const known = new Map<Millis, Roster>();
   let latest: Roster | undefined;

@@ -109,6 +109,9 @@ function createReceiverForm(before: Receiver | undefined, props: { name: string;
     ...(form.kind !== '' && { kind: form.kind as Kind }),
     ...(form.secret !== '' && { secret: form.secret }),
     ...(form.kind !== 'heartbeat' && hasLogLines() && { logLines: true }),
+    // The dialog has no fields for these.
+    ...(form.kind !== 'heartbeat' && before?.groupBy && { groupBy: before.groupBy }),
+    ...(form.kind === before?.kind && before.alertmanager && { alertmanager: before.alertmanager }),
   });
 
   async function save(): Promise<Json<'SavedReceiver'>> {
