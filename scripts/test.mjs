@@ -26,6 +26,12 @@ const NEEDS = {
   nginx: { programs: ['nginx'], debian: 'nginx', variable: 'VEDETTE_NGINX' },
   'redis-server': { programs: ['redis-server'], debian: 'redis-server', variable: 'VEDETTE_REDIS_SERVER' },
   postgresql: { programs: ['pg_createcluster'], debian: 'postgresql', variable: 'VEDETTE_PG_CREATECLUSTER' },
+  mariadb: { programs: ['mariadbd'], debian: 'mariadb-server', variable: 'VEDETTE_MARIADBD' },
+  'mysqld-exporter': {
+    programs: ['prometheus-mysqld-exporter'],
+    debian: 'prometheus-mysqld-exporter',
+    variable: 'VEDETTE_MYSQLD_EXPORTER',
+  },
   ip: { programs: ['ip'], debian: 'iproute2', variable: 'VEDETTE_IP' },
   'postgres-exporter': {
     programs: ['prometheus-postgres-exporter'],

@@ -58,6 +58,8 @@ import { parseCgroupIo, parseOwnerCgroup, parseProcessStat } from '../../src/cor
 import { parseSharedPages, programName } from '../../src/core/programs/process-files.ts';
 import { KNOWN_SERVICES } from '../../src/actors/agent/services/known-services.ts';
 import { isLoopbackHost, parseListeners, parseSocketPaths } from '../../src/core/services/listeners.ts';
+import { mysqlOptions } from '../../src/core/services/mysql-options.ts';
+import * as mysql from '../../src/core/services/mysql-packets.ts';
 import { parseNginxConfig } from '../../src/core/services/nginx-config.ts';
 import { redisFields, redisPage } from '../../src/core/services/redis-info.ts';
 import { RedisRefusals } from '../../src/core/services/redis-refusals.ts';
@@ -245,6 +247,23 @@ export const diskParsers: readonly Parser[] = [
     (text) => {
       const page = redisPage(redisFields(text));
       new RedisRefusals().addTo(page, redisFields(text), { isMisconfigured: false, clients: text }, 0);
+    },
+  ),
+  ofText('services: my.cnf', ['[mysqld]\nport = 1 # a\nsocket="/a"\n!includedir /b\n!include /c'], (text) =>
+    mysqlOptions(`mysqld ${text}`, { read: () => text, list: () => ['a.cnf'] }),
+  ),
+  ofBytes(
+    'services: packets of MySQL',
+    [`\n8.4.2\0${'a'.repeat(44)}b\0`, '\xff\x10\x04#08004full', '\x03def\0\xfb\xfc\x01\0a\x01b'].map((text) =>
+      Buffer.from(text, 'latin1'),
+    ),
+    (packet) => {
+      for (const parse of [mysql.checked, mysql.parseGreeting, mysql.parseSwitch, mysql.parseColumn])
+        try {
+          parse(packet);
+        } catch (error) {
+          if (!(error instanceof mysql.WrongPacket || error instanceof mysql.ServerError)) throw error;
+        }
     },
   ),
   ofText('services: settings', ['redis:6380.address=[::1]:80,caddy=off,nginx.address=http://localhost/s'], (text) =>

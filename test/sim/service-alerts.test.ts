@@ -1,6 +1,6 @@
 // level: slow
 // watchdog: 180s
-// The built-in alerts about PostgreSQL, Redis and nginx: a whole broker on virtual time, and a Prometheus that sends the series of exporters.
+// The built-in alerts about PostgreSQL, MySQL, Redis and nginx: a whole broker on virtual time, and a Prometheus that sends the series of exporters.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
@@ -294,6 +294,83 @@ test('no other rule that release 0.2.0 lacks begins while it can lead, because i
   await cluster.until('the broker is ready', allReady(cluster));
   await cluster.until('oom-kill is listed', () => names().includes('oom-kill'));
   assert.is(await change(), 'stored');
+});
+
+const status = (name: string) => `mysql_global_status_${name}`;
+const READ_ONLY = 'mysql_global_variables_read_only';
+/** The series of a replica's channel, as mysqld_exporter has them for MariaDB. */
+const channel = (fields: Page = {}, labels = 'master_host=db-1'): Page =>
+  Object.fromEntries(
+    Object.entries({
+      slave_io_running: 1,
+      slave_sql_running: 1,
+      last_io_errno: 0,
+      last_sql_errno: 0,
+      sql_delay: 0,
+      ...fields,
+    }).map(([name, value]) => [`mysql_slave_status_${name}{${labels}}`, value]),
+  );
+
+test('the troubles of MySQL show in the series of its exporter, and what is meant to be raises no alert', async () => {
+  const { news } = await watched({
+    full: { mysql_up: 1, [status('threads_connected')]: 152, mysql_global_variables_max_connections: 151 },
+    crashing: { [status('uptime')]: (s) => s % 40 },
+    locked: {
+      [status('innodb_row_lock_current_waits')]: 3,
+      [status('innodb_row_lock_waits')]: (s) => Math.floor(s / 50) * 3,
+    },
+    lonely: { [status('rpl_semi_sync_source_wait_sessions')]: 1, [status('rpl_semi_sync_source_yes_tx')]: 70 },
+    altered: { 'mysql_info_schema_processlist_seconds{command=query,state=waiting_for_table_metadata_lock}': (s) => s },
+    failing: {
+      ...channel({ slave_sql_running: 0, last_sql_errno: 1062 }, 'master_host=db-1,connection_name=shop'),
+      ...channel({}, 'master_host=db-2,connection_name=mail'),
+    },
+    purged: channel({ slave_io_running: 0, last_io_errno: 1236 }),
+    alone: channel({ slave_io_running: 0, last_io_errno: 2003 }),
+    newer: {
+      'mysql_slave_status_seconds_behind_source{master_host=db-1}': 400,
+      'mysql_slave_status_sql_delay{master_host=db-1}': 0,
+    },
+    busy: { [status('innodb_row_lock_current_waits')]: 3, [status('innodb_row_lock_waits')]: (s) => 100 * s },
+    delayed: { ...channel({ seconds_behind_master: 3_610, sql_delay: 3_600 }), [READ_ONLY]: 1 },
+    promoted: { ...channel({ slave_io_running: 0, slave_sql_running: 0 }), [READ_ONLY]: 0 },
+    demoted: { ...channel(), [READ_ONLY]: (s) => Number(s > 60) },
+    archive: { [READ_ONLY]: 1, [status('wsrep_ready')]: 0, mysql_global_variables_wsrep_on: 0 },
+    restarted: { [status('uptime')]: (s) => (s + 900) % 1_000 },
+    waitedOnce: channel({
+      slave_io_running: (s) => Number(s < 60 || s > 130),
+      last_io_errno: (s) => (s < 60 || s > 130 ? 0 : 2003),
+    }),
+  });
+  assert.equal(await news(5 * MINUTE), [
+    'ops: MySQL on alone has lost its primary db-1',
+    'ops: MySQL on crashing restarts again and again',
+    'ops: MySQL on failing has stopped replicating from its primary db-1: shop',
+    'ops: MySQL on full refuses connections',
+    'ops: MySQL on newer is 400 s behind its primary db-1',
+    'ops: MySQL on purged has stopped replicating from its primary db-1',
+    'ops: Queries hang in MySQL on altered',
+    'ops: Queries hang in MySQL on locked',
+    'ops: Queries hang in MySQL on lonely',
+  ]);
+});
+
+test('MySQL that has become read-only, or has stopped replicating, keeps its alert until that is mended', async () => {
+  const READ_ONLY_HERE = `${READ_ONLY}{port=3306}`;
+  const primary: Page = { mysql_up: 1, [READ_ONLY_HERE]: 0 };
+  const replica = channel();
+  const { news } = await watched({ 'db-1': primary, 'db-2:9104': replica });
+  await news(MINUTE);
+  primary[READ_ONLY_HERE] = 1;
+  Object.assign(replica, channel({ slave_io_running: 0, slave_sql_running: 0 }));
+  assert.equal(await news(MINUTE), [
+    'ops: MySQL on db-1 refuses writes: it has become read-only',
+    'ops: MySQL on db-2:9104 has stopped replicating from its primary db-1',
+  ]);
+  assert.equal(await news(17 * MINUTE), []);
+  primary[READ_ONLY_HERE] = 0;
+  Object.assign(replica, channel());
+  assert.is((await news(2 * MINUTE)).filter((text) => text.includes('over')).length, 2);
 });
 
 test.run();

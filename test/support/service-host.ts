@@ -13,24 +13,27 @@ export const mayMakeHost = process.getuid?.() === 0 && spawnSync('unshare', [...
  * The program is mounted, because other users may not be able to enter the checkout. `sudo` may not be installed. The host ends with its
  * standard input, so also if the test is killed.
  */
-const SET_UP = `set -e
+const setUp = (servers: string) => `set -e
 ip link set lo up
-for d in /run /dev/shm /var/log /etc/postgresql /var/lib/postgresql /var/lib/redis /var/lib/nginx; do mount -t tmpfs -o mode=755 tmpfs $d; done
+for d in /run /dev/shm /var/log; do mount -t tmpfs -o mode=755 tmpfs $d; done
 chmod 1777 /dev/shm
-cp -a /etc/nginx /run/etc-nginx; mount --bind /run/etc-nginx /etc/nginx
-mkdir /run/bin /run/vedette /var/log/nginx; touch /run/bin/node
+mkdir /run/bin /run/vedette; touch /run/bin/node
 mount --bind "$0" /run/bin/node; mount --bind . /run/vedette; cd /
 printf '#!/bin/sh\\nif [ "$1" = -u ]; then u=$2; shift 2; exec runuser -u "$u" -- "$@"; fi\\nexec "$@"\\n' >/run/bin/sudo
 printf '#!/bin/sh\\nexec /run/bin/node /run/vedette/bin/vedette.mjs "$@"\\n' >/run/bin/vedette
 chmod +x /run/bin/sudo /run/bin/vedette
-install -d -o postgres -g postgres /run/postgresql /var/log/postgresql /etc/postgresql /var/lib/postgresql
-install -d -o redis -g redis /run/redis /var/log/redis /var/lib/redis
 install -d -o nobody -m 700 /run/agent
-pg_createcluster --start $(ls /usr/lib/postgresql | tail -1) main -- --no-sync >&2
-runuser -u redis -- redis-server /etc/redis/redis.conf
-nginx
+${servers}
 echo ready
 cat; exit`;
+
+const USUAL_SERVERS = `for d in /etc/postgresql /var/lib/postgresql /var/lib/redis /var/lib/nginx; do mount -t tmpfs -o mode=755 tmpfs $d; done
+cp -a /etc/nginx /run/etc-nginx; mount --bind /run/etc-nginx /etc/nginx; mkdir /var/log/nginx
+install -d -o postgres -g postgres /run/postgresql /var/log/postgresql /etc/postgresql /var/lib/postgresql
+install -d -o redis -g redis /run/redis /var/log/redis /var/lib/redis
+pg_createcluster --start $(ls /usr/lib/postgresql | tail -1) main -- --no-sync >&2
+runuser -u redis -- redis-server /etc/redis/redis.conf
+nginx`;
 
 export interface ServiceHost {
   /** Runs a command of bash there, as root. Rejects if it fails. */
@@ -43,9 +46,10 @@ export interface ServiceHost {
   close(): void;
 }
 
-export async function startServiceHost(): Promise<ServiceHost> {
+/** @param servers a script that starts other servers in place of those three. */
+export async function startServiceHost(servers = USUAL_SERVERS): Promise<ServiceHost> {
   const env = { PATH: '/run/bin:/usr/sbin:/usr/bin:/sbin:/bin', LANG: 'C.UTF-8' };
-  const holder = spawn('unshare', [...NAMESPACES, 'bash', '-c', SET_UP, process.execPath], { env });
+  const holder = spawn('unshare', [...NAMESPACES, 'bash', '-c', setUp(servers), process.execPath], { env });
   const close = () => void holder.kill('SIGKILL');
   process.on('exit', close);
   let errors = '';

@@ -643,4 +643,20 @@ test('a program with its own page is scraped, or told how to turn it on', async 
   assert.is(await host.scrape(8405), 'haproxy_process_nbproc 1\n');
 });
 
+test('MariaDB is found by its options, and an exporter that an earlier agent has read keeps its series', async () => {
+  const host = makeHost();
+  host.write('/etc/mysql/my.cnf', '[mysqld]\nport = 3310');
+  host.run(1, 106, 'mariadbd', '/usr/sbin/mariadbd');
+  host.listen(3310, 106);
+  host.listen(4567, 106);
+  host.run(2, 9, 'mysqld_exporter', 'mysqld_exporter');
+  host.listen(9104, 9);
+  host.servers.set('http://127.0.0.1:9104/metrics', () => 'mysql_up 1\n');
+  host.write('/data/mysqld_exporter-9104', '\n#9\n');
+  await host.pass(30);
+  assert.equal(host.states(), ['mysql 3310 read', 'mysqld_exporter 9104 read']);
+  assert.is(await host.scrape(9104), 'mysql_up 1\n');
+  assert.equal(host.asked, ['http://127.0.0.1:9104/metrics']);
+});
+
 test.run();

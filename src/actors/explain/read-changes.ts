@@ -20,6 +20,7 @@ import { selectSeries } from '../../core/prometheus/selector.ts';
 import type { Matcher } from '../../core/promql/syntax.ts';
 import { MINUTE_MS } from '../../core/units.ts';
 import { each, type Work } from '../../core/work.ts';
+import { MYSQL_COUNTERS } from '../../core/services/mysql-page.ts';
 import { type Pace, runPaced } from '../../streams/run-work.ts';
 import type { HostSamples, ReadableShard, Reader } from '../reader/reader.ts';
 
@@ -95,7 +96,7 @@ async function findOnset(read: ChangesRead) {
 
 /** Selectors leave out the series that are derived from those of exporters, unless they name their label. */
 const WITH_DERIVED: Matcher = { label: DERIVED_FROM_IN_PROMQL, op: '=~', value: '.*' };
-const COUNTER_NAMES = '.*_(total|sum|count|bucket)|pg_stat_database_.*|nginx_connections_(accepted|handled)';
+const COUNTER_NAMES = `.*_(total|sum|count|bucket)|pg_stat_database_.*|nginx_connections_(accepted|handled)|${MYSQL_COUNTERS}`;
 /** A long time is read from the rollups of files, in about this many intervals. */
 const INTERVALS = 150;
 

@@ -5,6 +5,7 @@
 //   2. Each message names a label. That keeps the others, such as `job`, out of its text (text.ts).
 import type { Rule, RuleJson } from './rule.ts';
 import type { ServiceEntry } from './things/entry.ts';
+import { OF_MYSQL } from './things/mysql.ts';
 import { OF_NGINX } from './things/nginx.ts';
 import { OF_POSTGRESQL } from './things/postgresql.ts';
 import { OF_REDIS } from './things/redis.ts';
@@ -21,11 +22,12 @@ export interface ServiceRule extends Pick<ServiceEntry, 'unit' | 'words' | 'form
 export const SERVER_LABELS = ['job', 'server', 'port'];
 
 /** The agent gives each server its port, or that of its exporter. Messages leave out these. */
-const USUAL_PORTS = ['5432', '6379', '80', '443', '9187', '9121', '9113'];
+const USUAL_PORTS = ['5432', '3306', '6379', '80', '443', '9187', '9104', '9121', '9113'];
 
 /** By the metric that is 0 while the service is down. */
 const BY_UP = {
   pg_up: OF_POSTGRESQL,
+  mysql_up: OF_MYSQL,
   redis_up: OF_REDIS,
   nginx_up: OF_NGINX,
 };

@@ -2,6 +2,7 @@
 // constant would get a huge score for a tiny change. Exporters seldom send units, so their names and values are used to guess.
 import { cached } from '../cached.ts';
 import type { SeriesDefinition } from '../frame.ts';
+import { MYSQL_COUNTERS } from '../services/mysql-page.ts';
 
 export interface Scale {
   /** True if the rate of the series is compared. */
@@ -77,8 +78,9 @@ const COUNTER_NAMES = / (?:total|sum|count) $|^ node (?:netstat (?!.* curr estab
 /** Counters of services whose names do not show it, or that their exporters call gauges. */
 const SERVICE_COUNTERS =
   /^ pg stat database (?!numbackends |stats reset |checksum last )|^ nginx connections (?:accepted|handled) |^ (?:pg|redis) .*(?:lsn bytes|offset|offset bytes) $|^ redis total /;
+const OF_MYSQL = new RegExp(`^${MYSQL_COUNTERS}$`);
 /** These grow for a long time, too. */
-const SERVICE_GAUGES = /^ pg (?:stat activity|locks) count $/;
+const SERVICE_GAUGES = /^ pg (?:stat activity|locks) count $|^ mysql .* stmt count $/;
 const UNIT_WORDS: readonly (readonly [RegExp, string])[] = [
   [/ bytes per second /, 'By/s'],
   [/ (?:bytes|octets) /, 'By'],
@@ -127,7 +129,8 @@ export function scaleOf(series: SeriesDefinition, values: Float64Array): Scale {
   const name = wordsOf(series);
   // Names with dots come with their kind.
   const isNamedSo = !series.metric.includes('.') && COUNTER_NAMES.test(name) && !SERVICE_GAUGES.test(name);
-  const isCounter = series.kind === 'counter' || SERVICE_COUNTERS.test(name) || (isNamedSo && looksCounted(values));
+  const isKnown = SERVICE_COUNTERS.test(name) || OF_MYSQL.test(series.metric);
+  const isCounter = series.kind === 'counter' || isKnown || (isNamedSo && looksCounted(values));
   const unit = series.unit || guessedUnit(name, values);
   const table = isCounter ? RATES : GAUGES;
   const leastFor = (key: string) =>

@@ -1,4 +1,4 @@
-// Words for the series of PostgreSQL, Redis and nginx in "What changed?". Other metrics are shown by their names.
+// Words for the series of PostgreSQL, MySQL, Redis and nginx in "What changed?". Other metrics are shown by their names.
 
 const TITLES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   PostgreSQL: {
@@ -20,6 +20,32 @@ const TITLES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     pg_stat_database_tup_updated: 'rows updated',
     pg_stat_database_xact_commit: 'commits',
     pg_stat_database_xact_rollback: 'rollbacks',
+  },
+  MySQL: {
+    mysql_up: 'availability',
+    mysql_global_status_aborted_connects: 'failed connections',
+    mysql_global_status_bytes_received: 'traffic received',
+    mysql_global_status_bytes_sent: 'traffic sent',
+    mysql_global_status_commands_total: 'commands',
+    mysql_global_status_connections: 'new connections',
+    mysql_global_status_created_tmp_disk_tables: 'temporary tables on disk',
+    mysql_global_status_handlers_total: 'row operations',
+    mysql_global_status_innodb_buffer_pool_read_requests: 'pages asked for',
+    mysql_global_status_innodb_buffer_pool_reads: 'pages read from disk',
+    mysql_global_status_innodb_data_read: 'data read',
+    mysql_global_status_innodb_data_written: 'data written',
+    mysql_global_status_innodb_deadlocks: 'deadlocks',
+    mysql_global_status_innodb_row_lock_time: 'time in waits for rows',
+    mysql_global_status_innodb_row_lock_waits: 'waits for rows',
+    mysql_global_status_prepared_stmt_count: 'prepared statements',
+    mysql_global_status_questions: 'queries',
+    mysql_global_status_select_full_join: 'joins without index',
+    mysql_global_status_select_scan: 'table scans',
+    mysql_global_status_slow_queries: 'slow queries',
+    mysql_global_status_threads_connected: 'connections',
+    mysql_global_status_threads_running: 'running queries',
+    mysql_slave_status_seconds_behind_master: 'replication lag',
+    mysql_waiting_queries: 'waiting queries',
   },
   Redis: {
     redis_up: 'availability',
@@ -59,7 +85,10 @@ const BY_METRIC: ReadonlyMap<string, string> = new Map(
 
 /** The title names the service, and `datname` the database. */
 const isImplied = ([name, value]: readonly [string, string]): boolean =>
-  name === 'datid' || value === '' || (name === 'job' && /^(?:postgres(?:ql)?|redis|nginx)$/.test(value));
+  name === 'datid' ||
+  name === 'master_uuid' ||
+  value === '' ||
+  (name === 'job' && /^(?:postgres(?:ql)?|mysql|redis|nginx)$/.test(value));
 
 /** Such as `PostgreSQL commits`, with the values of the labels that tell it apart. Null for a metric without a title. */
 export function serviceTitle(metric: string, labels: readonly (readonly [string, string])[]) {

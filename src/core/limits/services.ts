@@ -32,10 +32,10 @@ export const services = {
   includesDeepMax: 8,
   /** The addresses, names and paths at which the agent asks one nginx for its status. */
   pagesMax: 16,
-  /** The answer of Redis, and all answers of PostgreSQL in one reading. A longer one counts as no answer. */
+  /** An answer of Redis or MySQL, and all answers of PostgreSQL in one reading. A longer one counts as no answer. */
   infoBytesMax: 1 * MIB,
   rowsBytesMax: 16 * MIB,
-  /** PostgreSQL cancels a query after this time. Only its series are left out. */
+  /** PostgreSQL and MySQL cancel a query after this time. Only its series are left out. */
   statementMs: 2_000,
   /** The sizes of databases and of the WAL are read at every fourth reading, and more rarely after a failure. */
   costlyEveryReadings: 4,
@@ -47,6 +47,19 @@ export const services = {
    * the outage lasts until none has come for `pauseMs`.
    */
   errors: { beginsMs: 10_000, steadyRises: 4, steadyMs: 25_000, pauseMs: 40_000 },
+  mysql: {
+    /** The option files that are read for one server, and the size of each. Further and larger ones are left out. */
+    optionFilesMax: 100,
+    optionBytesMax: 256 * KIB,
+    /** A shorter wait for a lock is ordinary work. */
+    waitLeastMs: 2_000,
+    /** Of the time before a wait was first seen, only this much counts. */
+    waitBeforeMs: 15_000,
+    /** A wait goes on for this time while only shorter ones are seen. */
+    waitPauseMs: 20_000,
+    /** With less free space, its disk is full. InnoDB lets a file grow by this much. */
+    diskFullBytes: 4 * MIB,
+  },
   redis: {
     /** Loading for longer counts as refusing clients. */
     loadingMs: 10_000,

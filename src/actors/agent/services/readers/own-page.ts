@@ -32,7 +32,7 @@ export const ownPage: Reader = {
     let text = '';
     for await (const piece of access.fetchPage()) if ((text += piece).length >= wanted) break;
     // A package starts its exporter before anybody has given it a password. It must not report a healthy server as down.
-    if (known.exports !== undefined && /^(?:pg|redis|nginx|haproxy)_up(?:\{.*\})? 0$/m.test(text))
+    if (known.exports !== undefined && /^(?:pg|mysql|redis|nginx|haproxy)_up(?:\{.*\})? 0$/m.test(text))
       throw new Refusal(`It cannot read ${known.exports}; its log has the reason.`);
     if (/^\s*(?:#|[a-z_][\w:]*(?:\{| [-\d]))/i.test(text)) return '';
     throw new Refusal(`${access.found.address} is not a page of metrics.`, access.found.remedy);

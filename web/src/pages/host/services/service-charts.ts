@@ -1,25 +1,8 @@
 // The charts of PostgreSQL, Redis and nginx. They draw the series of the usual exporters, which the agent's readers also give.
+import { now, rate, SERVER, type ServiceChart, total } from './chart-queries.ts';
+import { MYSQL } from './mysql-charts.ts';
 import type { Service } from './service-list.ts';
 
-export interface ServiceChart {
-  readonly title: string;
-  /** A unit of panels/units.ts. */
-  readonly unit: string;
-  /** The name and the query of each line. A line is left out unless the host has the metrics of its query. */
-  readonly lines: Readonly<Record<string, string>>;
-  /** The rules whose alerts are marked: those with a threshold on this axis, and others. */
-  readonly onAxis?: readonly string[];
-  readonly rules?: readonly string[];
-}
-
-/** Stands for the matcher that selects the host. */
-export const HOST = '$host';
-
-/** Two servers of one host never share a line. */
-const SERVER = 'job, server, port';
-const now = (metric: string, matchers = '') => `${metric}{${HOST}${matchers && `, ${matchers}`}}`;
-const total = (query: string, by = '') => `sum by (${SERVER}${by && `, ${by}`}) (${query})`;
-const rate = (metric: string) => total(`rate(${now(metric)}[$__rate_interval])`);
 const share = (part: string, rest: string) => `${rate(part)} / (${rate(part)} + ${rate(rest)} > 0)`;
 const sessions = (state: string) => total(now('pg_stat_activity_count', `state=~"${state}"`));
 const ofDatabases = (name: string) => rate(`pg_stat_database_${name}`);
@@ -185,6 +168,7 @@ const NGINX: readonly ServiceChart[] = [
 
 export const CHARTS: Readonly<Record<Service['name'], readonly ServiceChart[]>> = {
   postgresql: POSTGRESQL,
+  mysql: MYSQL,
   redis: REDIS,
   nginx: NGINX,
 };

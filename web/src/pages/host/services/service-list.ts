@@ -2,6 +2,7 @@
 
 export const SERVICES = [
   { name: 'postgresql', title: 'PostgreSQL', prefix: 'pg_' },
+  { name: 'mysql', title: 'MySQL', prefix: 'mysql_' },
   { name: 'redis', title: 'Redis', prefix: 'redis_' },
   { name: 'nginx', title: 'nginx', prefix: 'nginx_' },
 ] as const;

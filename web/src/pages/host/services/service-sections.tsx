@@ -7,7 +7,8 @@ import { equals } from '../../../panels/write-query.ts';
 import { activeAlerts } from '../../../store/alerts.ts';
 import { type Host, hostName } from '../../../store/host.ts';
 import { marksOfRules } from '../alert-marks.ts';
-import { CHARTS, HOST, metricsIn, type ServiceChart } from './service-charts.ts';
+import { HOST, type ServiceChart } from './chart-queries.ts';
+import { CHARTS, metricsIn } from './service-charts.ts';
 import { SERVICES, type Service } from './service-list.ts';
 
 /** The metrics that the sections show. */

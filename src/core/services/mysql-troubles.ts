@@ -1,0 +1,157 @@
+// Tells from one reading after another whether MySQL or MariaDB restarts, refuses clients, or lets them wait. mysqld_exporter lacks these series.
+//
+// Invariant: each trouble has at most one series, so it is one alert.
+import type { Millis } from '../ids.ts';
+import { limits } from '../limits.ts';
+import { ErrorSpell } from './error-spell.ts';
+import type { Row } from './mysql-packets.ts';
+import type { Figures } from './mysql-page.ts';
+import type { Page } from './page.ts';
+
+export interface Reading {
+  readonly status: Figures;
+  readonly variables: Figures;
+  /** The clients, grouped by `user` and `state`, with their `count` and the `seconds` of the oldest statement. */
+  readonly sessions: readonly Row[];
+  /** The `count` of the transactions that wait for a row, and the `seconds` of the longest wait. */
+  readonly rowWaits: readonly Row[];
+  /** The `most` connections of each `user` that has a limit of its own. */
+  readonly accounts: readonly Row[];
+  /** On the file system of its data; NaN if that is not known. */
+  readonly freeBytes: number;
+  /** True if a query of the agent has failed for that reason. */
+  readonly isOutOfFiles: boolean;
+  /** Monotonic. */
+  readonly at: Millis;
+}
+
+export const REFUSING = 'mysql_refusing_connections';
+export const AT_MAX_CONNECTIONS = 'it has reached max_connections';
+export const NO_THREAD = 'it cannot start more threads';
+export const NO_FILE = 'it cannot open more files';
+const AN_ACCOUNT = 'an account has reached its limit';
+const FOR_ROW = 'they wait for a locked row';
+
+/** The first has the most reach. A wait in GET_LOCK() is missing, because programs elect their leader with it. */
+const WAITS: readonly (readonly [state: RegExp, cause: string])[] = [
+  [/^Waiting for (?:disk space|someone to free space)/i, 'they wait for space on the disk'],
+  [/^Waiting for semi-sync ACK/i, 'they wait for a semi-synchronous replica'],
+  [/^Waiting for (?:global read|backup|commit) lock/i, 'they wait for the global lock of a backup'],
+  [/^Waiting for (?:table flush|table level lock|.*metadata lock)/i, 'they wait for a locked table'],
+];
+
+const { waitLeastMs, waitBeforeMs, waitPauseMs, diskFullBytes } = limits.services.mysql;
+
+const figure = (figures: Figures, name: string): number => figures.get(name) ?? Number.NaN;
+const numberIn = (row: Row, column: string): number => Number(row[column] ?? 0);
+
+interface Share {
+  readonly share: number;
+  readonly most: number;
+}
+
+/** Returns the share of its limit that each account uses. The list of sessions has no accounts, so those with one name count together. */
+function sharesOfAccounts({ sessions, accounts, variables }: Reading): Map<string, Share> {
+  const own = new Map(accounts.map((row) => [row['user'], numberIn(row, 'most')]));
+  const counts = new Map<string, number>();
+  for (const row of sessions)
+    counts.set(row['user'] ?? '', (counts.get(row['user'] ?? '') ?? 0) + numberIn(row, 'count'));
+  const shares = new Map<string, Share>();
+  for (const [user, count] of counts) {
+    const most = own.get(user) ?? (user === 'root' ? 0 : figure(variables, 'max_user_connections'));
+    if (most > 0) shares.set(user, { share: count / most, most });
+  }
+  return shares;
+}
+
+export class MysqlTroubles {
+  readonly #spells = [AT_MAX_CONNECTIONS, NO_FILE, NO_THREAD, AN_ACCOUNT].map((cause) => ({
+    cause,
+    spell: new ErrorSpell(),
+  }));
+  readonly #failedLogins = new ErrorSpell();
+  #startedAt: Millis | undefined;
+  #restarts = 0;
+  #refusedUser: string | undefined;
+  #wasWritable = false;
+  #wait: { readonly cause: string; readonly since: Millis; seenAt: Millis } | undefined;
+
+  add(page: Page, reading: Reading): void {
+    const startedAt = reading.at - 1_000 * figure(reading.status, 'uptime');
+    // Uptime has whole seconds, and a reading takes a moment.
+    if (startedAt - (this.#startedAt ?? startedAt) > 3_000) this.#restarts++;
+    this.#startedAt = startedAt;
+    page.add('mysql_restarts_total', this.#restarts);
+
+    const shares = sharesOfAccounts(reading);
+    // An account for one client, such as that of a backup, is at its limit whenever it works.
+    const [fullest] = [...shares].filter(([, { most }]) => most > 1).sort((a, b) => b[1].share - a[1].share);
+    if (fullest !== undefined)
+      page.add('mysql_account_connections_ratio', fullest[1].share, {
+        limit: `the limit of the account ${fullest[0]}`,
+      });
+    const refusal = this.#refusal(reading, shares);
+    if (refusal !== undefined) page.add(REFUSING, 1, { cause: refusal });
+    const obstacle = this.#obstacleToWrites(reading);
+    if (obstacle !== undefined) page.add('mysql_refusing_writes', 1, { cause: obstacle });
+    this.#addWaits(page, reading);
+  }
+
+  #refusal({ status, variables, isOutOfFiles, at }: Reading, shares: ReadonlyMap<string, Share>): string | undefined {
+    const count = (name: string) => figure(status, name);
+    // A pool may be as large as its account's limit, so only a failed login shows that somebody suffers.
+    const hasFailed = this.#failedLogins.note(
+      count('aborted_connects') - (count('aborted_connects_preauth') || 0),
+      at,
+    ).hasRisen;
+    const atLimit = [...shares].flatMap(([user, { share }]) => (share >= 1 ? user : []));
+    if (!atLimit.includes(this.#refusedUser ?? '')) this.#refusedUser = hasFailed ? atLimit[0] : undefined;
+    const counts: Readonly<Record<string, number>> = {
+      [AT_MAX_CONNECTIONS]: count('connection_errors_max_connections'),
+      [NO_FILE]: count('connection_errors_accept'),
+      [NO_THREAD]: count('connection_errors_internal'),
+      // Only MariaDB counts the other causes of a failed login. This needs no right to read the limits.
+      [AN_ACCOUNT]: count('aborted_connects') - count('aborted_connects_preauth') - count('access_denied_errors'),
+    };
+    for (const { cause, spell } of this.#spells) spell.note(counts[cause] ?? Number.NaN, at);
+    // The rule waits for a second reading, so the first errors count already.
+    const lasting = this.#spells.find(({ spell }) => spell.hasRisen || spell.goesOn)?.cause;
+    if (count('threads_connected') >= figure(variables, 'max_connections')) return AT_MAX_CONNECTIONS;
+    if (isOutOfFiles) return NO_FILE;
+    if (lasting !== undefined && lasting !== AN_ACCOUNT) return lasting;
+    return this.#refusedUser === undefined ? lasting : `the account ${this.#refusedUser} has reached its limit`;
+  }
+
+  /** `read_only` has a rule of its own, which also works with the exporter. */
+  #obstacleToWrites({ variables, freeBytes }: Reading): string | undefined {
+    const flag = ['innodb_read_only', 'transaction_read_only', 'tx_read_only'].find(
+      (name) => variables.get(name) === 1,
+    );
+    this.#wasWritable ||= flag === undefined && variables.get('read_only') === 0;
+    if (freeBytes < diskFullBytes) return 'its disk is full';
+    return flag !== undefined && this.#wasWritable ? `${flag} is on` : undefined;
+  }
+
+  /** Clients give up and ask again, so this measures for how long some query has been waiting, and not one query. */
+  #addWaits(page: Page, { sessions, rowWaits, at }: Reading): void {
+    const waits = [
+      ...WAITS.flatMap(([state, cause]) =>
+        sessions.flatMap((row) => (state.test(row['state'] ?? '') ? { row, cause } : [])),
+      ),
+      ...rowWaits.flatMap((row) => (numberIn(row, 'count') > 0 ? { row, cause: FOR_ROW } : [])),
+    ].map(({ row, cause }) => ({ cause, count: numberIn(row, 'count'), ms: 1_000 * numberIn(row, 'seconds') }));
+    page.add(
+      'mysql_waiting_queries',
+      waits.reduce((sum, { count }) => sum + count, 0),
+    );
+    const long = waits.find(({ ms }) => ms >= waitLeastMs);
+    if (long !== undefined) {
+      // A statement may have worked for most of its time.
+      this.#wait ??= { cause: long.cause, since: at - Math.min(long.ms, waitBeforeMs), seenAt: at };
+      this.#wait.seenAt = at;
+    } else if (waits.length === 0 || at - (this.#wait?.seenAt ?? at) > waitPauseMs) this.#wait = undefined;
+    if (this.#wait === undefined) return;
+    const { cause, since, seenAt } = this.#wait;
+    page.add('mysql_lock_wait_seconds', Math.round((seenAt - since) / 1_000), { cause });
+  }
+}
