@@ -215,6 +215,10 @@ export type Expectation =
       readonly 'alerts-match-model': true;
     }
   | {
+      /** Each firing alert is soon sent, silenced, or named in a message */
+      readonly 'alerts-told': true;
+    }
+  | {
       /** Redis holds every acknowledged sample at the end */
       readonly 'redis-complete': true;
     }
@@ -321,6 +325,8 @@ export type Expectation =
       readonly of: readonly string[];
       /** It gets each at least this often, with its reminders */
       readonly times?: number;
+      /** The number of messages with firing alerts */
+      readonly messages?: number;
       readonly 'not-before'?: Duration;
       /** The name of a step. The time is measured from its beginning */
       readonly after?: string;
@@ -392,6 +398,10 @@ export interface Scenario {
   readonly rules?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   /** Receivers by name, with match, after, repeat, during and rotation */
   readonly receivers?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+  /** By name, with source, target and equal */
+  readonly inhibitions?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+  /** By id, as in /api/v1/silences. `from` counts from the start */
+  readonly silences?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   /** Checks by name, as in /api/v1/checks. Their services are simulated */
   readonly checks?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   /** Settings that work only in simulated time */

@@ -231,6 +231,8 @@ async function manageChecks({ call }: Client): Promise<void> {
     ...{ url, every: '1s', timeout: '5s', from: {}, expect: { status: 200 }, version: 0 },
     ...{ headers: { 'X-Key': 'secret' }, ca: '', insecure: true, method: 'POST', body: 'a=1' },
     retries: 2,
+    host: '',
+    dependsOn: [],
   };
   await call('PUT /api/v1/checks/{name}', { params, body: check });
   const isUp = async () => (await call('GET /api/v1/checks/{name}', { params })).state === 'up';

@@ -65,6 +65,20 @@ const TEXTS: Readonly<Record<Kind, string>> = {
   email: `🔴 web_1 is *busy* & <slow>\nIt takes <all> the *memory*.\nChart: ${CHART}`,
 };
 
+test('every service is told what an alert holds back, also if that is more than fits', () => {
+  const heldAlert = (host: string, rule: string) => alertFromProto({ rule, subject: host, text: `${host} is down` });
+  const hosts = Array.from({ length: 5_000 }, (_, at) => heldAlert(`web${at}`, 'offline'));
+  const cause = { ...alert(1), holds: { held: [heldAlert('shop', 'check'), ...hosts], foreseen: ['check api'] } };
+  for (const kind of Object.keys(URLS) as Kind[]) {
+    const text = textFor(kind, [cause]);
+    assert.match(text, /Holds back 5,?001 alerts: shop is down; offline of web0, web1, .* and 49\d\d more/, kind);
+    assert.match(text, 'Also holds back new alerts about: check api', kind);
+  }
+  const bodyFor = (fields: object) => payloadOf(parseReceiver({ url: 'https://a/', ...fields }), [cause], NOW).body;
+  assert.match(bodyFor({ kind: 'pagerduty', secret: 'key' }), '"holds_back":"Holds back');
+  assert.match(bodyFor({}), '"host":"web98","severity":"warning","text":"web98 is down"}],"count":5001');
+});
+
 test('each service gets its own markup, and characters that mean something in it are escaped', () => {
   for (const [kind, text] of Object.entries(TEXTS)) assert.is(textFor(kind as Kind, [alert(1)]), text, kind);
 });

@@ -1,9 +1,11 @@
-// The alert rules, receivers and checks of a scenario. They are written as for the HTTP API, except that a receiver has no URL.
+// The alert rules, receivers, inhibitions, silences and checks of a scenario. They are written as for the HTTP API, except that a receiver has no URL.
 import { withBuiltIn } from '../../../src/core/alerts/built-in.ts';
 import { parseRotation, type Rotation } from '../../../src/core/alerts/on-call/rotation.ts';
 import { parseRouting, type Routing, ROUTING_FIELDS } from '../../../src/core/alerts/routing.ts';
 import { checkFields } from '../../../src/core/alerts/fields.ts';
+import { parseInhibition } from '../../../src/core/alerts/inhibitions/inhibition.ts';
 import { checkName, parseRule } from '../../../src/core/alerts/rule.ts';
+import { parseSilence } from '../../../src/core/alerts/silence.ts';
 import { parseCheck } from '../../../src/core/checks/check.ts';
 import { describeError } from '../../../src/core/errors.ts';
 import { isObject } from '../../../src/core/is-object.ts';
@@ -36,6 +38,18 @@ export const alertReceivers: Codec<Named<Routing & { readonly rotation?: Rotatio
   checkName(name);
   const json = checkFields(written, [...ROUTING_FIELDS, 'rotation'], 'receiver of a scenario');
   return { ...parseRouting(json), ...('rotation' in json && { rotation: parseRotation(json['rotation']) }) };
+});
+
+export const inhibitions: Codec<Named<object>> = named((name, written) => {
+  checkName(name);
+  parseInhibition(written);
+  return written as object;
+});
+
+export const silences: Codec<Named<object>> = named((id, written) => {
+  checkName(id);
+  parseSilence(written, 0);
+  return written as object;
 });
 
 export const checks: Codec<Named<object>> = named((name, written) => {

@@ -63,6 +63,9 @@ const shapes = {
   'alerts-match-model': record({
     isExpected: field('alerts-match-model', yes, undefined, 'The alerts of a lasting problem end only when it ends'),
   }),
+  'alerts-told': record({
+    isExpected: field('alerts-told', yes, undefined, 'Each firing alert is soon sent, silenced, or named in a message'),
+  }),
   'redis-complete': record({
     isExpected: field('redis-complete', yes, undefined, 'Redis holds every acknowledged sample at the end'),
   }),
@@ -147,6 +150,12 @@ const shapes = {
     receiver: field('told', word('receiver'), undefined, 'One of the `receivers` of the scenario'),
     alerts: field('of', list(word('alert')), undefined, 'All the alerts that it gets, as RULE/HOST'),
     times: field('times', whole(1, 1000), 1, 'It gets each at least this often, with its reminders'),
+    messages: field(
+      'messages',
+      orNull(whole(0, 1000)),
+      null as number | null,
+      'The number of messages with firing alerts',
+    ),
     notBeforeMs: field('not-before', duration, 0),
     after,
   }),

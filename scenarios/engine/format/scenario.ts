@@ -16,7 +16,7 @@ import {
   text,
   whole,
 } from '../fields.ts';
-import { alertReceivers, alertRules, checks } from './alerts.ts';
+import { alertReceivers, alertRules, checks, inhibitions, silences } from './alerts.ts';
 import { expectation, type Expectation, stepNameOf } from './expectations.ts';
 import { checkState } from './state-names.ts';
 import { hits, step, type Step, targetsOf } from './steps.ts';
@@ -82,6 +82,13 @@ const fields = record({
     alertReceivers,
     presetOf(alertReceivers),
     'Receivers by name, with match, after, repeat, during and rotation',
+  ),
+  inhibitions: field('inhibitions', inhibitions, presetOf(inhibitions), 'By name, with source, target and equal'),
+  silences: field(
+    'silences',
+    silences,
+    presetOf(silences),
+    'By id, as in /api/v1/silences. `from` counts from the start',
   ),
   checks: field(
     'checks',

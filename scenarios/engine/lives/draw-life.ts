@@ -6,6 +6,7 @@ import { HOUR_MS } from '../../../src/core/units.ts';
 import { createRandom, type Random } from '../../../src/streams/random.ts';
 import { pick } from '../draw.ts';
 import { QUIRKS } from '../format/workload.ts';
+import { drawAlerts } from './draw-alerts.ts';
 
 /** The fields of a file, as YAML gives them. */
 export type Plain = Readonly<Record<string, unknown>>;
@@ -147,6 +148,7 @@ export function drawLife(seed: number): Life {
   const hasRedis = random.next() < 0.1;
   const hasTargets = random.fork('targets').next() < 0.25;
   const hasAlerts = random.fork('alert-model').next() < 0.5;
+  const hasInhibitions = random.fork('has-inhibitions').next() < 0.3;
   const [past, pastEvery] = pick(random, [
     ['3m', '5s'],
     ['25m', '15s'],
@@ -178,11 +180,13 @@ export function drawLife(seed: number): Life {
       'past-every': pastEvery,
       untidy: QUIRKS.filter((quirk) => (quirk === 'targets' ? hasTargets : random.next() < 0.6)),
     },
+    ...(hasInhibitions ? drawAlerts(random.fork('inhibitions')) : {}),
     for: `${FOR_MS / 1000}s`,
     steps: drawSteps({ random: random.fork('steps'), brokers, shards, replicas, hosts, hasRedis, hasTargets }),
     expect: [
       { 'matches-model': true },
       ...(hasAlerts ? [{ 'alerts-match-model': true }] : []),
+      ...(hasInhibitions ? [{ 'alerts-told': true }] : []),
       { 'one-leader-per-term': true },
     ],
   };

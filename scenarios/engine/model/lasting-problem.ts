@@ -18,6 +18,7 @@ import { type Finding, inWords, met, missed } from '../run/facts.ts';
 import type { Stage } from '../run/stage.ts';
 import { eventually } from '../run/waiting.ts';
 import type { SentSample, Value } from './model.ts';
+import { askAlerts } from './told-or-named.ts';
 
 export interface LastingProblem {
   /** Call it when the faults begin. */
@@ -96,15 +97,11 @@ function startTarget(stage: Stage) {
   return { target, clock };
 }
 
-/** The alerts of the model's rules, from the first broker whose list is up to date; null if there is none. */
-async function askAlerts({ brokers, fetchJson }: Stage) {
+/** The alerts of the model's rules; null if no broker is up to date. */
+async function askOwnAlerts(stage: Stage) {
   const own = (alerts: Json<'AlertList'>['alerts']) => alerts.filter(({ rule }) => rule.startsWith('lasting-'));
-  for (const { http } of brokers) {
-    const answer = await fetchJson(http, '/api/v1/alerts').catch(() => null);
-    const list = answer?.status === 200 ? (answer.body as Json<'AlertList'>) : null;
-    if (list?.complete === true) return { active: own(list.alerts), past: own(list.past) };
-  }
-  return null;
+  const list = await askAlerts(stage);
+  return list && { active: own(list.alerts), past: own(list.past) };
 }
 
 /** Resolves when the alerts fire. @throws VedetteError if the cluster refuses a rule. */
@@ -127,7 +124,7 @@ export async function startLastingProblem(stage: Stage, { steps }: Scenario, ran
 
   /** Returns the rules whose alerts fire. */
   async function look(): Promise<string[] | null> {
-    const alerts = await askAlerts(stage);
+    const alerts = await askOwnAlerts(stage);
     const firing = alerts?.active.filter(({ state }) => state !== 'pending').map(({ rule }) => rule) ?? null;
     const [ended] = alerts?.past ?? [];
     if (ended !== undefined && target.isTroubled) wrong ??= `false end: ${ended.rule} ended while its problem lasted`;

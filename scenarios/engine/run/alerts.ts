@@ -5,6 +5,7 @@ import type { Millis } from '../../../src/core/ids.ts';
 import { builtInAlerts } from '../../../src/core/alerts/built-in.ts';
 import { membersOf } from '../../../src/core/alerts/on-call/rotation.ts';
 import { routeOf } from '../../../src/core/alerts/routing.ts';
+import { cached } from '../../../src/core/cached.ts';
 import { didYouMean } from '../../../src/core/did-you-mean.ts';
 import { describeError, VedetteError } from '../../../src/core/errors.ts';
 import { limits } from '../../../src/core/limits.ts';
@@ -14,16 +15,15 @@ import type { Scenario } from '../format/scenario.ts';
 import { beginOf, counted, type Facts, type Finding, inWords, met, missed } from './facts.ts';
 import type { Effect, Stage } from './stage.ts';
 
-/** The body of a webhook (docs/alerts.md). */
-interface Message {
+/** An alert in the body of a webhook (docs/receivers.md). */
+export interface SentAlert {
   readonly id: string;
-  readonly alerts: readonly {
-    readonly id: string;
-    readonly rule: string;
-    readonly host: string;
-    readonly state: string;
-    readonly text: string;
-  }[];
+  readonly rule: string;
+  readonly host: string;
+  readonly state: string;
+  readonly text: string;
+  readonly occasion: string | null;
+  readonly holds?: { readonly alerts: readonly Pick<SentAlert, 'rule' | 'host'>[]; readonly things: readonly string[] };
 }
 
 export interface Notification {
@@ -39,6 +39,8 @@ export interface AlertReceivers {
   readonly notified: readonly Notification[];
   /** The same for each receiver of the scenario. */
   readonly byReceiver: ReadonlyMap<string, readonly Notification[]>;
+  /** The firing alerts in each message, by receiver. The first one is called `scenario`. */
+  readonly messages: ReadonlyMap<string, readonly (readonly SentAlert[])[]>;
   /** The second receiver accepts no messages until this is healed. */
   crash(): Effect;
   stop(): void;
@@ -46,26 +48,29 @@ export interface AlertReceivers {
 
 export const usesAlerts = ({ expect, rules, receivers }: Scenario): boolean =>
   Object.keys({ ...rules, ...receivers }).length > 0 ||
-  expect.some((each) => each.expect === 'alert-once' || each.expect === 'only-alerts');
+  expect.some((each) => ['alert-once', 'only-alerts', 'alerts-told'].includes(each.expect));
 
 /** @throws VedetteError if the cluster does not accept the receivers or rules. */
 export async function receiveAlerts(stage: Stage, scenario: Scenario): Promise<AlertReceivers> {
   const notified: Notification[] = [];
   const byReceiver = new Map<string, Notification[]>();
+  const messages = new Map<string, SentAlert[][]>();
   const closes: (() => void)[] = [];
   const { clock, brokers, fetchJson } = stage;
   let isDown = false;
   let refused = 0;
 
-  function takeInto(list: Notification[]): (body: string) => boolean {
+  function takeInto(name: string, list: Notification[]): (body: string) => boolean {
     const seen = new Set<string>();
     return (body) => {
-      const { id, alerts } = JSON.parse(body) as Message;
+      const { id, alerts } = JSON.parse(body) as { id: string; alerts: SentAlert[] };
       // If a broker dies while it sends a message, the message may be repeated. It has the same id, so the receiver recognises it.
       if (seen.has(id)) return true;
       seen.add(id);
-      for (const { id: alert, rule, host, state, text } of alerts)
-        if (state === 'firing') list.push({ at: clock.monotonic(), alert, rule, host, text });
+      const firing = alerts.filter(({ state }) => state === 'firing');
+      if (firing.length > 0) cached(messages, name, () => []).push(firing);
+      for (const { id: alert, rule, host, occasion, text } of firing)
+        if (occasion !== 'update') list.push({ at: clock.monotonic(), alert, rule, host, text });
       return true;
     };
   }
@@ -75,8 +80,12 @@ export async function receiveAlerts(stage: Stage, scenario: Scenario): Promise<A
     return !isDown;
   }
 
-  async function put(what: 'rule' | 'receiver', name: string, document: object): Promise<void> {
-    const path = `/api/v1/alerts/${what}s/${name}`;
+  async function put(
+    what: 'rule' | 'receiver' | 'inhibition' | 'silence',
+    name: string,
+    document: object,
+  ): Promise<void> {
+    const path = `/api/v1/${what === 'silence' ? '' : 'alerts/'}${what}s/${name}`;
     const http = brokers[0]?.http ?? '';
     const { status, body } = await fetchJson(http, path, { method: 'PUT', body: document });
     if (status >= 300)
@@ -92,16 +101,17 @@ export async function receiveAlerts(stage: Stage, scenario: Scenario): Promise<A
 
   const stop = () => closes.forEach((close) => close());
   try {
-    await open('scenario', takeInto(notified));
+    await open('scenario', takeInto('scenario', notified));
     await open('scenario-2', takeUnlessDown);
     // With version 0, nothing of a cluster that is in use is replaced.
     for (const [name, routing] of Object.entries(scenario.receivers)) {
       const list: Notification[] = [];
       byReceiver.set(name, list);
-      if (routing.rotation === undefined) await open(name, takeInto(list), { ...routing, version: 0 });
+      if (routing.rotation === undefined) await open(name, takeInto(name, list), { ...routing, version: 0 });
       else await put('receiver', name, { ...routing, version: 0 });
     }
-    for (const [name, rule] of Object.entries(scenario.rules)) await put('rule', name, { ...rule, version: 0 });
+    for (const what of ['inhibition', 'silence', 'rule'] as const)
+      for (const [name, body] of Object.entries(scenario[`${what}s`])) await put(what, name, { ...body, version: 0 });
   } catch (error) {
     stop();
     throw error;
@@ -110,6 +120,7 @@ export async function receiveAlerts(stage: Stage, scenario: Scenario): Promise<A
   return {
     notified,
     byReceiver,
+    messages,
     crash() {
       isDown = true;
       return {
@@ -154,7 +165,9 @@ function leastRepeatOf(receivers: Scenario['receivers'], name: string): Millis {
   return spans.some(Boolean) ? Math.min(...spans.filter(Boolean)) : 0;
 }
 
-export function told(facts: Facts, { receiver, alerts, times, notBeforeMs, after }: ExpectationOf<'told'>): Finding {
+export function told(facts: Facts, expected: ExpectationOf<'told'>): Finding {
+  const { receiver, alerts, times, messages, notBeforeMs, after } = expected;
+  const count = facts.alerts?.messages.get(receiver)?.length ?? 0;
   const begin = beginOf(facts, after);
   const all = facts.alerts?.byReceiver.get(receiver) ?? [];
   const nameOf = ({ rule, host }: Notification): string => `${rule}/${host}`;
@@ -170,7 +183,9 @@ export function told(facts: Facts, { receiver, alerts, times, notBeforeMs, after
   const lines = [...new Set([...alerts, ...since.map(nameOf)])].map((name) =>
     timesOf(name).length === 0 ? `never got ${name}` : `got ${name} after ${timesOf(name).map(inWords).join(', ')}`,
   );
+  if (messages !== null) lines.push(`that took ${counted(count, 'message')}`);
   const isMet =
+    (messages ?? count) === count &&
     since.every((each) => alerts.includes(nameOf(each)) && each.at - begin >= notBeforeMs) &&
     alerts.every((name) => timesOf(name).length >= times);
   return { isMet, evidence: `${receiver} ${lines.join('; ') || 'got nothing'}` };

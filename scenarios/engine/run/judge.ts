@@ -1,6 +1,7 @@
 // Checks the expectations of a scenario against what happened in its run.
 import { describeError } from '../../../src/core/errors.ts';
 import { type Expectation, stepNameOf } from '../format/expectations.ts';
+import { alertsTold } from '../model/told-or-named.ts';
 import { alertOnce, onlyAlerts, told } from './alerts.ts';
 import { type Facts, type Finding, type Mark, missed } from './facts.ts';
 import { clonesWarnedWithin, queryShare, viewersServedWithin } from './judge-clients.ts';
@@ -32,6 +33,8 @@ function find(facts: Facts, expectation: Expectation): Finding | Promise<Finding
       return matchesModel(facts);
     case 'alerts-match-model':
       return facts.problem?.finish() ?? missed('there was no problem');
+    case 'alerts-told':
+      return alertsTold(facts);
     case 'redis-complete':
       return redisComplete(facts);
     case 'scraped-within':

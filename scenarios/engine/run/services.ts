@@ -13,7 +13,7 @@ import type { Effect, Stage } from './stage.ts';
 type Kind = StepOf<'service'>['kind'];
 
 export interface Services {
-  /** Null if the scenario has no checks. Then its agents run none. */
+  /** Null if the scenario has no checks of services. Then its agents run none. */
   readonly probeOf: ((host: string, clock: Clock) => Probe) | null;
   /** @param hosts the agents that see the fault; empty for all. */
   disturb(check: string, kind: Kind, hosts: readonly string[]): Effect;
@@ -36,7 +36,7 @@ export function createServices({ checks }: Scenario): Services {
     });
 
   return {
-    probeOf: Object.keys(checks).length === 0 ? null : probeOf,
+    probeOf: Object.values(checks).some((check) => 'url' in check) ? probeOf : null,
     disturb(check, kind, hosts) {
       const { url = '' } = checks[check] as Json<'NewCheck'>;
       const fault = { url: url.trim(), kind, hosts, touched: 0 };

@@ -1,7 +1,7 @@
 // Assembles the alerts of a broker. Every broker answers requests from the control group's state. Only the leader of this group evaluates
 // rules and sends their notifications. Problems that keep it from doing so are reported by unrecorded-alarm.ts.
 import type { Alert } from '../../core/alerts/alert-log.ts';
-import { createDispatch } from '../../core/alerts/dispatch.ts';
+import { createDispatch, type Dispatch } from '../../core/alerts/dispatch.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
 import { describeError } from '../../core/errors.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
@@ -17,7 +17,7 @@ import type { AskRuleErrors } from '../promql/rule-errors.ts';
 import type { RuleRuns } from '../promql/rule-runs.ts';
 import { createActiveAlerts } from './active-alerts.ts';
 import type { Alerts } from './alerts.ts';
-import { createAlertDocuments, openAlertStores } from './documents.ts';
+import { type AlertDocuments, type AlertStores, createAlertDocuments, openAlertStores } from './documents.ts';
 import { createDrill, readyRoutes } from './drill-request.ts';
 import { createEvaluator } from './evaluator.ts';
 import { createEvidence, type EvidencePorts } from './evidence.ts';
@@ -25,18 +25,20 @@ import { type ClusterTrouble, createExcuses } from './excuses.ts';
 import { createExplainer, type ExplainerPorts } from './explainer.ts';
 import { createExternalLabels, lastKnown, withExternalLabels } from './external-labels.ts';
 import { createHeartbeats } from './heartbeats.ts';
+import type { HostList } from './host-list.ts';
 import { createInhibitions } from './inhibitions.ts';
 import { createKnownNames } from './known-names.ts';
 import { createNotifier } from './notifier.ts';
 import { createOverloadAlarm } from './overload-alarm.ts';
 import { createReadings, type ReadingsPorts } from './readings.ts';
 import { createReceivers } from './receivers.ts';
-import { createRouter } from './routing-fields.ts';
+import { createRouter, type Router } from './routing-fields.ts';
 import { createRules } from './rules.ts';
 import type { SendMessage } from './send-message.ts';
 import { createSender } from './sender.ts';
 import { createSilences } from './silences.ts';
 import { createTestMessage } from './test-message.ts';
+import { createSurroundings, type SurroundingsPorts } from './surroundings.ts';
 import { createUnrecordedAlarm, type UnrecordedAlarmPorts, type UnrecordedProblem } from './unrecorded-alarm.ts';
 
 /** Within this time, a healthy broker always acknowledges some batch. */
@@ -46,6 +48,7 @@ export interface AlertsPorts extends Pick<ReadingsPorts, 'leaderlessShards' | 'o
   /** The time for which agents have been sending batches to this broker, but none was acknowledged. */
   readonly unackedForMs: () => Millis;
   readonly slackMs: () => Millis;
+  readonly checks: SurroundingsPorts['checks'];
   readonly trouble: () => ClusterTrouble;
   readonly tokenHosts: TokenHosts;
   readonly recordingRules: EvidencePorts['recordingRules'];
@@ -107,6 +110,30 @@ function createOutageAlarms(
   return [noQuorum, noWrites].map((problem) => createUnrecordedAlarm(problem, alarmPorts));
 }
 
+/** Returns the functions that make a dispatch and a router from the current state. */
+function createDispatching(ports: AlertsPorts, documents: AlertDocuments, stores: AlertStores, list: HostList) {
+  const { control, clock } = ports;
+  const surroundings = createSurroundings({ ...ports, list, term: () => control.raft.status.term });
+  const tierOf = (of: Dispatch) => (control.features.has('release-0.4') ? surroundings(of) : undefined);
+  const labelsOf = (id: string) => (list.hosts().has(id) ? labelsOfHost(list.hosts().get(id)) : undefined);
+  const dispatch = (): Dispatch =>
+    createDispatch({
+      alerts: control.state.alerts,
+      rules: documents.rules(),
+      receivers: documents.receivers(),
+      silences: documents.silences(),
+      inhibitions: stores.inhibitions.all(),
+      foresee: (of, causes) => tierOf(of)?.prospectsUnder(causes) ?? [],
+      versionOf: stores.receivers.versionOf,
+      now: clock.now(),
+    });
+  function router(): Router {
+    const current = dispatch();
+    return createRouter(current, { labelsOf, hasJobs: control.features.has('jobs'), tier: tierOf(current) });
+  }
+  return { dispatch, router };
+}
+
 export function createAlerts(ports: AlertsPorts): Alerts {
   const { self, control, change, caughtUp, pool, promql, clock, warn, inspector } = ports;
   const [{ state }, externalLabels] = [control, createExternalLabels(promql, clock)];
@@ -130,16 +157,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   const isLeading = () => control.raft.status.serving && state.cluster !== null;
   const record = createRecord(ports);
   const common = { isLeading, record, clock, warn, rules: documents.rules };
-  const dispatch = () =>
-    createDispatch({
-      alerts: state.alerts,
-      rules: documents.rules(),
-      receivers: documents.receivers(),
-      silences: documents.silences(),
-      versionOf: stores.receivers.versionOf,
-      now: clock.now(),
-    });
-  const labelsOf = (id: string) => (readings.hosts().has(id) ? labelsOfHost(readings.hosts().get(id)) : undefined);
+  const { dispatch, router } = createDispatching(ports, documents, stores, readings.list);
   const linesOf = (alert: Alert) => state.excerpts.linesOf(alert);
   const silences = () => [...documents.silences().values()];
   const explainer = createExplainer({
@@ -156,7 +174,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     readings,
     tokenHosts: ports.tokenHosts,
     excuses: createExcuses({ ...ports, rules: documents.rules }),
-    router: () => createRouter(dispatch(), { labelsOf, hasJobs: hasJobs() }),
+    router,
     evidence: createEvidence({ ...ports, list: readings.list }),
     recorded: () => state.alerts.active,
     recordedMs: () => state.alerts.changedMs,
@@ -166,6 +184,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     ...common,
     dispatch,
     hosts: readings.hosts,
+    lacksHosts: () => !readings.list.isComplete(),
     hasFeature: (feature) => control.features.has(feature),
     isAnnounced: (alert) => overloadAlarm.hasAnnounced(alert),
     isExplaining: (alert) => explainer.isExplaining(alert),

@@ -1,11 +1,12 @@
 // Answers the request for a drill (drill.ts): finds the host, the rule and the time that it means.
 import type { Routed } from '../../core/alerts/alertmanager/routed.ts';
 import type { Dispatch } from '../../core/alerts/dispatch.ts';
+import { NO_TIES, tiesOf } from '../../core/alerts/inhibitions/ties.ts';
 import { momentIn, nextMomentOf } from '../../core/alerts/on-call/wall-clock.ts';
 import { refuseUnclearZone } from '../../core/alerts/unclear-zones.ts';
 import { checkZone } from '../../core/alerts/weekly.ts';
-import { checkKind } from '../../core/checks/stored-check.ts';
-import type { ControlState } from '../../core/control/control-state.ts';
+import { hostFinder } from '../../core/checks/owner.ts';
+import type { StoredCheck } from '../../core/checks/stored-check.ts';
 import { didYouMean } from '../../core/did-you-mean.ts';
 import { invalidArgument } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
@@ -26,7 +27,7 @@ import type { ExternalLabels } from './external-labels.ts';
 export interface DrillPorts {
   readonly pool: QueryPool;
   readonly clock: Clock;
-  readonly control: { readonly state: Pick<ControlState, 'documents'> };
+  readonly checks: () => ReadonlyMap<string, StoredCheck>;
 }
 
 function momentOfDrill({ at = 'now', zone = 'UTC' }: Json<'NewDrill'>, now: Millis): Millis {
@@ -59,7 +60,7 @@ export async function readyRoutes(
 }
 
 export function createDrill(
-  { pool, clock, control }: DrillPorts,
+  { pool, clock, checks }: DrillPorts,
   dispatch: () => Dispatch,
   completeness: () => Promise<Completeness>,
   routes: () => Promise<Routed | undefined>,
@@ -72,7 +73,7 @@ export function createDrill(
     const hosts = list?.hosts ?? [];
     const host =
       hosts.find(({ hostId }) => hostId === named) ?? hosts.find(({ hostId }) => namesOfHost(hostId).includes(named));
-    const isCheck = control.state.documents.get(checkKind.name, named) !== undefined;
+    const isCheck = checks().has(named);
     const usual = named === '' ? 'drill' : isCheck && host === undefined ? 'check-down' : 'host-offline';
     const name = request.rule || labels['alertname'] || usual;
     const routed = await routes();
@@ -92,7 +93,17 @@ export function createDrill(
         `there is no rule ${JSON.stringify(name)}, so the drill imagines one${didYouMean(name, [...real.rules.keys()], '')}`,
       rule?.off === true && `the rule ${rule.name} is switched off, so it raises no real alert`,
     ].filter((text) => typeof text === 'string');
-    const imagined = { rule: rule?.name ?? name, host: host?.hostId ?? named, hostLabels: labelsOfHost(host) };
+    const byId = new Map(hosts.map((each) => [each.hostId, each]));
+    const around = {
+      hosts: byId,
+      isComplete: true,
+      findHost: hostFinder(hosts),
+      checkOf: (of: string) => checks().get(of)?.check,
+    };
+    const about = { rule: rule?.name ?? name, subject: named, host: host?.hostId ?? '', severity: '', labels };
+    const ties = tiesOf(about, rule, NO_TIES, around);
+    const hostLabels = labelsOfHost(byId.get(ties.host) ?? host);
+    const imagined = { rule: about.rule, host: host?.hostId ?? named, hostLabels, ties };
     // Routes then see these labels alone, without the name and the severity of an imagined rule.
     const isBare = routed !== undefined && name === 'drill' && rule === undefined;
     const given = isBare ? { alertname: '', ...labels } : labels;

@@ -1,4 +1,5 @@
 // Lists, stores and deletes inhibitions.
+import { BUILT_IN_ROWS } from '../../core/alerts/inhibitions/built-in.ts';
 import type { Inhibition } from '../../core/alerts/inhibitions/inhibition.ts';
 import { equalWarnings, selectorWarnings } from '../../core/alerts/selection-warnings.ts';
 import { type KnownNames, NOT_CHECKED } from '../../core/alerts/warnings.ts';
@@ -12,6 +13,14 @@ export interface InhibitionsPorts {
   readonly store: AlertStores['inhibitions'];
   readonly readNames: () => Promise<KnownNames | null>;
 }
+
+/** No user's name can have a colon. */
+const BUILT_IN = Object.entries(BUILT_IN_ROWS).map(([name, { shown }]) => ({
+  name: `built-in:${name}`,
+  version: 0,
+  builtIn: true,
+  ...shown,
+}));
 
 export function createInhibitions(ports: InhibitionsPorts): Alerts['inhibitions'] {
   const { state, documents, store } = ports;
@@ -28,7 +37,7 @@ export function createInhibitions(ports: InhibitionsPorts): Alerts['inhibitions'
   }
 
   return {
-    list: () => store.list().map((item) => ({ ...item, builtIn: false })),
+    list: () => [...store.list().map((item) => ({ ...item, builtIn: false })), ...BUILT_IN],
     async put(name, written, version) {
       const saved = await store.save(name, written, version);
       return { ...store.answerOf(saved), builtIn: false, warnings: await warningsAbout(saved.value) };

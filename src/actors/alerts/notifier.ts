@@ -25,7 +25,7 @@ import { formerTargetOf, targetOf } from '../../core/alerts/former-keys.ts';
 import { gather, type Gathering, groupOf, isGathered } from '../../core/alerts/gathering.ts';
 import { type NotifiedAlert, toNotification } from '../../core/alerts/notification.ts';
 import { maskedUrl, type Receiver } from '../../core/alerts/receiver.ts';
-import { watchesOffline } from '../../core/alerts/stand-ins.ts';
+import { isAboutScrape, watchesOffline } from '../../core/alerts/stand-ins.ts';
 import { cached } from '../../core/cached.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
 import type { Feature } from '../../core/control/features.ts';
@@ -46,6 +46,8 @@ export interface NotifierPorts {
   readonly dispatch: () => Dispatch;
   /** The hosts, as the last evaluation saw them. */
   readonly hosts: () => ReadonlyMap<string, HostAnswer>;
+  /** True while some hosts may be missing, as just after an election. */
+  readonly lacksHosts?: () => boolean;
   readonly hasFeature: (feature: Feature) => boolean;
   /** True if the receivers were told of this alert in another way. */
   readonly isAnnounced: (alert: AgreedAlert) => boolean;
@@ -95,8 +97,12 @@ const isNews = ({ occasion }: Due): boolean => ['fired', 'escalation', 'ended'].
 
 const isRaising = (due: Due): boolean => isNews(due) && due.occasion !== 'ended';
 
+/** True if the message lists what the alert holds back. An Alertmanager gets those alerts themselves. */
+const isNaming = ({ kind }: Receiver, { occasion }: Due): boolean =>
+  kind !== 'alertmanager' && occasion !== 'ended' && occasion !== 'acknowledged';
+
 function notificationOf({ name, receiver }: Outbox, { alert, occasion }: Due, dispatch: Dispatch): NotifiedAlert {
-  const { rules, heldBy } = dispatch;
+  const { rules, offlineAlertOf } = dispatch;
   const delivery = deliveryOf(alert, name);
   const wasSent = alert.notified.includes(name) || alert.deliveries.includes(delivery);
   const formerTarget = wasSent ? formerTargetOf(delivery, receiver) : undefined;
@@ -105,13 +111,15 @@ function notificationOf({ name, receiver }: Outbox, { alert, occasion }: Due, di
   // A further series of the alert has failed.
   const isSentAgain = !alert.notified.includes(name) && wasSent;
   const notification = toNotification(name, alert, rules.get(alert.rule));
-  const isUnwatched = occasion === 'ended' && isFromPrometheus(alert) && (heldBy(alert)?.state ?? 'ended') !== 'ended';
+  const isOffline = (offlineAlertOf(alert.host)?.state ?? 'ended') !== 'ended' && !isAboutScrape(rules.get(alert.rule));
+  const isUnwatched = occasion === 'ended' && isFromPrometheus(alert) && isOffline;
   return {
     ...notification,
     ...(isUnwatched && { text: `${notification.text} (its host is offline, so it is no longer watched)` }),
     acknowledged: alert.acknowledged && { by: alert.acknowledged.by, atMs: alert.acknowledged.atMs },
-    ...((occasion === 'reminder' || occasion === 'escalation') && { occasion }),
-    ...((occasion === 'reminder' || isSentAgain) && { lastSentMs: delivery.atMs }),
+    ...((occasion === 'reminder' || occasion === 'escalation' || occasion === 'update') && { occasion }),
+    ...(isNaming(receiver, { alert, occasion }) && { holds: dispatch.namingOf(alert, name) }),
+    ...((occasion === 'reminder' || occasion === 'update' || isSentAgain) && { lastSentMs: delivery.atMs }),
     isUnheard,
     ...(receiver.groupBy && { group: groupOf(receiver.groupBy, alert) }),
     ...(formerTarget !== undefined && { formerTarget }),
@@ -131,6 +139,9 @@ function withLogLines(
 
 /** The time for which a message waits for what is still being found out about its alerts. */
 function extraWaitMs(ports: NotifierPorts, receiver: Receiver, news: readonly AgreedAlert[]): Millis {
+  // Without the hosts, a cause cannot name those that it is going to hold back.
+  const mayHold = ({ state, ties }: AgreedAlert) => state !== 'ended' && ties !== undefined;
+  if (ports.lacksHosts?.() && news.some(mayHold)) return limits.alerts.inhibitions.hostsWaitMs;
   const lacksLines = (alert: AgreedAlert) =>
     alert.state !== 'ended' &&
     isAboutFailure(alert) &&
@@ -159,10 +170,15 @@ function recordsOf(
     refusedVersion: isRefused ? dispatch.versionOf(name) : 0,
     ...(ports.hasFeature('pagerduty-keys') && { target: targetOf(receiver) }),
   };
+  const naming = new Set(due.filter((each) => isNaming(receiver, each)).map(({ alert }) => alert));
+  const marksOf = (alert: AgreedAlert) =>
+    naming.has(alert) ? dispatch.namingOf(alert, name).marks : (deliveryOf(alert, name).named ?? []);
   return Array.from({ length: Math.ceil(alerts.length / perEntryMax) }, (_, at) => {
     const part = alerts.slice(at * perEntryMax, (at + 1) * perEntryMax);
+    const firing = ports.hasFeature('release-0.4') ? part.filter(({ state }) => state !== 'ended') : [];
+    const named = firing.map((alert) => ({ marks: [...marksOf(alert)] }));
     const idsOf = (isEnded: boolean) => part.filter(({ state }) => (state === 'ended') === isEnded).map(alertId);
-    return { alertsNotified: { receiver: lane, fired: idsOf(false), ended: idsOf(true), ...delivery } };
+    return { alertsNotified: { receiver: lane, fired: idsOf(false), ended: idsOf(true), named, ...delivery } };
   });
 }
 

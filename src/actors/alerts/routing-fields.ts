@@ -1,11 +1,13 @@
 // The fields of an alert's record that say where it goes. The evaluator records them with the state of the alert.
 import type { AgreedAlert, Alert } from '../../core/alerts/alert-log.ts';
 import type { Dispatch } from '../../core/alerts/dispatch.ts';
+import { NO_TIES } from '../../core/alerts/inhibitions/ties.ts';
 import type { Labels, Selectable } from '../../core/alerts/selection.ts';
 import { sameLabels } from '../../core/names.ts';
+import type { Tier } from './surroundings.ts';
 
 type Watched = Omit<Selectable, 'hostLabels'> & Pick<Alert, 'beganMs' | 'firedMs'>;
-type RoutingFields = Pick<Alert, 'to' | 'hostLabels' | 'seriesLabels' | 'raisedMs' | 'waitsUntilMs'>;
+type RoutingFields = Pick<Alert, 'to' | 'hostLabels' | 'seriesLabels' | 'raisedMs' | 'waitsUntilMs' | 'ties'>;
 
 /** Holds for one round of the evaluator. `before` is the record with the same rule and subject. */
 export interface Router {
@@ -18,14 +20,22 @@ export interface RouterPorts {
   readonly labelsOf: (host: string) => Labels | undefined;
   /** True once the cluster has the format `jobs`. */
   readonly hasJobs?: boolean;
+  /** Missing without the format `release-0.4`. */
+  readonly tier?: Pick<Tier, 'tiesOf' | 'awaitedBy'> | undefined;
 }
 
-export function createRouter(dispatch: Dispatch, { labelsOf, hasJobs }: RouterPorts): Router {
-  const withHost = (alert: Watched, before: AgreedAlert | undefined) => ({
-    ...alert,
-    seriesLabels: (hasJobs === true && alert.seriesLabels) || {},
-    hostLabels: labelsOf(alert.host) ?? before?.hostLabels ?? {},
-  });
+export function createRouter(dispatch: Dispatch, { labelsOf, hasJobs, tier }: RouterPorts): Router {
+  function withHost(alert: Watched, before: AgreedAlert | undefined) {
+    const ties = tier?.tiesOf(alert, before) ?? before?.ties ?? NO_TIES;
+    const isSameHost = ties.host === (before?.ties?.host ?? '');
+    return {
+      ...alert,
+      ties,
+      seriesLabels: (hasJobs === true && alert.seriesLabels) || {},
+      hostLabels: labelsOf(alert.host || ties.host) ?? (isSameHost ? before?.hostLabels : undefined) ?? {},
+    };
+  }
+
   return {
     isSilenced: (alert, before) => dispatch.isSilenced(withHost(alert, before)),
     fieldsOf(watched, state, before) {
@@ -34,9 +44,12 @@ export function createRouter(dispatch: Dispatch, { labelsOf, hasJobs }: RouterPo
       const same = before?.beganMs === watched.beganMs ? before : undefined;
       const { to = [], notified = [], deliveries = [], raisedMs: raisedBefore = 0, acknowledged = null } = same ?? {};
       const waitsUntilMs = hasJobs ? dispatch.waitsUntil({ ...alert, waitsUntilMs: same?.waitsUntilMs ?? 0 }) : 0;
-      const fields = { hostLabels, seriesLabels, waitsUntilMs };
-      if (state === 'recovering') return { ...fields, to, raisedMs: raisedBefore };
       const isSent = state === 'firing' && dispatch.heldBy(alert) === undefined;
+      const mayWait = isSent && deliveries.length === 0 && (!same?.firedMs || Boolean(same.ties?.awaits));
+      const awaits = (mayWait && tier?.awaitedBy(alert)) || '';
+      const isTied = alert.ties !== NO_TIES || awaits !== '';
+      const fields = { hostLabels, seriesLabels, waitsUntilMs, ...(isTied && { ties: { ...alert.ties, awaits } }) };
+      if (state === 'recovering') return { ...fields, to, raisedMs: raisedBefore };
       // Nobody can acknowledge an alert of which nobody was told. So its time for `after` begins anew.
       const raisedMs = isSent ? raisedBefore || dispatch.now : notified.length > 0 ? raisedBefore : 0;
       const receivers =
@@ -52,6 +65,7 @@ export function createRouter(dispatch: Dispatch, { labelsOf, hasJobs }: RouterPo
 
 export const isRoutedAlike = (one: RoutingFields, other: RoutingFields): boolean =>
   one.raisedMs === other.raisedMs &&
+  JSON.stringify(one.ties) === JSON.stringify(other.ties) &&
   one.to.join() === other.to.join() &&
   sameLabels(one.hostLabels, other.hostLabels) &&
   sameLabels(one.seriesLabels ?? {}, other.seriesLabels ?? {}) &&

@@ -94,6 +94,7 @@ export function createControlClients({
     explain: parts.explain,
     tokenHosts,
     verdicts: () => checks.verdicts(),
+    checks: checks.all,
     ruleErrors,
     recordingRules,
     promql: parts.promql,

@@ -15,6 +15,7 @@ import { type DocumentPorts, openDocuments } from '../control/document-store.ts'
 import { RANGES, readAvailability, recordVerdicts, type RecordingPorts } from './availability.ts';
 import { createJobs, type Jobs, type JobsPorts } from './jobs.ts';
 import { watchOutages } from './outages.ts';
+import { createRelations } from './relations.ts';
 import { newCheckKind } from './schedule.ts';
 import { createVotes, type Votes, type VotesPorts } from './votes.ts';
 
@@ -22,6 +23,7 @@ import { createVotes, type Votes, type VotesPorts } from './votes.ts';
 export interface Checks extends Required<DocumentHandlers<StoredCheck, typeof checkKind.path>> {
   readonly jobs: Jobs;
   readonly votes: Votes;
+  readonly all: () => ReadonlyMap<string, StoredCheck>;
   /** Those of these checks that exist, with their states. */
   named(names: ReadonlySet<string>): Promise<Listed<Json<'Check'>[]>>;
   availability(over: keyof typeof RANGES, signal?: AbortSignal): Promise<Json<'Availability'>>;
@@ -41,18 +43,24 @@ const NEW = waitingFor('its agents');
 const PAUSED = undecided('paused');
 const EXCUSED = waitingFor('the next call of the job');
 
+type Named = readonly [name: string, stored: StoredCheck];
+const servicesIn = (some: readonly Named[]): string[] =>
+  some.flatMap(([name, { check }]) => (check.kind === 'service' ? [name] : []));
+
+function warningsAbout(check: StoredCheck['check'], hasAgents: boolean): string[] {
+  if (check.kind === 'job') return zoneWarnings(check.schedule?.zone, 'zone');
+  return [...foreignLabelWarnings('from', Object.entries(hasAgents ? {} : check.from)), ...addressWarnings(check.url)];
+}
+
 export function createChecks(ports: ChecksPorts): Checks {
   const { clock } = ports;
   const documents = openDocuments(newCheckKind, ports);
   const checks = documents.all;
   const jobs = createJobs(ports, checks);
   const votes = createVotes({ ...ports, checks });
+  const relations = createRelations(ports.pool, clock, checks);
   const outages = watchOutages(clock, () => ports.isLeading() || ports.leader.isElsewhere());
   const recording = recordVerdicts({ ...ports, verdicts });
-
-  type Named = readonly [name: string, stored: StoredCheck];
-  const servicesIn = (some: readonly Named[]): string[] =>
-    some.flatMap(([name, { check }]) => (check.kind === 'service' ? [name] : []));
 
   /** @param voted the verdict if it is the check of a service. */
   function verdictOf(named: Named, voted = NEW): Verdict {
@@ -85,16 +93,14 @@ export function createChecks(ports: ChecksPorts): Checks {
     const [name, stored] = named;
     const { check, version } = stored;
     const { awaited: _, ...verdict } = verdictOf(named, voted);
-    const from = check.kind === 'service' && verdict.agents.length === 0 ? check.from : {};
-    const warnings = [
-      ...foreignLabelWarnings('from', Object.entries(from)),
-      ...(check.kind === 'service' ? addressWarnings(check.url) : zoneWarnings(check.schedule?.zone, 'zone')),
-    ];
+    const warnings = [...warningsAbout(check, verdict.agents.length > 0), ...relations.warningsAbout(name, check)];
+    const belongsTo = relations.ownerOf(check);
     return {
       name,
       version,
       ...shownCheck(check),
       ...verdict,
+      ...(belongsTo !== '' && { belongsTo }),
       lastPingMs: jobs.lastCall(name, stored)?.atMs ?? null,
       ...(check.kind === 'job' && !check.paused && { dueMs: jobs.deadlines(name, stored, check).dueMs }),
       ...(warnings.length > 0 && { warnings }),
@@ -114,18 +120,21 @@ export function createChecks(ports: ChecksPorts): Checks {
   }
 
   async function get(name: string): Promise<Json<'Check'> | undefined> {
+    await relations.refresh();
     const stored = checks().get(name);
     return stored && (await describe([[name, stored]])).items[0];
   }
 
   return {
     ...{ get, jobs, verdicts, votes },
+    all: checks,
     completeness: documents.completeness,
-    list: () => describe([...checks()]),
+    list: () => relations.refresh().then(() => describe([...checks()])),
     named: (names) => describe([...checks()].filter(([name]) => names.has(name))),
     async put(name, written, version) {
       const before = documents.versionOf(name);
       const saved = await documents.save(name, written, version);
+      await relations.refresh(saved.value.check);
       // The URL of a job comes from this broker's copy of the check.
       if (saved.value.check.kind === 'job') await documents.completeness();
       // A check that has not changed still has its votes.

@@ -17,7 +17,7 @@ function stateText({ state, acknowledged, heldBy, replacedBy = [] }: Json<'Alert
   if (state !== 'firing') return state;
   if (acknowledged !== null) return `firing, acknowledged by ${acknowledged.by}`;
   if (replacedBy.length > 0) return `firing, replaced by ${replacedBy.join(', ')}`;
-  return heldBy === '' ? state : 'firing, held: its host is offline';
+  return heldBy === '' ? state : `firing, held back by ${heldBy.replace(/\/\d+$/, '')}`;
 }
 
 const notifiedText = ({ notified, refusedBy, nextOnDuty }: Json<'Alert'>): string =>

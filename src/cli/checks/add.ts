@@ -19,6 +19,8 @@ const FLAGS: Flags = {
   timeout: { value: 'DURATION', help: 'add: the longest time of a run; 10s by default' },
   retries: { value: 'N', help: 'add: how often a failed run is repeated before it counts; 1 by default' },
   from: { value: 'NAME=VALUE', repeats: true, help: 'add: only agents with this label run it' },
+  host: { value: 'HOST', help: 'add: the host that it belongs to, or "" for none; by default, the one in its URL' },
+  'depends-on': { value: 'CHECK,…', repeats: true, help: 'add: hold back its alerts while this check is down' },
   status: { value: 'CODE,…', repeats: true, help: 'add: the expected status, or a range; 200-299 by default' },
   text: { value: 'TEXT', help: 'add: a text that the body or a DNS record must contain' },
   absent: { value: 'TEXT', help: 'add: a text that neither may contain' },
@@ -35,7 +37,10 @@ const FLAGS: Flags = {
 
 /** VEDETTE_INSECURE and others mean something else to other commands. */
 export const addFlags: Flags = Object.fromEntries(
-  Object.entries(FLAGS).map(([name, flag]) => [name, { ...flag, variable: `VEDETTE_CHECK_${name.toUpperCase()}` }]),
+  Object.entries(FLAGS).map(([name, flag]) => [
+    name,
+    { ...flag, variable: `VEDETTE_CHECK_${name.toUpperCase().replace('-', '_')}` },
+  ]),
 );
 
 /** Repeated flags arrive joined by commas. A comma that no `Name:` follows belongs to a value. */
@@ -69,6 +74,8 @@ function fieldsOf(values: Values): Record<string, unknown> {
         values.optional(name),
       ]),
     ),
+    host: values.optional('host'),
+    dependsOn: read('depends-on', (text) => text.split(/\s*,\s*/)),
     from: read('from', (text) => labelsFrom(text.split(/,(?=[^,=]+=)/), 'from')),
     expect: (expect.status ?? expect.text ?? expect.absent) === undefined ? undefined : expect,
     method: values.optional('method'),

@@ -16,6 +16,20 @@ import { DEFAULT_SEVERITY } from './rule.ts';
 
 export type AlertState = 'pending' | 'firing' | 'recovering' | 'silenced' | 'ended';
 
+/** What an alert is about, and what that depends on (inhibitions/ties.ts). */
+export interface Ties {
+  /** The host that its check belongs to; '' for other alerts. */
+  readonly host: string;
+  /** Such as `unit nginx.service`. Stored data depends on these words. */
+  readonly things: string[];
+  /** The things of other alerts, each after its host and a space. */
+  readonly needs: string[];
+  /** The time that it needs to follow the failure or the recovery of a cause. */
+  readonly lagMs: Millis;
+  /** The key of an alert that may soon hold it back. It is not sent meanwhile. */
+  readonly awaits: string;
+}
+
 export interface Alert {
   readonly rule: string;
   /** Tells the alerts of a rule apart: a host, a series of a host, a broker, a receiver, a set of labels, or `cluster`. */
@@ -46,6 +60,8 @@ export interface Alert {
   readonly seriesLabels?: Readonly<Record<string, string>>;
   /** A built-in alert waits after the end of one that stood in for it (stand-ins.ts). */
   readonly waitsUntilMs?: Millis;
+  /** Missing if it has none, and without the format `release-0.4`. */
+  readonly ties?: Ties;
   /** The time at which the alert could first be sent; 0 until then. The `after` of a receiver counts from it. */
   readonly raisedMs: Millis;
 }
@@ -65,6 +81,8 @@ export interface Delivery {
   readonly refusedVersion: number;
   /** Where it went (former-keys.ts). Release 0.2.0 did not record it. */
   readonly target?: number;
+  /** What it has named as held back (inhibitions/naming.ts). Missing without the format `release-0.4`. */
+  readonly named?: readonly number[];
 }
 
 /** What had changed on the host when the alert fired (explanation.ts). */
@@ -104,7 +122,13 @@ export interface AlertLog {
   readonly changedMs: Millis;
   change(index: LogIndex, alerts: readonly Alert[], hasNewFormats?: boolean, stampMs?: Millis): void;
   /** Records that a receiver was notified. @param fired the ids of alerts that fired. @param ended the ids of alerts that ended. */
-  recordNotified(receiver: string, fired: readonly string[], ended: readonly string[], delivery?: Delivery): void;
+  recordNotified(
+    receiver: string,
+    fired: readonly string[],
+    ended: readonly string[],
+    delivery?: Delivery,
+    named?: readonly vedette.v1.IAlertsNamed[] | null,
+  ): void;
   /** Only the first acknowledgement counts. Returns false if no alert with this id has fired and is still active. */
   acknowledge(id: string, acknowledgement: Acknowledgement): boolean;
   /** Does nothing if the alert has ended. */
@@ -148,6 +172,12 @@ export function hasFurtherSeries(before: Alert, { series = [] }: Alert): boolean
   const known = new Set(before.series);
   return known.size > 0 && series.some((mark) => !known.has(mark));
 }
+
+const withDelivery = ({ deliveries }: AgreedAlert, last: Delivery | undefined): readonly Delivery[] =>
+  !last?.atMs ? deliveries : [...deliveries.filter(({ receiver }) => receiver !== last.receiver), last];
+
+const namedFromProto = (named: vedette.v1.IAlertsNamed | null | undefined): Pick<Delivery, 'named'> =>
+  named ? { named: named.marks ?? [] } : {};
 
 export function createAlertLog(
   savedActive: readonly AgreedAlert[] = [],
@@ -223,16 +253,19 @@ export function createAlertLog(
       const alert = activeAlert({ active }, id);
       if (alert !== undefined) active.set(alertKey(alert), { ...alert, explanation });
     },
-    recordNotified(receiver, fired, ended, delivery) {
-      const withDelivery = (before: readonly Delivery[]) =>
-        !delivery?.atMs ? before : [...before.filter((each) => each.receiver !== receiver), delivery];
-      const [firedIds, endedIds] = [new Set(fired), new Set(ended)];
+    recordNotified(receiver, fired, ended, delivery, named) {
+      const firedIds = new Map(fired.map((id, at) => [id, namedFromProto(named?.[at])]));
+      const endedIds = new Set(ended);
       const add = (names: readonly string[]) => (names.includes(receiver) ? names : [...names, receiver]);
       const withReceiver = (alert: AgreedAlert): AgreedAlert => {
         const id = alertId(alert);
         if (endedIds.has(id)) return { ...alert, notifiedOfEnd: add(alert.notifiedOfEnd) };
         if (!firedIds.has(id)) return alert;
-        return { ...alert, notified: add(alert.notified), deliveries: withDelivery(alert.deliveries) };
+        return {
+          ...alert,
+          notified: add(alert.notified),
+          deliveries: withDelivery(alert, delivery && { ...delivery, ...firedIds.get(id) }),
+        };
       };
       for (const [key, alert] of active) active.set(key, withReceiver(alert));
       past = past.map(withReceiver);
@@ -258,15 +291,31 @@ export const alertToProto = (alert: AgreedAlert): vedette.v1.IAlert => ({
   annotations: { ...alert.annotations },
   notified: [...alert.notified],
   notifiedOfEnd: [...alert.notifiedOfEnd],
-  deliveries: [...alert.deliveries],
+  deliveries: alert.deliveries.map(({ named, ...delivery }) => ({
+    ...delivery,
+    ...(named && { named: { marks: [...named] } }),
+  })),
   explanation: alert.explanation === undefined ? null : explanationToProto(alert.explanation),
 });
 
-export const deliveryFromProto = ({ receiver, atMs, refusedVersion, target }: vedette.v1.IAlertDelivery): Delivery => ({
+export const deliveryFromProto = ({
+  receiver,
+  atMs,
+  refusedVersion,
+  target,
+}: Omit<vedette.v1.IAlertDelivery, 'named'>): Delivery => ({
   receiver: receiver ?? '',
   atMs: atMs ?? 0,
   refusedVersion: refusedVersion ?? 0,
   ...(target ? { target } : {}),
+});
+
+const tiesFromProto = ({ host, things, needs, lagMs, awaits }: vedette.v1.IAlertTies): Ties => ({
+  host: host ?? '',
+  things: things ?? [],
+  needs: needs ?? [],
+  lagMs: lagMs ?? 0,
+  awaits: awaits ?? '',
 });
 
 const acknowledgementFromProto = ({ by, atMs, index }: vedette.v1.IAlertAcknowledgement): Acknowledgement => ({
@@ -304,8 +353,9 @@ export function alertFromProto(saved: vedette.v1.IAlert): AgreedAlert {
     hostLabels: saved.hostLabels ?? {},
     ...(Object.keys(saved.seriesLabels ?? {}).length > 0 && { seriesLabels: saved.seriesLabels ?? {} }),
     ...(saved.waitsUntilMs ? { waitsUntilMs: saved.waitsUntilMs } : {}),
+    ...(saved.ties ? { ties: tiesFromProto(saved.ties) } : {}),
     raisedMs: saved.raisedMs ?? 0,
-    deliveries: (saved.deliveries ?? []).map(deliveryFromProto),
+    deliveries: (saved.deliveries ?? []).map((each) => ({ ...deliveryFromProto(each), ...namedFromProto(each.named) })),
     acknowledged: saved.acknowledged ? acknowledgementFromProto(saved.acknowledged) : null,
     ...(saved.explanation ? { explanation: explanationFromProto(saved.explanation) } : {}),
   };

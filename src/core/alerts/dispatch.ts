@@ -1,51 +1,57 @@
 // Decides who is told of which alert, and when. The answers follow from the state of the control group and the time alone, so a new leader
 // gives the same ones.
 //
-//   firing ─▶ not silenced ─▶ its host is not offline ─▶ the rule's `to` and the receiver's `match` fit ─▶ `after` has passed ─▶ told
+//   firing ─▶ not silenced ─▶ not held back ─▶ the rule's `to` and the receiver's `match` fit ─▶ `after` has passed ─▶ told
 //
 // Invariants
 //   1. An acknowledgement stops escalations and reminders. It does not stop the first message to a receiver without `after`, nor the end.
 //   2. A receiver that knows of an alert is told of its end, whatever has changed meanwhile.
 //   3. Alertmanager holds back and repeats by its own rules. So it gets the alerts of offline hosts, and no reminders.
-//   4. An offline host hides no page. The alert about it also goes to the receivers of those alerts that it holds back and that are at least
-//      as urgent. If no receiver chooses it, it goes to the receivers of all that it holds back.
+//   4. Each firing alert with a receiver is soon sent, silenced, or named in a sent message (inhibitions/audience.ts). The exception is a
+//      built-in alert for which a user's alert stands in (stand-ins.ts).
 //   5. An alert of Prometheus's rules ends when its host dies, because its series do. Only Alertmanager hears of that before the host is back.
-//   6. A user's alert about a failed scrape is never held back. The built-in one gives way to it (stand-ins.ts).
-import { cached } from '../cached.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
-import { type AgreedAlert, alertKey, type AlertLog, awaitingEnd, type Delivery } from './alert-log.ts';
+import { type AgreedAlert, alertKey, awaitingEnd, type Delivery } from './alert-log.ts';
 import { formerTargetOf } from './former-keys.ts';
-import { createHolding, type Holding } from './holding.ts';
+import { createHeldEnds, type HeldEnds } from './held-ends.ts';
+import { createAudience } from './inhibitions/audience.ts';
+import { createInhibitor, type Inhibitor, type InhibitorState } from './inhibitions/inhibitor.ts';
+import type { Naming } from './inhibitions/naming.ts';
 import { createDuty, type Duty, type Handled } from './on-call/duty.ts';
-import { URGENCIES, urgencyOf } from './severity.ts';
 import type { Receiver } from './receiver.ts';
 import { routeOf } from './routing.ts';
-import type { Rule } from './rule.ts';
 import type { Selectable } from './selection.ts';
 import { type Silence, silencer } from './silence.ts';
-import { createStandIns, type StandIns, type Timed } from './stand-ins.ts';
+import type { StandIns, Timed } from './stand-ins.ts';
 
-export interface DispatchState {
-  readonly alerts: Pick<AlertLog, 'active' | 'past'>;
-  readonly rules: ReadonlyMap<string, Rule>;
+export interface DispatchState extends InhibitorState {
   readonly receivers: ReadonlyMap<string, Receiver>;
   readonly silences: ReadonlyMap<string, Silence>;
   /** The version of a stored receiver. */
   readonly versionOf: (receiver: string) => number;
-  readonly now: Millis;
+  /** Returns the alerts that these would hold back if they fired. Only the leader knows them (inhibitions/prospects.ts). */
+  readonly foresee?: (dispatch: Dispatch, causes: readonly Timed[]) => Timed[];
 }
 
 export interface Due {
   readonly alert: AgreedAlert;
-  /** `again` is only for Alertmanager, and `acknowledged` only for PagerDuty. */
-  readonly occasion: 'fired' | 'escalation' | 'ended' | 'reminder' | 'acknowledged' | 'again';
+  /** `again` is only for Alertmanager, and `acknowledged` only for PagerDuty. An `update` names further alerts that are held back. */
+  readonly occasion: 'fired' | 'escalation' | 'ended' | 'reminder' | 'update' | 'acknowledged' | 'again';
 }
 
-export interface Dispatch extends DispatchState, Omit<Holding, 'isEndHeld'>, Pick<StandIns, 'waitsUntil'> {
+export interface Dispatch
+  extends DispatchState,
+    Omit<HeldEnds, 'isEndHeld'>,
+    Pick<StandIns, 'waitsUntil'>,
+    Pick<Inhibitor, 'table'> {
   readonly standIns: Pick<StandIns, 'of'>;
   readonly duty: Duty;
   isSilenced(alert: Selectable): boolean;
+  /** The alert because of which this one is not sent. */
+  heldBy(alert: Timed): AgreedAlert | undefined;
+  /** What a message about the alert tells this receiver of those that it holds back. */
+  namingOf(alert: AgreedAlert, name: string): Naming;
   /** The receivers that must know of a firing alert now. */
   receiversOf(alert: Routable): string[];
   /** The receivers that will get the alert unless somebody acknowledges it. */
@@ -60,32 +66,24 @@ type Routable = Timed & Handled & Pick<AgreedAlert, 'raisedMs'>;
 
 const { resendEndsMs, reminderSlack } = limits.alerts;
 
-const rankOf = (alert: Selectable): number => URGENCIES.indexOf(urgencyOf(alert));
-
 export function createDispatch(state: DispatchState): Dispatch {
   const { alerts, rules, receivers, now } = state;
   const isSilenced = silencer([...state.silences.values()], now);
-  const standIns = createStandIns(alerts, rules, now);
-  const { isAboutOffline, offlineAlertOf, heldBy, isEndHeld } = createHolding(alerts, rules, standIns, now);
-
-  const held = new Map<string, AgreedAlert[]>();
-  for (const alert of alerts.active.values())
-    if (alert.state === 'firing' && heldBy(alert) !== undefined && !isSilenced(alert))
-      cached(held, alert.host, () => []).push(alert);
-
+  const inhibitor = createInhibitor(state, isSilenced);
+  const { isAboutOffline, offlineAlertOf, isEndHeld } = createHeldEnds(alerts, rules, now);
   const duty = createDuty(receivers, (rule) => rules.get(rule), now);
   const fits = (alert: Selectable, name: string): boolean => duty.waysOf(alert, name).length > 0;
+  const audience = createAudience({ inhibitor, receivers, fits, isSilenced, now });
 
   function isChosen(alert: Routable, name: string, receiver: Receiver): boolean {
-    const isRouted = (other: Selectable) => fits(other, name);
-    if (!alert.notified.includes(name) && standIns.givesWay(alert, name, isRouted)) return false;
+    if (audience.givesWay(alert, name)) return false;
     if (receiver.kind === 'alertmanager') return fits(alert, name);
-    if (!isAboutOffline(alert)) return heldBy(alert) === undefined && fits(alert, name);
-    if (fits(alert, name)) return true;
-    const missed = (held.get(alert.host) ?? []).filter((other) => !other.notified.includes(name) && fits(other, name));
-    if (missed.some((other) => rankOf(other) >= rankOf(alert))) return true;
-    return missed.length > 0 && ![...receivers.keys()].some((each) => fits(alert, each));
+    return inhibitor.holdOf(alert) === undefined && (fits(alert, name) || audience.speaksFor(alert, name));
   }
+
+  /** The record of a wait is a round behind the alert for which it waits. */
+  const isAwaiting = ({ ties }: AgreedAlert): boolean =>
+    Boolean(ties?.awaits) && !alerts.active.get(ties?.awaits ?? '')?.firedMs;
 
   function mustKnow(alert: Routable, name: string, receiver: Receiver): boolean {
     const { afterMs } = duty.timingOf(alert, name) ?? routeOf(receiver);
@@ -99,11 +97,12 @@ export function createDispatch(state: DispatchState): Dispatch {
     const { kind } = receiver;
     const { atMs } = deliveryOf(alert, name);
     const knows = isDealtWith(alert, name, receiver, state.versionOf(name));
+    if (knows && kind !== 'alertmanager' && audience.needsUpdate(alert, deliveryOf(alert, name))) return 'update';
     if (knows && alert.acknowledged !== null)
       return kind === 'pagerduty' && atMs < alert.acknowledged.atMs ? 'acknowledged' : null;
     const isRepeated = repeatMs > 0 && now - atMs >= share * repeatMs;
     if (knows && (kind === 'alertmanager' || !(isRepeated || duty.isBackSince(alert, name, atMs)))) return null;
-    if (alert.state !== 'firing' || isSilenced(alert)) return null;
+    if (alert.state !== 'firing' || isSilenced(alert) || (kind !== 'alertmanager' && isAwaiting(alert))) return null;
     // A further series has failed, or the receiver has changed. An acknowledgement was not about that one.
     if (!knows && alert.deliveries.some((each) => each.receiver === name))
       return isChosen(alert, name, receiver) && !duty.isTakenBefore(alert, name) ? 'fired' : null;
@@ -120,14 +119,18 @@ export function createDispatch(state: DispatchState): Dispatch {
     return due;
   }
 
-  return {
+  const dispatch: Dispatch = {
     ...state,
-    ...{ isSilenced, standIns },
+    isSilenced,
+    standIns: inhibitor.standIns,
+    table: inhibitor.table,
     duty,
     isAboutOffline,
     offlineAlertOf,
-    waitsUntil: standIns.waitsUntil,
-    heldBy,
+    waitsUntil: inhibitor.standIns.waitsUntil,
+    heldBy: (alert) => inhibitor.holdOf(alert)?.cause,
+    namingOf: (alert, name) =>
+      audience.namingOf(alert, deliveryOf(alert, name), (causes) => state.foresee?.(dispatch, causes) ?? []),
     receiversOf: (alert) => [...receivers].flatMap(([name, receiver]) => (mustKnow(alert, name, receiver) ? name : [])),
     escalationsOf(alert) {
       if (alert.state !== 'firing' || alert.acknowledged !== null || alert.raisedMs === 0) return [];
@@ -151,18 +154,21 @@ export function createDispatch(state: DispatchState): Dispatch {
         ...(hasReminder ? firingFor(name, receiver, 1 - reminderSlack) : firing),
       ];
     },
-    knownTo(name) {
-      // Alertmanager tells alerts apart by their labels alone. An old end would end the alert that has followed it.
-      const ended = alerts.past.filter(
-        (alert) =>
-          now - alert.sinceMs < resendEndsMs &&
-          alert.notifiedOfEnd.includes(name) &&
-          !alerts.active.get(alertKey(alert))?.firedMs,
-      );
-      const active = [...alerts.active.values()].filter(({ notified }) => notified.includes(name));
-      return [...ended, ...active].map((alert) => ({ alert, occasion: 'again' }));
-    },
+    knownTo: (name) => knownTo(state, name),
   };
+  return dispatch;
+}
+
+function knownTo({ alerts, now }: DispatchState, name: string): Due[] {
+  // Alertmanager tells alerts apart by their labels alone. An old end would end the alert that has followed it.
+  const ended = alerts.past.filter(
+    (alert) =>
+      now - alert.sinceMs < resendEndsMs &&
+      alert.notifiedOfEnd.includes(name) &&
+      !alerts.active.get(alertKey(alert))?.firedMs,
+  );
+  const active = [...alerts.active.values()].filter(({ notified }) => notified.includes(name));
+  return [...ended, ...active].map((alert) => ({ alert, occasion: 'again' }));
 }
 
 /** False again after somebody has repaired a receiver that refused the alert, or has given it another key. */

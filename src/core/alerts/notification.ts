@@ -7,6 +7,7 @@ import { shownName } from '../own-hosts.ts';
 import { ageText } from '../units.ts';
 import { type AgreedAlert, alertId } from './alert-log.ts';
 import type { GroupName } from './alertmanager/routed.ts';
+import type { Naming } from './inhibitions/naming.ts';
 import type { Rule } from './rule.ts';
 import { FIRST_JOBS } from './stand-ins.ts';
 import { endText } from './text.ts';
@@ -30,9 +31,11 @@ export interface NotifiedAlert extends Pick<AgreedAlert, Recorded> {
   readonly endedMs: Millis | null;
   /** The reason why the alert matters. */
   readonly why: string;
-  /** Why a firing alert is sent now, if not because it has just fired: the receiver's `repeat`, or its `after`. */
-  readonly occasion?: 'reminder' | 'escalation';
-  /** For a reminder, the time of the last message about the alert. It gives each reminder its own id. */
+  /** Why a firing alert is sent now, if not because it has just fired: the receiver's `repeat`, its `after`, or further alerts that it holds back. */
+  readonly occasion?: 'reminder' | 'escalation' | 'update';
+  /** What it holds back. */
+  readonly holds?: Pick<Naming, 'held' | 'foreseen'>;
+  /** For a reminder or an update, the time of the last message about the alert. It gives each its own id. */
   readonly lastSentMs?: Millis;
   /** The label `severity` for Alertmanager, if `labels` has none. Without it, the alert is known there by its other labels. */
   readonly severityLabel?: string;

@@ -10,7 +10,7 @@ export type { Labels };
 
 export type Selectable = Pick<
   Alert,
-  'rule' | 'subject' | 'host' | 'severity' | 'labels' | 'hostLabels' | 'seriesLabels'
+  'rule' | 'subject' | 'host' | 'severity' | 'labels' | 'hostLabels' | 'seriesLabels' | 'ties'
 >;
 
 /** In `seriesLabels`: another rule, whose silences and receivers also get the alert. Stored data depends on it. */
@@ -38,12 +38,15 @@ export function valuesOf(alert: Selectable, name: string, needsEach: boolean): s
   const [ofSeries, ofHost] = [findLabel(alert.seriesLabels ?? {}, name), findLabel(alert.hostLabels, name)];
   if (ofSeries !== undefined && ofSeries !== ofHost) return ofSeries.split(SEPARATOR);
   if (ofHost !== undefined && needsEach) return ofHost.split(SEPARATOR);
-  const implied = { alertname: rulesOf(alert).join(SEPARATOR), instance: instanceName(alert.host) };
+  const implied = {
+    alertname: rulesOf(alert).join(SEPARATOR),
+    instance: instanceName(alert.host || (alert.ties?.host ?? '')),
+  };
   return [ofHost ?? labelOf(implied, name) ?? ''];
 }
 
 /**
- * Hosts and the values of labels are names or globs.
+ * Hosts and the values of labels are names or globs. The alert of a check fits both its name and its host.
  * @param series if an alert stands for several: a receiver gets it for some of them, but a silence must cover every one.
  */
 export function selectAlerts(
@@ -61,6 +64,6 @@ export function selectAlerts(
     })),
   ];
   return (alert) =>
-    isHost(hostOrSubject(alert)) &&
+    (isHost(hostOrSubject(alert)) || (Boolean(alert.ties?.host) && isHost(alert.ties?.host ?? ''))) &&
     tests.every(({ label, test }) => valuesOf(alert, label, series === 'every')[series]((text) => test(text)));
 }

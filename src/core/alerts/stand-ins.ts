@@ -1,8 +1,5 @@
-// Decides when a receiver does not get a built-in alert, because another alert tells it the same.
-//
-//   target-down   gives way to a user's rule about `up`, or about offline hosts
-//   host-offline  gives way to users' rules about the `up` of all its jobs, and to job-silent if the host is silent with its job
-//   redis-down and the other rules about services give way to a user's rule about the same metric (service-stand-ins.ts)
+// Finds the rules of users that tell the same as a built-in one, and decides how long a built-in alert waits for their alerts.
+// inhibitions/built-in.ts says which alert stands in for which.
 //
 // Invariants
 //   1. An alert stands in only at the receivers to which it is routed. It does so while it is pending or silenced, too.
@@ -13,31 +10,31 @@ import { cached } from '../cached.ts';
 import type { Millis } from '../ids.ts';
 import { splitValues } from '../labels.ts';
 import { limits } from '../limits.ts';
-import type { AgreedAlert, Alert, AlertLog } from './alert-log.ts';
-import { HOST_OFFLINE_METRIC, JOB_SILENT_METRIC, MACHINE_OFFLINE_METRIC, TARGET_DOWN_METRIC } from './built-in.ts';
+import { durationOf } from '../units.ts';
+import type { AgreedAlert, Alert } from './alert-log.ts';
+import { HOST_OFFLINE_METRIC, MACHINE_OFFLINE_METRIC, TARGET_DOWN_METRIC } from './built-in.ts';
 import { isSentTo, type Rule } from './rule.ts';
 import { defaultIntervalMs } from './schedule.ts';
 import type { Selectable } from './selection.ts';
-import { asServiceRule, SERVICE_RULES } from './service-rules.ts';
-import { isSameServer, sameTopicOf } from './service-stand-ins.ts';
-import { asUpRule } from './up-rules.ts';
+import { asServiceRule, SERVICE_RULES, type ServiceRule } from './service-rules.ts';
+import { asDownRule, asUpRule } from './up-rules.ts';
 
 export type Timed = Selectable & Pick<Alert, 'beganMs' | 'firedMs' | 'waitsUntilMs'>;
 
 export interface StandIns {
-  /** True if the alert comes from a user's rule about failed scrapes. No built-in alert holds it back. */
-  isAboutScrape(alert: Pick<Alert, 'rule'>): boolean;
   /** @param isRouted tells whether the receiver gets another alert. */
   givesWay(alert: Timed, receiver: string, isRouted: (other: AgreedAlert) => boolean): boolean;
   /** The alerts that tell the same as this one. */
   of(alert: Timed): AgreedAlert[];
   /** The next value of `waitsUntilMs`. */
   waitsUntil(alert: Timed): Millis;
+  /** True if the alert is not sent although its stand-in has ended (invariant 3). */
+  isReplacedForGood(alert: Timed): boolean;
 }
 
 /** The value of `waitsUntilMs` while the alert has a stand-in. */
 const WHILE_COVERED = -1;
-const { ruleWaitMaxMs, standInMs, togetherMs, machineWaitMs } = limits.jobs;
+const { ruleWaitMaxMs, standInMs } = limits.jobs;
 /** A rule of Prometheus is read in one round, and recorded in the next. */
 const ROUNDS_MS = 3 * limits.alerts.everyMs;
 /** The time between the first failed scrape of a target and its state `offline`. */
@@ -47,6 +44,15 @@ export const watchesOffline = (rule: Rule | undefined): boolean =>
   (rule?.metric === HOST_OFFLINE_METRIC || rule?.metric === MACHINE_OFFLINE_METRIC) &&
   rule.when === 'above' &&
   !rule.off;
+
+/** True for a user's rule about failed scrapes. No built-in alert holds its alerts back. */
+export const isAboutScrape = (rule: Rule | undefined): boolean => asUpRule(rule, ruleWaitMaxMs) !== null;
+
+/** A user's rule on the metric of a built-in one is the user's. */
+export const isTargetDown = (alert: Timed, rule: Rule | undefined): boolean =>
+  alert.rule === 'target-down' && rule?.metric === TARGET_DOWN_METRIC;
+export const isHostOffline = (alert: Timed, rule: Rule | undefined): boolean =>
+  alert.rule === 'host-offline' && watchesOffline(rule);
 
 export const jobsOf = ({ labels, seriesLabels }: Pick<Alert, 'labels' | 'seriesLabels'>): string[] =>
   splitValues(labels['job'] ?? seriesLabels?.['job']);
@@ -58,6 +64,37 @@ export const FIRST_JOBS = '__first_jobs__';
 
 export const sentJobsOf = ({ seriesLabels }: Pick<Alert, 'seriesLabels'>): string[] =>
   splitValues(seriesLabels?.[SENT_JOBS] ?? seriesLabels?.['job']);
+
+/** The time that a rule looks back. */
+export function rangeOf({ promql, windowMs }: Rule): Millis {
+  const ranges = Array.from(promql.matchAll(/\[\s*(\d\w+)\s*[:\]]/g), ([, range = '']) => durationOf(range) ?? 0);
+  return promql === '' ? windowMs : Math.max(0, ...ranges);
+}
+
+interface SameTopic {
+  /** The names of the built-in rules. */
+  readonly builtIn: readonly string[];
+  /** The time for which the problem may last before the rule sees it. */
+  readonly rangeMs: Millis;
+}
+
+function findTopic(rule: Rule): SameTopic | null {
+  const text = rule.promql || rule.metric;
+  if (rule.off || asServiceRule(rule) !== undefined) return null;
+  // Many rules read `redis_up` only to leave out servers that are down.
+  const isSame = ({ topic, up, json }: ServiceRule) =>
+    topic.test(text) && (json['metric'] !== up || asDownRule(rule, up) !== null);
+  const builtIn = [...SERVICE_RULES].flatMap(([name, service]) => (isSame(service) ? name : []));
+  const rangeMs = rangeOf(rule);
+  // A rule over a long range, such as the availability of a day, is not about one failure.
+  return builtIn.length > 0 && rangeMs <= ruleWaitMaxMs ? { builtIn, rangeMs } : null;
+}
+
+const topics = new WeakMap<Rule, { readonly found: SameTopic | null }>();
+
+/** Null unless this is a user's rule that reads the metric of a built-in rule about a service. */
+export const sameTopicOf = (rule: Rule | undefined): SameTopic | null =>
+  rule === undefined ? null : cached(topics, rule, () => ({ found: findTopic(rule) })).found;
 
 /** A user's rule whose alert may stand in, and how long after a built-in one that may begin. */
 interface Awaited {
@@ -89,54 +126,22 @@ function awaitedOf(rules: ReadonlyMap<string, Rule>): Awaited[] {
   });
 }
 
+/** @param mayStandIn false for an alert that is not sure to reach its receivers. */
 export function createStandIns(
-  { active, past }: Pick<AlertLog, 'active' | 'past'>,
+  of: StandIns['of'],
+  mayStandIn: (alert: AgreedAlert) => boolean,
   rules: ReadonlyMap<string, Rule>,
   now: Millis,
 ): StandIns {
-  const metricOf = ({ rule }: Pick<Alert, 'rule'>) => rules.get(rule)?.metric;
-  /** A user's rule on the metric of a built-in one is the user's. */
-  const isDown = (alert: Timed) => alert.rule === 'target-down' && metricOf(alert) === TARGET_DOWN_METRIC;
-  const isOffline = (alert: Timed) => alert.rule === 'host-offline' && watchesOffline(rules.get(alert.rule));
+  const awaited = cached(awaitedRules, rules, awaitedOf);
+  const isDown = (alert: Timed) => isTargetDown(alert, rules.get(alert.rule));
   const isOfService = (alert: Timed) => asServiceRule(rules.get(alert.rule)) !== undefined;
-  const mayGiveWay = (alert: Timed) => isDown(alert) || isOffline(alert) || isOfService(alert);
-  const isAboutScrape = ({ rule }: Pick<Alert, 'rule'>) => asUpRule(rules.get(rule), ruleWaitMaxMs) !== null;
-  const isUsersDown = (other: AgreedAlert) =>
-    metricOf(other) === HOST_OFFLINE_METRIC || (metricOf(other) === TARGET_DOWN_METRIC && !isDown(other));
-
-  const byHost = new Map<string, AgreedAlert[]>();
-  const silentJobs = past.filter((alert) => now - alert.sinceMs < togetherMs && metricOf(alert) === JOB_SILENT_METRIC);
-  for (const alert of active.values())
-    if (metricOf(alert) === JOB_SILENT_METRIC) silentJobs.push(alert);
-    else if (isAboutScrape(alert) || isUsersDown(alert)) cached(byHost, alert.host, () => []).push(alert);
-  const aboutServices = new Map<string, AgreedAlert[]>();
-  for (const alert of active.values())
-    for (const name of sameTopicOf(rules.get(alert.rule))?.builtIn ?? [])
-      cached(aboutServices, `${name} ${alert.host}`, () => []).push(alert);
-
-  function standInsOf(alert: Timed): AgreedAlert[] {
-    if (isOfService(alert))
-      return (aboutServices.get(`${alert.rule} ${alert.host}`) ?? []).filter((other) => isSameServer(alert, other));
-    const jobs = jobsOf(alert);
-    const sharesJob = (other: AgreedAlert) => jobsOf(other).some((job) => jobs.includes(job));
-    const same = (byHost.get(alert.host) ?? []).filter((other) => jobsOf(other).length === 0 || sharesJob(other));
-    if (isDown(alert)) return same;
-    // A job that failed long before says nothing about the machine.
-    const isRecent = (other: AgreedAlert) => isAboutScrape(other) && other.beganMs >= alert.beganMs - 2 * machineWaitMs;
-    const recent = same.filter(isRecent);
-    // Nor does a rule about one of its jobs.
-    const isCovered = jobs.every((job) =>
-      recent.some((other) => jobsOf(other).length === 0 || jobsOf(other).includes(job)),
-    );
-    // Nor does the silence of another sender.
-    const own = [...jobs, ...sentJobsOf(alert)];
-    const silent = silentJobs.filter((other) => sentJobsOf(other).some((job) => own.includes(job)));
-    return [...(isCovered ? recent : []), ...silent];
-  }
+  const mayGiveWay = (alert: Timed) =>
+    isDown(alert) || isHostOffline(alert, rules.get(alert.rule)) || isOfService(alert);
 
   function isAwaiting(alert: Timed, receiver: string): boolean {
     const jobs = jobsOf(alert);
-    return cached(awaitedRules, rules, awaitedOf).some(
+    return awaited.some(
       ({ rule, job, waitMs, builtIn }) =>
         Math.abs(now - alert.beganMs) < waitMs &&
         (builtIn?.includes(alert.rule) ?? !isOfService(alert)) &&
@@ -146,23 +151,26 @@ export function createStandIns(
     );
   }
 
+  function waitsUntil(alert: Timed): Millis {
+    if (!mayGiveWay(alert)) return 0;
+    if (of(alert).length > 0) return WHILE_COVERED;
+    if (alert.waitsUntilMs !== WHILE_COVERED) return alert.waitsUntilMs ?? 0;
+    const hasUsersRule = awaited.some(({ builtIn }) => builtIn?.includes(alert.rule));
+    const isCritical = SERVICE_RULES.get(alert.rule)?.json['severity'] === 'critical';
+    return hasUsersRule && !isCritical ? WHILE_COVERED : Math.round(now + standInMs);
+  }
+
   return {
-    isAboutScrape,
-    of: (alert) => (mayGiveWay(alert) ? standInsOf(alert) : []),
+    of,
+    waitsUntil,
+    isReplacedForGood: (alert) => waitsUntil(alert) === WHILE_COVERED && of(alert).length === 0,
     givesWay(alert, receiver, isRouted) {
       if (!mayGiveWay(alert)) return false;
       const { waitsUntilMs = 0 } = alert;
-      const others = standInsOf(alert);
+      const others = of(alert);
       const isEnding = waitsUntilMs === WHILE_COVERED || (now < waitsUntilMs && waitsUntilMs - now <= standInMs);
-      return (others.length === 0 ? isEnding : others.some(isRouted)) || isAwaiting(alert, receiver);
-    },
-    waitsUntil(alert) {
-      if (!mayGiveWay(alert)) return 0;
-      if (standInsOf(alert).length > 0) return WHILE_COVERED;
-      if (alert.waitsUntilMs !== WHILE_COVERED) return alert.waitsUntilMs ?? 0;
-      const hasUsersRule = cached(awaitedRules, rules, awaitedOf).some(({ builtIn }) => builtIn?.includes(alert.rule));
-      const isCritical = SERVICE_RULES.get(alert.rule)?.json['severity'] === 'critical';
-      return hasUsersRule && !isCritical ? WHILE_COVERED : Math.round(now + standInMs);
+      const isReplaced = others.some((other) => isRouted(other) && mayStandIn(other));
+      return (others.length === 0 ? isEnding : isReplaced) || isAwaiting(alert, receiver);
     },
   };
 }

@@ -12,6 +12,7 @@ import { limits } from '../limits.ts';
 import { durationText } from '../units.ts';
 import { type Expect, expectOf } from './expect.ts';
 import { isJob, JOB_FIELDS, type JobCheck, jobJson, parseJob } from './job.ts';
+import { parseRelations, RELATION_FIELDS, type Relations, relationsOf } from './owner.ts';
 import { requestOf } from './request.ts';
 import { parseTarget, TLS_PROTOCOLS } from './target.ts';
 
@@ -41,7 +42,7 @@ export interface ServiceCheck {
   readonly insecure: boolean;
 }
 
-export type Check = (ServiceCheck | JobCheck) & { readonly paused?: true };
+export type Check = (ServiceCheck | JobCheck) & Relations & { readonly paused?: true };
 
 const SERVICE_FIELDS = [
   'url',
@@ -60,14 +61,15 @@ const { everyMaxMs, timeoutMaxMs, lengthMax, retriesDefault, retriesMax } = limi
 
 /** @throws VedetteError INVALID_ARGUMENT naming the field. */
 export function parseCheck(written: unknown): Check {
-  const json = checkFields(written, [...SERVICE_FIELDS, ...JOB_FIELDS, 'paused'], 'check');
+  const json = checkFields(written, [...SERVICE_FIELDS, ...JOB_FIELDS, ...RELATION_FIELDS, 'paused'], 'check');
   const { length } = JSON.stringify(json);
   if (length > lengthMax)
     throw invalidArgument('body', `the check has ${length} characters; at most ${lengthMax} are allowed`);
   const paused = json['paused'] ?? false;
   if (typeof paused !== 'boolean')
     throw invalidArgument('paused', `paused is ${JSON.stringify(paused)}; it must be true or false`);
-  return { ...(isJob(json) ? parseJob(json, SERVICE_FIELDS) : parseService(json)), ...(paused && { paused }) };
+  const check = isJob(json) ? parseJob(json, SERVICE_FIELDS) : parseService(json);
+  return { ...check, ...parseRelations(json), ...(paused && { paused }) };
 }
 
 function parseService(json: Fields): ServiceCheck {
@@ -146,7 +148,9 @@ function headersOf(written: unknown): Texts {
 }
 
 /** Returns the check in the form that `parseCheck` reads. */
-export function checkJson(check: Check) {
+export const checkJson = (check: Check) => ({ ...definitionOf(check), ...relationsOf(check) });
+
+function definitionOf(check: Check) {
   if (check.kind === 'job') return { url: '', ...jobJson(check), ...(check.paused && { paused: true }) };
   const { url, everyMs, timeoutMs, retries, from, expect, method, body, headers, ca, insecure } = check;
   const [status, ...more] = expect.status;
@@ -170,6 +174,6 @@ export function checkJson(check: Check) {
 
 /** What the agents of a check get. `retries` has a field of its own, so an agent of release 0.3.0 still runs the check, with one try. */
 export const assignmentOf = (check: ServiceCheck): { definition: string; retries: number } => ({
-  definition: JSON.stringify(checkJson({ ...check, retries: retriesDefault })),
+  definition: JSON.stringify(definitionOf({ ...check, retries: retriesDefault })),
   retries: check.retries,
 });

@@ -8,6 +8,7 @@ import { limits } from '../limits.ts';
 import { checkLogin } from '../url-login.ts';
 import { type Check, checkJson, parseCheck } from './check.ts';
 import type { JobCall } from './job.ts';
+import { relationsOf } from './owner.ts';
 import { shownCheck, withSecrets, withStandIns } from './secrets.ts';
 
 export interface StoredCheck {
@@ -54,6 +55,9 @@ function newestFormats(check: Check): Format[] {
   return uses.flatMap(([isUsed, field, what = field]) => (isUsed ? { feature: 'release-0.4', field, what } : []));
 }
 
+const relationFormats = (check: Check): Format[] =>
+  Object.keys(relationsOf(check)).map((field) => ({ feature: 'release-0.4', field }));
+
 function jobFormats(check: Check): Format[] {
   if (check.paused) return [{ feature: 'cron', field: 'paused' }];
   return check.kind === 'job' && check.schedule !== null ? [{ feature: 'cron', field: 'cron' }] : [];
@@ -99,6 +103,7 @@ export const checkKind = documentKind({
     'lastPingMs',
     'dueMs',
     'pingUrl',
+    'belongsTo',
   ],
   read: (_, stored, version) => parseStoredCheck(stored, version),
   parse(name, written, { now, before }): StoredCheck {
@@ -111,7 +116,12 @@ export const checkKind = documentKind({
     return parseStoredCheck(storedJson({ check, createdMs, sinceMs: sinceOf(check, before, now) }), 0);
   },
   stored: (stored: StoredCheck) => storedJson(stored),
-  formats: ({ check }) => [...probeFormats(check), ...newestFormats(check), ...jobFormats(check)],
+  formats: ({ check }) => [
+    ...probeFormats(check),
+    ...newestFormats(check),
+    ...jobFormats(check),
+    ...relationFormats(check),
+  ],
   quota: limits.checks,
   // A new version would void the votes, and files are applied again and again.
   keepsVersion: true,

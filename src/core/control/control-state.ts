@@ -177,8 +177,8 @@ export function createControlState(
       return doneResult();
     }
     if (entry.alertsNotified) {
-      const { receiver, fired, ended } = entry.alertsNotified;
-      alerts.recordNotified(receiver ?? '', fired ?? [], ended ?? [], deliveryFromProto(entry.alertsNotified));
+      const { receiver, fired, ended, named } = entry.alertsNotified;
+      alerts.recordNotified(receiver ?? '', fired ?? [], ended ?? [], deliveryFromProto(entry.alertsNotified), named);
       return doneResult();
     }
     if (entry.alertAcknowledged) {

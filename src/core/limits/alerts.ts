@@ -21,8 +21,29 @@ export const alerts = {
     /** The values of a label for which a regular expression keeps its answer. */
     rememberedMax: 2_000,
   },
-  /** The inhibitions of users, and the labels in the `equal` of one. More are refused. */
-  inhibitions: { max: 500, equalMax: 50, labelLengthMax: 200 },
+  inhibitions: {
+    /** The inhibitions of users, the labels in the `equal` of one, and the characters of each. More are refused. */
+    max: 500,
+    equalMax: 50,
+    labelLengthMax: 200,
+    /** An alert that begins later than this after another one has fired is not taken for the same outage. */
+    outageMs: 3 * 60_000,
+    /** After a cause has ended, the alerts of hosts, services, units and containers have this much longer to end. None has more than `graceMaxMs`. */
+    lagMs: 30_000,
+    graceMaxMs: 10 * 60_000,
+    /** A cause that has been recovering for this time holds only the alerts that its messages have named. */
+    recoveringMs: 30_000,
+    /** The longest waits of an alert for the next sign of a parent: of a check, a host, or a service, which is read within `scrapeMs`. `oom-kill` waits for its victim. */
+    wait: { maxMs: 2 * 60_000, hostMs: 45_000, serviceMs: 60_000, scrapeMs: 18_000, victimMs: 8_000 },
+    /** A message about a host, a check or a service waits this much longer while the list of hosts is incomplete. */
+    hostsWaitMs: 5_000,
+    /** If no message has named a held alert for this time, the message about its cause is sent again. */
+    updateMs: 60_000,
+    /** The held alerts that a message lists for one cause. The others are only counted. */
+    listedMax: 100,
+    /** The named alerts and things that a cause remembers for each receiver. */
+    marksMax: 100_000,
+  },
   /** The routes of an alertmanager.yml. With its templates, they are one document (`control.documents`). */
   routes: {
     /** The instructions in the regular expressions of all routes. More are refused. */

@@ -8,6 +8,8 @@ export const checks = {
   lengthMax: 32 * KIB,
   /** The longest `every` of a check. A longer one is refused. */
   everyMaxMs: 24 * 60 * 60 * 1000,
+  /** The checks in `dependsOn`. More are refused. */
+  dependsOnMax: 100,
   /** The longest `timeout`. */
   timeoutMaxMs: 60_000,
   /** The `retries` of a check that names none. */

@@ -126,7 +126,7 @@ const Alert = z.object({
     .object({ receivers: texts, atMs: time })
     .exactOptional()
     .describe('Present while the alert waits, because nobody is on duty for it and no fallback takes it.'),
-  heldBy: text.describe('The id of the alert about its offline host, because of which this one is not sent; or empty.'),
+  heldBy: text.describe('The id of the alert that holds this one back, so that it is not sent; or empty.'),
   replacedBy: texts
     .optional()
     .describe('The rules whose alerts tell the same as this one. Their receivers do not get it. Since 0.3.0.'),

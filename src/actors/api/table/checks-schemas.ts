@@ -35,6 +35,8 @@ const definition = z
     cron: text.describe('Makes it the check of a job that starts at these times, such as `0 3 * * *`.'),
     zone: text.describe('The time zone of `cron`; UTC by default.'),
     grace: duration.describe('The time that the job has for its call after each start; 1h by default.'),
+    host: text.describe('The host that it belongs to; empty for none. By default, the known host that `url` names.'),
+    dependsOn: z.array(text).describe('While one of these checks is down, its alerts are held back.'),
     paused: z
       .boolean()
       .describe('A paused check is `unknown`, and has no alerts. Send only this field to keep all others.'),
@@ -64,15 +66,14 @@ const Check = z.object({
   durationMs: z.number().nullable().describe('The median response time of the agents for which it is up.'),
   certificateEndMs: time.nullable().describe('The earliest expiry that its agents see.'),
   renewal,
+  belongsTo: text.exactOptional().describe('The id of its host, by `host` or by `url`. Missing if it has none.'),
   lastPingMs: time.nullable().describe('The last call of a job.'),
   dueMs: time.exactOptional().describe('A job is late after this time.'),
   pingUrl: text.exactOptional().describe('The secret URL of a job, at the server that was asked. Only admins get it.'),
   warnings: z
     .array(text)
     .exactOptional()
-    .describe(
-      'Present if no agent runs it, and `from` looks like another syntax; or if the address in `url`, or `zone`, may mean another one.',
-    ),
+    .describe('Present if a field may not mean what it seems to, or names a host or a check that does not exist.'),
   ...mayBeOld,
 });
 

@@ -63,7 +63,7 @@ function groupsOf({ name, integration, routed }: Served, dispatch: Dispatch, due
   }
 
   for (const alert of dispatch.alerts.active.values()) {
-    const isNew = ['fired', 'escalation'].includes(occasions.get(alert) ?? '');
+    const isNew = ['fired', 'escalation', 'update'].includes(occasions.get(alert) ?? '');
     if (!isNew && !(alert.notified.includes(name) && alert.to.includes(name))) continue;
     add(alert, (lane) => ((lane === name ? isNew : !alert.notified.includes(lane)) ? 'new' : 'known'));
   }

@@ -5,6 +5,7 @@ import { isFromPrometheus } from '../alert-log.ts';
 import { linkMark } from '../link-mark.ts';
 import type { NotifiedAlert } from '../notification.ts';
 import type { Receiver } from '../receiver.ts';
+import { heldDetail } from './held.ts';
 import { isUrl, toUrl } from '../../url.ts';
 
 /** A longer link would leave no room for the text. */
@@ -57,6 +58,7 @@ export function managerAnnotations(alert: NotifiedAlert): NotifiedAlert['annotat
   const { text, why, annotations } = alert;
   return {
     ...(changesOf(alert) !== '' && { changes: changesOf(alert) }),
+    ...heldDetail(alert),
     ...(alert.logLines && { log_lines: logTextsOf(alert).join('\n') }),
     ...(Object.keys(annotations).length > 0 || isFromPrometheus(alert)
       ? annotations
@@ -71,5 +73,6 @@ export const runbookOf = ({ annotations }: NotifiedAlert): string =>
 export function occasionOf({ endedMs, occasion, firedMs }: NotifiedAlert, now: Millis): string {
   if (endedMs !== null) return 'Resolved: ';
   if (occasion === 'reminder') return `Reminder, firing for ${ageText(now - firedMs)}: `;
+  if (occasion === 'update') return 'Update: ';
   return occasion === 'escalation' ? `Escalated, not acknowledged for ${ageText(now - firedMs)}: ` : '';
 }

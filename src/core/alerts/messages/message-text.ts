@@ -12,6 +12,7 @@ import type { Receiver } from '../receiver.ts';
 import { DEFAULT_SEVERITY } from '../rule.ts';
 import { changesOf, descriptionOf, linkOf, logTextsOf, occasionOf, ruleLink, runbookOf, safeLink } from './facts.ts';
 import { URGENCIES, urgencyOf } from '../severity.ts';
+import { heldLines } from './held.ts';
 import { clip, cut, type Markup, oneLine } from './markup.ts';
 
 export interface Entry {
@@ -22,6 +23,7 @@ export interface Entry {
   readonly headline: string;
   /** Empty for a single alert. */
   readonly hosts: readonly string[];
+  readonly alerts: readonly NotifiedAlert[];
 }
 
 const { namedMax, foldedFrom, lineMax } = limits.alerts;
@@ -36,6 +38,7 @@ const single = (alert: NotifiedAlert): Entry => ({
   count: 1,
   headline: oneLine(alert.text),
   hosts: [],
+  alerts: [alert],
 });
 
 /** The text before and after the name of the host; null if it names none. */
@@ -55,7 +58,7 @@ function fold(alerts: readonly NotifiedAlert[]): Entry[] {
   const [before, after] = around;
   const plural = before === '' ? after.replace(/^ is /, ' are ').replace(/^ has /, ' have ') : after;
   const headline = oneLine(`${before}${hosts.length} hosts${plural}`);
-  return [{ ...single(alert), count: alerts.length, headline, hosts }];
+  return [{ ...single(alert), count: alerts.length, headline, hosts, alerts }];
 }
 
 /** The most important first: those that fire, and of these the most urgent. */
@@ -152,6 +155,7 @@ export function messageText(
       return [
         `${alert.endedMs === null ? '🔴' : '🟢'} ${occasionOf(alert, now)}${bold(escape(cut(headline, length)))}${suffix}`,
         ...(hosts.length === 0 ? [] : [escape(hostList(hosts, length))]),
+        ...heldLines(entry.alerts, length).map(escape),
         ...(hasDetails ? more : []),
         ...quotedLines(markup, entry, logLines),
       ];

@@ -20,6 +20,7 @@ import {
   safeLink,
 } from './facts.ts';
 import { type Urgency, urgencyOf } from '../severity.ts';
+import { heldDetail, heldFields } from './held.ts';
 import { card, clip, cut, dingtalk, html, markdown, oneLine, plain, slack, tagged } from './markup.ts';
 import { type Entry, entriesOf, messageText, type TextFormat, titleOf } from './message-text.ts';
 import { toUrl } from '../../url.ts';
@@ -93,6 +94,7 @@ function webhookAlert(receiver: Receiver, alert: NotifiedAlert): object {
     ...{ text: explainedText(alert), why, value, labels, annotations, firedMs, endedMs, link: linkOf(receiver, alert) },
     ...{ acknowledged: alert.acknowledged ?? null, occasion: alert.occasion ?? null },
     changes: alert.explanation?.changes ?? [],
+    ...heldFields(alert),
     ...(alert.logLines && { logLines: alert.logLines }),
   };
 }
@@ -124,7 +126,8 @@ function pagerDutyEvent(receiver: Receiver, alert: NotifiedAlert): object {
   const key = bytesOf(id) <= KEY_LENGTH_MAX ? id : `${clip(rule, 60)}/${hash32(id).toString(16)}/${firedMs}`;
   const event = { routing_key: routingKeyOf(receiver), dedup_key: key };
   if (endedMs !== null) return { ...event, event_action: 'resolve' };
-  if (alert.acknowledged) return { ...event, event_action: 'acknowledge' };
+  // A trigger with the key of an open incident adds to it, and pages nobody.
+  if (alert.acknowledged && alert.occasion !== 'update') return { ...event, event_action: 'acknowledge' };
   const links = [
     { href: safeLink(linkOf(receiver, alert)), text: 'Chart' },
     { href: safeLink(runbookOf(alert)), text: 'Runbook' },
@@ -144,11 +147,15 @@ function pagerDutyEvent(receiver: Receiver, alert: NotifiedAlert): object {
       custom_details: {
         description: cut(descriptionOf(alert) || why, limits.alerts.lineMax),
         ...{ severity, value, labels: shortened(labels), annotations: shortened(annotations) },
+        ...heldDetail(alert),
         ...(alert.logLines && { log_lines: cut(logTextsOf(alert).join('\n'), limits.alerts.lineMax) }),
       },
     },
   };
 }
+
+/** An update should wake nobody. */
+const isQuiet = (entries: readonly Entry[]): boolean => entries.every(({ alert }) => alert.occasion === 'update');
 
 /** Parameters in the URL, such as `?priority=5`, take the place of these headers. */
 function ntfyHeaders(receiver: Receiver, entries: readonly Entry[], now: Millis): Readonly<Record<string, string>> {
@@ -160,7 +167,7 @@ function ntfyHeaders(receiver: Receiver, entries: readonly Entry[], now: Millis)
   const name = `${occasionOf(alert, now)}${alert.rule}${alert.host === '' ? '' : ` on ${shownName(alert.host)}`}`;
   const headers = {
     Title: isOnly ? clip(oneLine(name), TITLE_LENGTH_MAX) : titleOf(entries, now, TITLE_LENGTH_MAX),
-    Priority: NTFY_PRIORITIES[alert.endedMs === null ? urgencyOf(alert) : 'info'],
+    Priority: NTFY_PRIORITIES[alert.endedMs === null && !isQuiet(entries) ? urgencyOf(alert) : 'info'],
     Click: safeLink(isOnly ? linkOf(receiver, alert) : `${receiver.dashboard}/alerts`),
   };
   const { searchParams } = toUrl(receiver.url);
@@ -201,7 +208,8 @@ export function payloadOf(receiver: Receiver, alerts: readonly NotifiedAlert[], 
     case 'telegram': {
       const parameters = Object.fromEntries(toUrl(url).searchParams);
       const options = { parse_mode: 'HTML', link_preview_options: { is_disabled: true } };
-      return json({ ...parameters, text: text(FORMATS.telegram), ...options }, address);
+      const quiet = isQuiet(entries) && { disable_notification: true };
+      return json({ ...parameters, text: text(FORMATS.telegram), ...options, ...quiet }, address);
     }
     case 'teams': {
       const body = [{ type: 'TextBlock', text: text(FORMATS.teams), wrap: true }];

@@ -2,7 +2,7 @@
 import type { Millis } from '../../ids.ts';
 import { instanceName } from '../../instances.ts';
 import { HOUR_MS } from '../../units.ts';
-import { type AgreedAlert, alertFromProto } from '../alert-log.ts';
+import { type AgreedAlert, alertFromProto, type Ties } from '../alert-log.ts';
 import { hostOf, keyOf } from '../findings.ts';
 import { parseRule, type Rule } from '../rule.ts';
 import type { Labels } from '../selection.ts';
@@ -13,6 +13,7 @@ export interface Imagined {
   readonly host: string;
   readonly labels: Labels;
   readonly hostLabels: Labels;
+  readonly ties?: Ties;
   readonly atMs: Millis;
 }
 
@@ -45,6 +46,7 @@ export function imagineAlert(
     firedMs: atMs,
     labels,
     hostLabels,
+    ties: imagined.ties ?? null,
   });
   return { alert, rules: new Map(stored).set(name, rule) };
 }

@@ -4,7 +4,7 @@ import { AlertChanges } from '../../explain/alert-changes.tsx';
 import { link } from '../../frame/address.ts';
 import { labelsText } from '../../parts/form-dialog.tsx';
 import { spanText, whenText } from '../../parts/format.ts';
-import type { Alert } from '../../store/alerts.ts';
+import { activeAlerts, type Alert } from '../../store/alerts.ts';
 import { hostName } from '../../store/host.ts';
 import { AlertChart } from './alert-chart.tsx';
 import { alertPath, subjectPath } from './alert-facts.ts';
@@ -18,8 +18,14 @@ const isSampled = ({ ruleNow }: Alert) =>
 /** Formats a list as `mail, ops and pager`. */
 const LIST = new Intl.ListFormat('en-GB');
 
+/** The cause may have ended a moment ago. */
+function causeText(id: string): string {
+  const cause = activeAlerts().find((alert) => alert.id === id);
+  return cause === undefined ? id.replace(/\/.*/s, '') : `“${cause.text}”`;
+}
+
 function notificationText(alert: Alert, silencedUntil: number): string {
-  const { state, notified, refusedBy, ruleNow, heldBy, host, replacedBy = [] } = alert;
+  const { state, notified, refusedBy, ruleNow, heldBy, replacedBy = [] } = alert;
   if (silencedUntil > 0) return `no notifications ${untilText(silencedUntil)}`;
   if (state === 'silenced') return 'silenced';
   if (state === 'pending' && heldBy === '') return `notifies after ${spanText(ruleNow?.for ?? '')}`;
@@ -28,7 +34,7 @@ function notificationText(alert: Alert, silencedUntil: number): string {
     sent.length > 0 && `sent to ${LIST.format(sent)}`,
     refusedBy.length > 0 && `refused by ${LIST.format(refusedBy)}`,
     replacedBy.length > 0 && `the receivers of ${LIST.format(replacedBy)} get that alert instead`,
-    heldBy !== '' && `held back until ${hostName(host)} is online again`,
+    heldBy !== '' && `held back by ${causeText(heldBy)}`,
     alert.nextOnDuty &&
       `nobody is on duty: it goes to ${LIST.format(alert.nextOnDuty.receivers)} at ${whenText(alert.nextOnDuty.atMs)}`,
     ...alert.escalations.map(({ receiver, atMs }) => `goes to ${receiver} at ${whenText(atMs)} unless acknowledged`),

@@ -17,11 +17,13 @@ import { poll } from '../../parts/poll.ts';
 
 export type RuleAnswer = Json<'RuleAnswer'>;
 export type Silence = Json<'Silence'>;
+export type Inhibition = Json<'Inhibition'>;
 export type Receiver = Json<'Receiver'>;
 
 interface AlertSettings {
   rules: readonly RuleAnswer[];
   silences: readonly Silence[];
+  inhibitions: readonly Inhibition[];
   receivers: readonly Receiver[] | null;
 }
 
@@ -31,12 +33,12 @@ const PER_RULE_MS = 20;
 
 export function createAlertsData() {
   // Keeps the objects that have not changed, so that their buttons keep the focus.
-  const [store, setStore] = createStore<AlertSettings>({ rules: [], silences: [], receivers: null });
+  const [store, setStore] = createStore<AlertSettings>({ rules: [], silences: [], inhibitions: [], receivers: null });
   const [incomplete, setIncomplete] = createSignal<string>();
   // Separate, because a load follows every change, and must not clear the error of that change.
   const [changeProblem, setChangeProblem] = createSignal<string | null>(null);
 
-  const { load, error } = createLoader(
+  const { load: loadLists, error } = createLoader(
     () =>
       Promise.all([
         request('GET /api/v1/alerts/rules'),
@@ -78,10 +80,18 @@ export function createAlertsData() {
     }
   }
 
+  // Brokers of release 0.3.0 lack the route, which must not empty the other lists.
+  const ofInhibitions = createLoader(
+    () => request('GET /api/v1/alerts/inhibitions'),
+    ({ inhibitions }) => setStore('inhibitions', reconcile(inhibitions, { key: 'name' })),
+  );
+  const load = () => Promise.all([loadLists(), ofInhibitions.load()]).then(() => {});
+
   poll(() => EVERY_MS + store.rules.length * PER_RULE_MS, load);
   return {
     rules: () => store.rules,
     silences: () => store.silences,
+    inhibitions: () => store.inhibitions,
     receivers: () => store.receivers,
     problem: () => changeProblem() ?? loadProblem(),
     change,

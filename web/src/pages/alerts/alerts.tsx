@@ -9,6 +9,7 @@ import { Active } from './active.tsx';
 import { type AlertsData, createAlertsData } from './alerts-data.ts';
 import { FailingRules } from './failing-rules.tsx';
 import { History } from './history.tsx';
+import { Inhibitions } from './inhibitions.tsx';
 import { OnCall } from './on-call/on-call.tsx';
 import { Receivers } from './receivers.tsx';
 import { Rules } from './rules.tsx';
@@ -28,6 +29,7 @@ const TABS: readonly [Tab, ...Tab[]] = [
   { id: 'history', label: 'History', find: 'Find an alert' },
   { id: 'rules', label: 'Rules', find: 'Find a rule' },
   { id: 'silences', label: 'Silences', total: (data) => data.silences().length },
+  { id: 'inhibitions', label: 'Inhibitions', total: (data) => data.inhibitions().filter((row) => !row.builtIn).length },
   { id: 'receivers', label: 'Receivers', total: (data) => data.receivers()?.length },
 ];
 
@@ -119,6 +121,9 @@ export function Alerts() {
         </Match>
         <Match when={tab().id === 'silences'}>
           <Silences data={data} />
+        </Match>
+        <Match when={tab().id === 'inhibitions'}>
+          <Inhibitions data={data} />
         </Match>
         <Match when={tab().id === 'receivers'}>
           <Receivers data={data} />

@@ -3,6 +3,7 @@ import { Index, lazy, onMount, Show } from 'solid-js';
 import { hostPath, link } from '../../frame/address.ts';
 import { labelsText } from '../../parts/form-dialog.tsx';
 import { duration, spanText } from '../../parts/format.ts';
+import { hostName } from '../../store/host.ts';
 import { may } from '../../store/session.ts';
 import { CertificateLeft, now, StateMark, timeText } from './check-row.tsx';
 import type { Check } from './checks-data.ts';
@@ -30,11 +31,19 @@ function settingsText(check: Check): string {
     Object.keys(headers).length > 0 && `sends ${Object.keys(headers).join(', ')}`,
     ca && 'trusts its own authority',
     insecure && 'accepts an invalid certificate',
-    ...(check.warnings ?? []).map((warning) => `warning: ${warning}`),
   ]
     .filter(Boolean)
     .join(' · ');
 }
+
+const relationsText = ({ belongsTo, dependsOn, warnings = [] }: Check): string =>
+  [
+    belongsTo && `belongs to ${hostName(belongsTo)}`,
+    dependsOn && `depends on ${dependsOn.join(', ')}`,
+    ...warnings.map((warning) => `warning: ${warning}`),
+  ]
+    .flatMap((text) => (text ? ` · ${text}` : []))
+    .join('');
 
 function Agents(props: { agents: Check['agents'] }) {
   const phases = () => PHASES.filter(([phase]) => props.agents.some((agent) => phase in agent.phases));
@@ -94,7 +103,10 @@ export function CheckDetails(props: {
   return (
     <div class="check-details" ref={place}>
       <div class="check-settings">
-        <p class="muted">{isJob() ? jobText(props.check) : settingsText(props.check)}</p>
+        <p class="muted">
+          {isJob() ? jobText(props.check) : settingsText(props.check)}
+          {relationsText(props.check)}
+        </p>
         <Show when={may('admin')}>
           <button type="button" onClick={() => props.onEdit()}>
             Edit

@@ -1,5 +1,5 @@
 // The dialog with all fields of a check, for a service or a job.
-import { Show } from 'solid-js';
+import { For, Show } from 'solid-js';
 import { createStore } from 'solid-js/store';
 import { type Json, request } from '../../parts/api.ts';
 import { Field, FormDialog, labelsIn, labelsText, namesIn } from '../../parts/form-dialog.tsx';
@@ -23,6 +23,16 @@ function headersIn(text: string): Record<string, string> {
 
 const statusIn = (text: string): string[] => namesIn(text.replace(/\s*(?:-|–|to)\s*/g, '-'));
 
+/** An empty field leaves the host to the URL. */
+const NO_HOST = '-';
+
+/** Empty fields are left out, because a broker of release 0.3.0 refuses them. */
+function relationsIn(form: { readonly host: string; readonly dependsOn: string }): Json<'NewCheck'> {
+  const host = form.host.trim();
+  const dependsOn = namesIn(form.dependsOn);
+  return { ...(host !== '' && { host: host === NO_HOST ? '' : host }), ...(dependsOn.length > 0 && { dependsOn }) };
+}
+
 /** The texts with which the fields of the form begin. */
 const textsOf = ({ from = {}, expect = {}, headers = {}, ...start }: Draft) => ({
   name: start.name,
@@ -32,6 +42,8 @@ const textsOf = ({ from = {}, expect = {}, headers = {}, ...start }: Draft) => (
   timeout: start.timeout ?? '',
   retries: String(start.retries ?? ''),
   from: labelsText(from),
+  host: start.host === '' ? NO_HOST : (start.host ?? ''),
+  dependsOn: start.dependsOn?.join(', ') ?? '',
   status: [expect.status ?? []].flat().join(', '),
   text: expect.text ?? '',
   absent: expect.absent ?? '',
@@ -62,6 +74,36 @@ function Lines(props: { label: string; hint: string; value: string; onInput: (va
         onInput={(event) => props.onInput(event.currentTarget.value)}
       />
     </label>
+  );
+}
+
+function Insecure(props: { isOn: boolean; onChange: (isOn: boolean) => void }) {
+  return (
+    <label>
+      <input type="checkbox" checked={props.isOn} onChange={(event) => props.onChange(event.currentTarget.checked)} />{' '}
+      Up even with an invalid certificate
+    </label>
+  );
+}
+
+interface Bound {
+  readonly value: string;
+  readonly onInput: (value: string) => void;
+}
+
+function RelationFields(props: { isJob: boolean; taken: readonly string[]; host: Bound; dependsOn: Bound }) {
+  return (
+    <div class="pair">
+      <Field
+        label="Belongs to the host"
+        hint={props.isJob ? 'none' : `as in the URL; ${NO_HOST} for none`}
+        {...props.host}
+      />
+      <Field label="Depends on the checks" hint="none" list="check-names" {...props.dependsOn} />
+      <datalist id="check-names">
+        <For each={props.taken}>{(name) => <option value={name} />}</For>
+      </datalist>
+    </div>
   );
 }
 
@@ -103,7 +145,12 @@ export function CheckDialog(props: {
     const name = form.name.trim() || usualName();
     if (version === 0 && props.taken.includes(name))
       throw new Error(`There is already a check ${name}. Choose another name.`);
-    const body = { version, ...(isJob ? job.body() : service()), ...(start.paused && { paused: true }) };
+    const body = {
+      version,
+      ...(isJob ? job.body() : service()),
+      ...relationsIn(form),
+      ...(start.paused && { paused: true }),
+    };
     const { warnings = [] } = await request('PUT /api/v1/checks/{name}', { params: { name }, body });
     props.onSaved(name);
     return warnings;
@@ -153,18 +200,12 @@ export function CheckDialog(props: {
         </Show>
         <Show when={hasTls()}>
           <Lines label="Authority to trust, as PEM" hint="those of the agent's host" {...bound('ca')} />
-          <label>
-            <input
-              type="checkbox"
-              checked={form.insecure}
-              onChange={(event) => setForm('insecure', event.currentTarget.checked)}
-            />{' '}
-            Up even with an invalid certificate
-          </label>
+          <Insecure isOn={form.insecure} onChange={(isOn) => setForm('insecure', isOn)} />
         </Show>
-        <Show when={`${first.url}${first.headers}${first.body}`.includes('…')}>
-          <p class="muted small">“…” stands for a secret, which stays as it is. To change the URL, write all of it.</p>
-        </Show>
+      </Show>
+      <RelationFields isJob={isJob} taken={props.taken} host={bound('host')} dependsOn={bound('dependsOn')} />
+      <Show when={`${first.url}${first.headers}${first.body}`.includes('…')}>
+        <p class="muted small">“…” stands for a secret, which stays as it is. To change the URL, write all of it.</p>
       </Show>
     </FormDialog>
   );

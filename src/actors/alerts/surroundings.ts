@@ -1,0 +1,82 @@
+// Gives alerts their ties and prospects (core/alerts/inhibitions), from what only the leader knows: the hosts, and the votes about checks.
+import type { AgreedAlert, Ties } from '../../core/alerts/alert-log.ts';
+import type { Dispatch } from '../../core/alerts/dispatch.ts';
+import { indexProspects, type Outlook, type Prospects, prospectsOf } from '../../core/alerts/inhibitions/prospects.ts';
+import { NO_TIES, type Surroundings, tiesOf } from '../../core/alerts/inhibitions/ties.ts';
+import type { Selectable } from '../../core/alerts/selection.ts';
+import type { Timed } from '../../core/alerts/stand-ins.ts';
+import { cached } from '../../core/cached.ts';
+import { type FindHost, hostFinder } from '../../core/checks/owner.ts';
+import type { StoredCheck } from '../../core/checks/stored-check.ts';
+import type { Verdict } from '../../core/checks/vote.ts';
+import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import type { Clock } from '../../streams/clock.ts';
+import type { HostList } from './host-list.ts';
+
+export interface SurroundingsPorts {
+  readonly list: Pick<HostList, 'hosts' | 'isComplete'>;
+  readonly checks: () => ReadonlyMap<string, StoredCheck>;
+  readonly verdicts: () => ReadonlyMap<string, Verdict>;
+  /** The term of the control group. */
+  readonly term: () => number;
+  readonly clock: Clock;
+}
+
+/** Holds for one dispatch. */
+export interface Tier {
+  tiesOf(alert: Omit<Selectable, 'hostLabels'>, before: AgreedAlert | undefined): Ties;
+  /** The value of `awaits` for an alert that is about to be sent. */
+  awaitedBy(alert: Timed): string;
+  readonly prospectsUnder: Prospects['under'];
+}
+
+/** In `awaits`, while the list of hosts lacks some that might be the cause. */
+const THE_HOSTS = 'the list of hosts';
+
+export function createSurroundings(ports: SurroundingsPorts): (dispatch: Dispatch) => Tier {
+  const { list, clock } = ports;
+  const finders = new WeakMap<object, FindHost>();
+  const tiers = new WeakMap<Dispatch, Tier>();
+  let led = { term: -1, sinceAt: 0 };
+
+  function ledMs(): Millis {
+    if (led.term !== ports.term()) led = { term: ports.term(), sinceAt: clock.monotonic() };
+    return clock.monotonic() - led.sinceAt;
+  }
+
+  function tierOf(dispatch: Dispatch): Tier {
+    const { rules, alerts, now, table } = dispatch;
+    const hosts = list.hosts();
+    const forMs = ledMs();
+    const around: Surroundings & Pick<Outlook, 'hosts'> = {
+      hosts,
+      isComplete: list.isComplete() && [...hosts.values()].every(({ current }) => current),
+      findHost: (name) => cached(finders, hosts, () => hostFinder(hosts.values()))(name),
+      checkOf: (name) => ports.checks().get(name)?.check,
+    };
+    let index: Prospects | undefined;
+
+    /** Most rounds have no new alert, and need none. */
+    function prospects(): Prospects {
+      if (index !== undefined) return index;
+      const all = prospectsOf({ ...around, verdicts: ports.verdicts(), active: alerts.active, rules, now });
+      const unsilenced = all.filter((prospect) => !dispatch.isSilenced(prospect));
+      return (index = indexProspects(table, unsilenced));
+    }
+
+    function mayLackParent(alert: Timed): boolean {
+      const isYoung = Math.min(forMs, Math.abs(now - alert.firedMs)) < limits.alerts.inhibitions.wait.hostMs;
+      const isDependant = table(alert).target.some(({ row }) => !('shown' in row));
+      return !around.isComplete && isYoung && isDependant;
+    }
+
+    return {
+      tiesOf: (alert, before) => tiesOf(alert, rules.get(alert.rule), before?.ties ?? NO_TIES, around),
+      awaitedBy: (alert) => prospects().awaitedBy(alert, now, forMs) || (mayLackParent(alert) ? THE_HOSTS : ''),
+      prospectsUnder: (causes) => prospects().under(causes),
+    };
+  }
+
+  return (dispatch) => cached(tiers, dispatch, tierOf);
+}

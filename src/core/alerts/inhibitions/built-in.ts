@@ -1,0 +1,214 @@
+// The inhibitions that every cluster has. They go by what the rules watch, and by the ties of alerts (ties.ts).
+import type { Millis } from '../../ids.ts';
+import { splitValues } from '../../labels.ts';
+import { limits } from '../../limits.ts';
+import { alertKey } from '../alert-log.ts';
+import { HOST_OFFLINE_METRIC, JOB_SILENT_METRIC, TARGET_DOWN_METRIC } from '../built-in.ts';
+import type { Rule } from '../rule.ts';
+import { rulesOf } from '../selection.ts';
+import { asServiceRule, SERVER_LABELS, SERVICE_RULES } from '../service-rules.ts';
+import { rankOf } from '../severity.ts';
+import {
+  isAboutScrape,
+  isHostOffline,
+  isTargetDown,
+  jobsOf,
+  sameTopicOf,
+  sentJobsOf,
+  type Timed,
+  watchesOffline,
+} from '../stand-ins.ts';
+import type { Inhibition } from './inhibition.ts';
+import { isPlace, meansDown, thingKeysOf } from './ties.ts';
+
+/** Returns the values under which an alert meets those of the other side; none if the row is not about it. */
+type Side = (alert: Timed, rule: Rule | undefined) => readonly string[];
+
+/** An inhibition as inhibitor.ts applies it. */
+export interface Row {
+  readonly source: Side;
+  readonly target: Side;
+  readonly fits?: (source: Timed, target: Timed) => boolean;
+  /** The time for which a source that has ended still counts. By default, the time that the target needs to see a recovery. */
+  readonly graceMs?: (rule: Rule | undefined) => Millis;
+  /** The time for which a target waits for a source that nothing announces (prospects.ts). */
+  readonly waitMs?: Millis;
+  /** The source also holds while it is pending. It does not go to the receivers of less urgent targets, if another one gets it. */
+  readonly isOwnHost?: true;
+  /** The source tells the same as the target. It replaces that only at its own receivers, and also while it is pending or silenced. */
+  readonly replaces?: true;
+  /** The sources count only if together they pass this test. */
+  readonly cover?: (sources: readonly Timed[], target: Timed) => boolean;
+}
+
+export interface BuiltInRow extends Row {
+  /** The row in words, for people. */
+  readonly shown: Inhibition & { readonly description: string };
+}
+
+const { backOnlineMs, inhibitions } = limits.alerts;
+
+/** A query needs longer than a metric to see that its problem is over. */
+export const settlingMs = (rule: Rule | undefined): Millis => (rule?.promql ? backOnlineMs.query : backOnlineMs.metric);
+
+/** False for a problem that began long after the cause. A forgotten alert must not hide it. */
+export const isSameOutage = (cause: Timed, { beganMs, ties }: Timed): boolean =>
+  beganMs <= cause.firedMs + inhibitions.outageMs + (ties?.lagMs ?? 0);
+
+const byHost =
+  (test: (alert: Timed, rule: Rule | undefined) => boolean): Side =>
+  (alert, rule) =>
+    alert.host !== '' && test(alert, rule) ? [alert.host] : [];
+const offlineHost = byHost((_, rule) => watchesOffline(rule));
+const places: Side = (alert) => thingKeysOf(alert, isPlace);
+const needs: Side = ({ ties }) => ties?.needs ?? [];
+const isAboutCheck = (rule: Rule | undefined): boolean => rule?.metric.startsWith('vedette.check.') === true;
+
+const server =
+  (isDown: boolean): Side =>
+  ({ host }, rule) => {
+    const up = asServiceRule(rule)?.up;
+    return up !== undefined && (rule?.metric === up) === isDown ? [`${host} ${up}`] : [];
+  };
+
+/** False if two alerts of one host name different servers. */
+const isSameServer = (one: Timed, other: Timed): boolean =>
+  SERVER_LABELS.every((name) => {
+    const [own = [], others = []] = [one, other].map((alert) =>
+      splitValues(alert.labels[name] ?? alert.seriesLabels?.[name]),
+    );
+    return own.length === 0 || others.length === 0 || own.some((value) => others.includes(value));
+  });
+
+/** A strict order, so that of two alerts only one holds the other. */
+function goesFirst(one: Timed, other: Timed): boolean {
+  const [firedMs = 0, otherMs = 0] = [one, other].map((alert) => alert.firedMs || Number.MAX_SAFE_INTEGER);
+  const order = rankOf(one.severity) - rankOf(other.severity) || firedMs - otherMs;
+  return order === 0 ? alertKey(one) < alertKey(other) : order < 0;
+}
+
+/** An alert without a job is about all of them. */
+const coversJob = (alert: Timed, job: string): boolean => jobsOf(alert).length === 0 || jobsOf(alert).includes(job);
+const sharesJob = (source: Timed, target: Timed): boolean =>
+  jobsOf(source).length === 0 || jobsOf(target).some((job) => coversJob(source, job));
+
+const words = (source: string, target: string, equal: readonly string[], description: string) => ({
+  source: [source],
+  target: [target],
+  equal,
+  description,
+});
+
+export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
+  'offline-host': {
+    shown: words(
+      'an offline host',
+      'its other alerts',
+      ['host'],
+      'Your alerts about failed scrapes are not held back.',
+    ),
+    source: offlineHost,
+    // An offline target has no alert but `target-down` at the receivers that a user's rule about offline hosts does not reach.
+    target: byHost(
+      (alert, rule) =>
+        !watchesOffline(rule) &&
+        !isAboutScrape(rule) &&
+        !(rule?.metric === TARGET_DOWN_METRIC && rulesOf(alert).length > 1),
+    ),
+    graceMs: settlingMs,
+    isOwnHost: true,
+  },
+  'host-of-check': {
+    shown: words('an offline host', 'its checks', ['host'], 'A check belongs to its `host`, or to the one in its URL.'),
+    source: offlineHost,
+    target: ({ ties }) => (ties?.host ? [ties.host] : []),
+    fits: isSameOutage,
+  },
+  'parent-of-check': {
+    shown: words('a check that is down', 'the checks that depend on it', [], 'They name it in `dependsOn`.'),
+    source: (alert, rule) => (isAboutCheck(rule) && meansDown(rule) ? thingKeysOf(alert) : []),
+    target: needs,
+  },
+  'server-down': {
+    shown: words('a server that is down', 'its other alerts', ['host', 'port'], 'Such as postgresql-down.'),
+    source: server(true),
+    target: server(false),
+    fits: isSameServer,
+  },
+  'needed-server': {
+    shown: words(
+      'a server or a container engine that is down',
+      'what needs it',
+      [],
+      'These are the checks of its port, its replicas, and its containers.',
+    ),
+    source: (alert, rule) => (!isAboutCheck(rule) && meansDown(rule) ? thingKeysOf(alert) : []),
+    target: needs,
+    fits: isSameOutage,
+  },
+  'same-thing': {
+    shown: words(
+      'an alert about a service, a unit or a container',
+      'later or less urgent ones about the same',
+      ['host', 'unit or container'],
+      'A service is one thing with the unit or the container in which it runs.',
+    ),
+    source: places,
+    target: places,
+    fits: (source, target) =>
+      !(SERVICE_RULES.has(source.rule) && SERVICE_RULES.has(target.rule)) &&
+      goesFirst(source, target) &&
+      isSameOutage(source, target),
+  },
+  'killed-thing': {
+    shown: words('a service, unit or container that has just failed', 'oom-kill', ['host'], 'It is the likely victim.'),
+    source: byHost((alert) => thingKeysOf(alert, isPlace).length > 0),
+    target: byHost((alert, rule) => alert.rule === 'oom-kill' && rule?.metric === 'system.memory.oom_kills'),
+    fits: (source, target) =>
+      rankOf(source.severity) <= rankOf(target.severity) &&
+      Math.abs(source.beganMs - target.beganMs) < inhibitions.lagMs,
+    graceMs: (rule) => settlingMs(rule) + (rule?.windowMs ?? 0),
+    waitMs: inhibitions.wait.victimMs,
+  },
+  'own-rule-for-target': {
+    shown: words('your rule about `up` or offline hosts', 'target-down', ['host', 'job'], 'Only at its own receivers.'),
+    source: byHost(
+      (alert, rule) =>
+        isAboutScrape(rule) ||
+        rule?.metric === HOST_OFFLINE_METRIC ||
+        (rule?.metric === TARGET_DOWN_METRIC && !isTargetDown(alert, rule)),
+    ),
+    target: byHost(isTargetDown),
+    fits: sharesJob,
+    replaces: true,
+  },
+  'own-rule-for-host': {
+    shown: words('your rules about `up`', 'host-offline', ['host', 'every job'], 'Only at their own receivers.'),
+    source: byHost((_, rule) => isAboutScrape(rule)),
+    target: byHost(isHostOffline),
+    // A job that failed long before says nothing about the machine.
+    fits: (source, target) =>
+      sharesJob(source, target) && source.beganMs >= target.beganMs - 2 * limits.jobs.machineWaitMs,
+    cover: (sources, target) => jobsOf(target).every((job) => sources.some((source) => coversJob(source, job))),
+    replaces: true,
+  },
+  'own-rule-for-service': {
+    shown: words(
+      'your rule about a service',
+      'the built-in alert about the same metric',
+      ['host', 'port'],
+      'Only at its own receivers.',
+    ),
+    source: ({ host }, rule) => sameTopicOf(rule)?.builtIn.map((name) => `${host} ${name}`) ?? [],
+    target: (alert, rule) => (asServiceRule(rule) === undefined ? [] : [`${alert.host} ${alert.rule}`]),
+    fits: isSameServer,
+    replaces: true,
+  },
+  'silent-job': {
+    shown: words('job-silent', 'host-offline', ['job', 'sender'], 'Only at its own receivers.'),
+    source: (alert, rule) => (rule?.metric === JOB_SILENT_METRIC ? sentJobsOf(alert) : []),
+    target: (alert, rule) => (isHostOffline(alert, rule) ? [...jobsOf(alert), ...sentJobsOf(alert)] : []),
+    graceMs: () => limits.jobs.togetherMs,
+    replaces: true,
+  },
+};

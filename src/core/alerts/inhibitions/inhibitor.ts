@@ -1,0 +1,182 @@
+// Decides which alert holds back which. The held ones form trees, and the message about the root of a tree names them all.
+//
+//   the router is down ─┬─ web-1 is offline ─── check shop is down
+//                       └─ db-1 is offline ──── PostgreSQL on db-1 is down
+//
+// Invariants
+//   1. Every held alert has a root that is not held. So the alerts of a cycle are all sent.
+//   2. A root that can send no more messages, because it is silenced or recovers, holds only the alerts that its messages have named.
+//   3. A source that has ended holds until its targets have had the time to recover, too.
+//   4. An alert never gives way to one that it holds back.
+import { cached } from '../../cached.ts';
+import type { Millis } from '../../ids.ts';
+import { limits } from '../../limits.ts';
+import { type AgreedAlert, alertKey, type AlertLog } from '../alert-log.ts';
+import type { Rule } from '../rule.ts';
+import { createStandIns, type StandIns, type Timed } from '../stand-ins.ts';
+import { type Row, settlingMs } from './built-in.ts';
+import type { Inhibition } from './inhibition.ts';
+import { isNamed } from './naming.ts';
+import { Index, type Table, tableOf } from './table.ts';
+
+export interface Hold {
+  readonly cause: AgreedAlert;
+  readonly row: Row;
+  readonly root: AgreedAlert;
+}
+
+export interface Inhibitor {
+  readonly table: Table;
+  readonly standIns: StandIns;
+  /** Undefined unless the alert is held back. It need not be recorded yet. */
+  holdOf(alert: Timed): Hold | undefined;
+  /** The alerts in the tree of this one, nearest first. Empty unless it is a root. */
+  heldUnder(alert: Timed): readonly AgreedAlert[];
+  /** The alerts for which this one stands in. */
+  replacedBy(alert: Timed): readonly AgreedAlert[];
+}
+
+export interface InhibitorState {
+  readonly alerts: Pick<AlertLog, 'active' | 'past'>;
+  readonly rules: ReadonlyMap<string, Rule>;
+  readonly inhibitions?: ReadonlyMap<string, Inhibition>;
+  readonly now: Millis;
+}
+
+const { graceMaxMs, lagMs, recoveringMs } = limits.alerts.inhibitions;
+const NO_INHIBITIONS: ReadonlyMap<string, Inhibition> = new Map();
+
+function some<Item>(items: Iterable<Item>, test: (item: Item) => boolean): boolean {
+  for (const item of items) if (test(item)) return true;
+  return false;
+}
+
+/** Alerts that are sent come first, and of these the oldest, so that a tree keeps its root. */
+const byPrecedence = (one: AgreedAlert, other: AgreedAlert): number =>
+  Number(other.state === 'firing') - Number(one.state === 'firing') || one.firedMs - other.firedMs;
+
+interface Judge {
+  /** True if the source is in a state in which it holds the target. */
+  counts(source: AgreedAlert, target: Timed, row: Row): boolean;
+  mayHide(root: AgreedAlert, alert: Timed): boolean;
+}
+
+/** Each alert in `open` has a source in it. Returns those in cycles, or between two. */
+function cyclesIn(table: Table, open: Iterable<AgreedAlert>, { counts }: Judge): AgreedAlert[] {
+  let left = [...open];
+  for (;;) {
+    const targets = new Index(table, 'target', left);
+    const holding = left.filter((alert) => some(targets.meeting(alert), ([target, row]) => counts(alert, target, row)));
+    if (holding.length === left.length) return left;
+    left = holding;
+  }
+}
+
+function growTrees(table: Table, all: readonly AgreedAlert[], judge: Judge): Map<AgreedAlert, Hold> {
+  const holds = new Map<AgreedAlert, Hold>();
+  const open = new Set(all.filter((alert) => table(alert).source.length + table(alert).target.length > 0));
+  const sources = new Index(table, 'source', open);
+  const targets = new Index(
+    table,
+    'target',
+    [...open].filter(({ state }) => state !== 'ended'),
+  );
+  const isFree = (alert: AgreedAlert): boolean =>
+    alert.state === 'ended' || !some(sources.meeting(alert), ([source, row]) => judge.counts(source, alert, row));
+
+  function close(alert: AgreedAlert): void {
+    open.delete(alert);
+    sources.delete(alert);
+    targets.delete(alert);
+  }
+
+  function grow(root: AgreedAlert): void {
+    const tree = [root];
+    for (const cause of tree)
+      for (const [alert, row] of targets.meeting(cause)) {
+        if (!judge.counts(cause, alert, row) || !judge.mayHide(root, alert)) continue;
+        holds.set(alert, { cause, row, root });
+        close(alert);
+        tree.push(alert);
+      }
+  }
+
+  // What a root may not hide stays open, and begins a tree in the next turn.
+  while (open.size > 0) {
+    const free = [...open].filter(isFree);
+    const roots = free.length > 0 ? free : cyclesIn(table, open, judge);
+    for (const root of roots) close(root);
+    for (const root of roots.sort(byPrecedence)) grow(root);
+  }
+  return holds;
+}
+
+export function createInhibitor(state: InhibitorState, isSilenced: (alert: Timed) => boolean): Inhibitor {
+  const { alerts, rules, now } = state;
+  const table = tableOf(state.inhibitions ?? NO_INHIBITIONS, rules);
+  const ageOf = ({ sinceMs }: AgreedAlert): Millis => Math.abs(now - sinceMs);
+  const all = [...alerts.active.values(), ...alerts.past.filter((alert) => ageOf(alert) < graceMaxMs)];
+  const sources = new Index(table, 'source', all);
+
+  function counts(source: AgreedAlert, target: Timed, row: Row): boolean {
+    if (source.state === 'pending') return row.isOwnHost ?? row.replaces ?? false;
+    if (source.state !== 'ended') return true;
+    // A problem that begins well after the end of the source is a new one.
+    if (!row.replaces && target.beganMs > source.sinceMs + lagMs) return false;
+    const rule = rules.get(target.rule);
+    const usualMs = row.replaces ? 0 : settlingMs(rule) + (target.ties?.lagMs ?? 0);
+    return ageOf(source) < (row.graceMs?.(rule) ?? usualMs);
+  }
+
+  function replacing(alert: Timed): AgreedAlert[] {
+    const byRow = new Map<Row, AgreedAlert[]>();
+    for (const [source, row] of sources.meeting(alert, true))
+      if (counts(source, alert, row)) cached(byRow, row, () => []).push(source);
+    return [...new Set([...byRow].flatMap(([row, found]) => (row.cover?.(found, alert) === false ? [] : found)))];
+  }
+
+  /** Invariant 4. A root that may give way itself could close a longer circle. */
+  function mayStandIn(alert: AgreedAlert): boolean {
+    const root = holds.get(alert)?.root;
+    return root === undefined || replacing(root).length === 0;
+  }
+
+  const standIns = createStandIns(replacing, mayStandIn, rules, now);
+
+  /** The alerts whose messages speak for a root that sends no more; null if it does. */
+  const lastVoices = new Map<AgreedAlert, readonly AgreedAlert[] | null>();
+  function voicesIfMute(root: AgreedAlert): readonly AgreedAlert[] | null {
+    const voices = [root, ...replacing(root)];
+    const isRecovering = root.state === 'recovering' && ageOf(root) >= recoveringMs;
+    return isRecovering || voices.some(isSilenced) || standIns.isReplacedForGood(root) ? voices : null;
+  }
+
+  function mayHide(root: AgreedAlert, alert: Timed): boolean {
+    const voices = cached(lastVoices, root, voicesIfMute);
+    return voices?.some((voice) => voice.deliveries.some((delivery) => isNamed(alert, voice, delivery))) ?? true;
+  }
+
+  const holds = growTrees(table, all, { counts, mayHide });
+  const under = new Map<string, AgreedAlert[]>();
+  for (const [alert, { root }] of holds)
+    if (root.state !== 'ended') cached(under, alertKey(root), () => []).push(alert);
+  const replaced = new Map<string, AgreedAlert[]>();
+  for (const alert of alerts.active.values())
+    for (const other of replacing(alert)) cached(replaced, alertKey(other), () => []).push(alert);
+
+  return {
+    table,
+    standIns,
+    holdOf(alert) {
+      const recorded = alerts.active.get(alertKey(alert));
+      if (recorded?.beganMs === alert.beganMs) return holds.get(recorded);
+      for (const [cause, row] of sources.meeting(alert)) {
+        const root = holds.get(cause)?.root ?? cause;
+        if (counts(cause, alert, row) && mayHide(root, alert)) return { cause, row, root };
+      }
+      return undefined;
+    },
+    heldUnder: (alert) => under.get(alertKey(alert)) ?? [],
+    replacedBy: (alert) => replaced.get(alertKey(alert)) ?? [],
+  };
+}

@@ -1,0 +1,124 @@
+// A prospect is an alert that may be about to fire: that a check, a host or a service is down. Causes and effects are noticed in any order,
+// so an alert waits for the prospects that would hold it back, and a message names those that it would hold back.
+//
+// Invariant: an alert waits for a bounded time, and only until its parent has been seen to work since the alert began.
+import { cached } from '../../cached.ts';
+import type { Check } from '../../checks/check.ts';
+import type { Verdict } from '../../checks/vote.ts';
+import type { Millis } from '../../ids.ts';
+import { instanceName } from '../../instances.ts';
+import { labelsOfHost } from '../../labels.ts';
+import { limits } from '../../limits.ts';
+import { matchHosts } from '../../own-hosts.ts';
+import { type AgreedAlert, alertKey } from '../alert-log.ts';
+import type { Rule } from '../rule.ts';
+import type { Selectable } from '../selection.ts';
+import type { Timed } from '../stand-ins.ts';
+import { Index, type Table } from './table.ts';
+import { checkLagMs, NO_TIES, type Surroundings, type TiedHost, tiesOf } from './ties.ts';
+
+export interface Prospect extends Timed {
+  /** The last time at which its subject was seen to work. */
+  readonly workedMs: Millis;
+  /** The longest wait for the next such sign. */
+  readonly waitMs: Millis;
+}
+
+export interface Outlook extends Surroundings {
+  readonly hosts: ReadonlyMap<string, TiedHost & { readonly lastSeen: Millis | null }>;
+  readonly verdicts: ReadonlyMap<string, Verdict>;
+  readonly active: ReadonlyMap<string, AgreedAlert>;
+  readonly rules: ReadonlyMap<string, Rule>;
+  readonly now: Millis;
+}
+
+const { wait } = limits.alerts.inhibitions;
+const ANY_SOURCE = 'any source';
+/** So a prospect comes after every alert that has fired. */
+const NOT_YET: Millis = Number.MAX_SAFE_INTEGER;
+
+/** The time since which so many agents have seen the check work that the others cannot outvote them. */
+function workedMsOf({ state, agents }: Verdict): Millis {
+  const times = agents.flatMap((vote) => (vote.state === 'up' ? (vote.atMs ?? 0) - (vote.durationMs ?? 0) : []));
+  return state === 'up' ? (times.sort((a, b) => b - a)[Math.ceil(agents.length / 2) - 1] ?? 0) : 0;
+}
+
+/** Nobody waits for a job, for a check that no agent runs, or for a result that would come too late. */
+function checkWaitMs(check: Check | undefined, verdict: Verdict, now: Millis): Millis {
+  if (check?.kind !== 'service' || (verdict.state === 'unknown' && verdict.awaited === 0)) return 0;
+  const isFarOff = verdict.state === 'up' && workedMsOf(verdict) + check.everyMs > now + wait.maxMs;
+  return isFarOff ? 0 : Math.min(wait.maxMs, checkLagMs(check) + wait.hostMs);
+}
+
+export function prospectsOf(outlook: Outlook): Prospect[] {
+  const { hosts, verdicts, active, rules, now } = outlook;
+  const prospects: Prospect[] = [];
+  const watches = new Map<Rule, (host: string) => boolean>();
+
+  function add(
+    about: Pick<Selectable, 'rule' | 'subject' | 'host' | 'labels'>,
+    workedMs: Millis,
+    waitMs: Millis,
+  ): void {
+    const rule = rules.get(about.rule);
+    if (rule?.off !== false || !cached(watches, rule, () => matchHosts(rule.hosts))(about.host || about.subject))
+      return;
+    const alert = { ...about, severity: rule.severity };
+    const ties = tiesOf(alert, rule, NO_TIES, outlook);
+    const hostLabels = labelsOfHost(hosts.get(about.host || ties.host));
+    prospects.push({ ...alert, ties, hostLabels, beganMs: now, firedMs: NOT_YET, workedMs, waitMs });
+  }
+
+  for (const [name, verdict] of verdicts) {
+    const about = { rule: 'check-down', subject: name, host: '', labels: { check: name } };
+    add(about, workedMsOf(verdict), checkWaitMs(outlook.checkOf(name), verdict, now));
+  }
+  for (const { hostId: host, kind, lastSeen, services } of hosts.values()) {
+    if (kind === 'host') add({ rule: 'host-offline', subject: host, host, labels: {} }, lastSeen ?? 0, wait.hostMs);
+    for (const { name, port, state, down } of services) {
+      if (state !== 'read' && !down) continue;
+      const rule = rules.has(`${name}-down`) ? `${name}-down` : 'target-down';
+      const labels = { instance: instanceName(host), job: name, port: String(port) };
+      add({ rule, subject: `${host} ${name}:${port}`, host, labels }, down ? 0 : now - wait.scrapeMs, wait.serviceMs);
+    }
+  }
+  for (const alert of active.values()) {
+    const isNear = alert.sinceMs + (rules.get(alert.rule)?.forMs ?? 0) < now + wait.serviceMs;
+    if (alert.state === 'pending' && isNear && alert.ties?.things.length)
+      prospects.push({ ...alert, firedMs: NOT_YET, workedMs: 0, waitMs: wait.serviceMs });
+  }
+  const fired = [...active.values()].filter(({ firedMs }) => firedMs > 0);
+  const identityOf = ({ rule, host, ties }: Timed): string => `${rule} ${host} ${ties?.things.join()}`;
+  const real = new Set(fired.map(identityOf));
+  return prospects.filter((prospect) => !real.has(identityOf(prospect)));
+}
+
+export interface Prospects {
+  /** The key of a prospect for which a firing alert must wait; '' for none. @param ledMs the time for which this broker has led. */
+  awaitedBy(alert: Timed, now: Millis, ledMs: Millis): string;
+  /** The prospects that these alerts would hold back, also through each other. */
+  under(alerts: readonly Timed[]): Timed[];
+}
+
+export function indexProspects(table: Table, prospects: readonly Prospect[]): Prospects {
+  const sources = new Index(table, 'source', prospects);
+  const targets = new Index(table, 'target', prospects);
+  return {
+    awaitedBy(alert, now, ledMs) {
+      for (const [parent, row] of sources.meeting(alert)) {
+        // A new leader first has to hear from the hosts and checks again.
+        const hasTime = Math.abs(now - alert.firedMs) < parent.waitMs || ledMs < Math.min(parent.waitMs, wait.hostMs);
+        // gathering.ts waits for an alert's own host.
+        if (hasTime && parent.workedMs <= alert.beganMs && !row.isOwnHost) return alertKey(parent);
+      }
+      const isEarly = table(alert).target.some(({ row }) => Math.abs(now - alert.firedMs) < (row.waitMs ?? 0));
+      return isEarly ? ANY_SOURCE : '';
+    },
+    under(alerts) {
+      const tree = new Set(alerts);
+      for (const cause of tree)
+        for (const [prospect, row] of targets.meeting(cause)) if (!row.isOwnHost) tree.add(prospect);
+      return [...tree].slice(alerts.length);
+    },
+  };
+}

@@ -1,0 +1,81 @@
+// Joins the built-in inhibitions and those of users into one table, and finds the alerts that meet in a row.
+//
+// Each side of a row gives an alert some keys. A source and a target meet if they share one, so no step compares all pairs of alerts.
+import { cached } from '../../cached.ts';
+import { alertKey } from '../alert-log.ts';
+import type { Rule } from '../rule.ts';
+import { selectAlerts, valuesOf } from '../selection.ts';
+import type { Timed } from '../stand-ins.ts';
+import { BUILT_IN_ROWS, type Row } from './built-in.ts';
+import type { Inhibition } from './inhibition.ts';
+
+type SideName = 'source' | 'target';
+
+interface Key {
+  readonly row: Row;
+  readonly text: string;
+}
+
+export type Table = (alert: Timed) => Readonly<Record<SideName, readonly Key[]>>;
+
+/** As in Alertmanager, an alert that fits both sides is not held by another one that does. */
+function rowOf({ source, target, equal }: Inhibition): Row {
+  // Like a silence, the row must cover every series of an alert to hide it.
+  const isSource = selectAlerts([], {}, source, 'some');
+  const isTarget = selectAlerts([], {}, target, 'every');
+  const keysOf = (alert: Timed, kinds: readonly string[]) =>
+    kinds.map((kind) => JSON.stringify([kind, ...equal.map((label) => valuesOf(alert, label, false))]));
+  return {
+    source: (alert) => (isSource(alert) ? keysOf(alert, [isTarget(alert) ? 'both' : 'source']) : []),
+    target: (alert) => (isTarget(alert) ? keysOf(alert, isSource(alert) ? ['source'] : ['source', 'both']) : []),
+  };
+}
+
+const tables = new WeakMap<object, WeakMap<object, Table>>();
+
+/** The table remembers the keys of each alert, because most alerts stay the same for many rounds. */
+export const tableOf = (inhibitions: ReadonlyMap<string, Inhibition>, rules: ReadonlyMap<string, Rule>): Table =>
+  cached(
+    cached(tables, inhibitions, () => new WeakMap()),
+    rules,
+    () => {
+      const rows = [...Object.values(BUILT_IN_ROWS), ...Array.from(inhibitions.values(), rowOf)];
+      const known = new WeakMap<Timed, ReturnType<Table>>();
+      const keysOf = (alert: Timed, side: SideName): Key[] =>
+        rows.flatMap((row, at) =>
+          row[side](alert, rules.get(alert.rule)).map((key) => ({ row, text: `${at} ${key}` })),
+        );
+      return (alert) =>
+        cached(known, alert, () => ({ source: keysOf(alert, 'source'), target: keysOf(alert, 'target') }));
+    },
+  );
+
+/** Some alerts on one side of the rows. */
+export class Index<Member extends Timed> {
+  readonly #groups = new Map<string, Set<Member>>();
+  readonly #table: Table;
+  readonly #side: SideName;
+
+  constructor(table: Table, side: SideName, alerts: Iterable<Member>) {
+    this.#table = table;
+    this.#side = side;
+    for (const alert of alerts)
+      for (const { text } of table(alert)[side]) cached(this.#groups, text, () => new Set()).add(alert);
+  }
+
+  delete(alert: Member): void {
+    for (const { text } of this.#table(alert)[this.#side]) this.#groups.get(text)?.delete(alert);
+  }
+
+  /** The members that meet an alert of the other side. @param replaces selects the rows with this field, or the others. */
+  *meeting(alert: Timed, replaces = false): Generator<readonly [Member, Row]> {
+    const isSources = this.#side === 'source';
+    for (const { row, text } of this.#table(alert)[isSources ? 'target' : 'source']) {
+      if ((row.replaces === true) !== replaces) continue;
+      for (const member of this.#groups.get(text) ?? []) {
+        const fits = isSources ? row.fits?.(member, alert) : row.fits?.(alert, member);
+        if (fits !== false && alertKey(member) !== alertKey(alert)) yield [member, row];
+      }
+    }
+  }
+}

@@ -1,0 +1,324 @@
+// level: slow
+// watchdog: 240s
+// One cause gives one message: a whole broker and its agents on virtual time. scenarios/alerts/router-*.yaml add the death of the leader.
+import { rejects } from 'node:assert/strict';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
+import { createMemoryProbe } from '../../scenarios/engine/world/memory-probes.ts';
+import type { SentAlert } from '../../scenarios/engine/run/alerts.ts';
+import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
+import type { Json } from '../../src/actors/api/table/json.ts';
+import { startCheckRunner } from '../../src/actors/checks/runner.ts';
+import { openQueue } from '../../src/actors/stores/queue.ts';
+import { FEATURES } from '../../src/core/control/features.ts';
+import { crc32c } from '../../src/core/crc32c.ts';
+import type { AgentId, BrokerId, HostId } from '../../src/core/ids.ts';
+import { limits } from '../../src/core/limits.ts';
+import { parseSelector, sortedLabels } from '../../src/core/names.ts';
+import type { HostService } from '../../src/core/services/host-service.ts';
+import { createRandom } from '../../src/streams/random.ts';
+import { allReady, answerOf, startAgent } from '../support/scenes.ts';
+
+const test = suite('inhibitions');
+const BROKER = 'broker-1' as BrokerId;
+
+/** `rule/host`, with `over` or `update` before it, and what it holds back after it. */
+function summary({ rule, host, state, occasion, holds }: SentAlert): string {
+  const held = [...(holds?.alerts.map((one) => `${one.rule}/${one.host}`) ?? []), ...(holds?.things ?? [])].sort();
+  const word = state === 'ended' ? 'over ' : occasion === 'update' ? 'update ' : '';
+  return `${word}${rule}/${host}${held.length === 0 ? '' : ` [${held.join(', ')}]`}`;
+}
+
+async function started(receivers: Readonly<Record<string, object>> = { ops: {} }, readsFormats = [...FEATURES]) {
+  let told: string[] = [];
+  const sendMessage: SendMessage = async ({ url }, { body }) => {
+    const { alerts } = JSON.parse(body) as { alerts: SentAlert[] };
+    told.push(`${new URL(url).hostname}: ${alerts.map(summary).sort().join('; ')}`);
+  };
+  const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, heartbeatMs: 1_000, sendMessage });
+  const { clock } = cluster;
+  cluster.start(BROKER, { readsFormats });
+  await cluster.until('the broker is ready', allReady(cluster));
+  await cluster.advance(3_000);
+
+  /** @throws Error with the message of a refusal. */
+  async function call<Answer>(path: string, method?: 'PUT' | 'DELETE', body?: object): Promise<Answer> {
+    const asked = cluster.fetchJson(`http-${BROKER}:1`, `/api/v1/${path}`, method && { method, body });
+    const answer = await answerOf(cluster, path, asked);
+    if (answer.status === 200) return answer.body as Answer;
+    throw new Error((answer.body as Json<'Failure'>).error.message);
+  }
+  const put = <Answer>(path: string, body: object) => call<Answer>(path, 'PUT', body);
+  for (const [name, fields] of Object.entries(receivers))
+    await put(`alerts/receivers/${name}`, { url: `https://${name}/`, ...fields });
+
+  /** The URLs that do not answer. */
+  const down = new Set<string>();
+  let agents = 0;
+  return {
+    call,
+    put,
+    down,
+    /** @param values by selector. Tests change them. */
+    host(name: string, values: Record<string, number> = { idle: 1 }, services: HostService[] = [], labels = {}) {
+      const series = Object.keys(values).map((selector) => {
+        const parsed = parseSelector(selector);
+        return {
+          metric: parsed.name,
+          labels: sortedLabels(Object.fromEntries(parsed.labels)),
+          unit: '',
+          kind: parsed.name.endsWith('kills') ? ('counter' as const) : ('gauge' as const),
+        };
+      });
+      return startAgent(cluster, name, agents++, 3_000, {
+        labels: { zone: 'z1', ...labels },
+        collector: {
+          collect: (timestamp) => ({ timestamp, series, values: Float64Array.from(Object.values(values)) }),
+        },
+        services: { list: () => [...services], stop() {} },
+      }).agent;
+    },
+    runChecks() {
+      const warn = () => {};
+      startCheckRunner({
+        hostId: 'prober' as HostId,
+        agentId: 'prober' as AgentId,
+        labels: {},
+        clock,
+        warn,
+        brokers: cluster.addresses,
+        clients: cluster.client,
+        random: createRandom('prober'),
+        broker: () => cluster.addresses[0] ?? null,
+        queue: openQueue({ disk: createMemoryDisk(clock), directory: '/q', clock, crc32c, warn, limits: limits.agent }),
+        probe: createMemoryProbe(clock, ({ url }) => ({
+          answers: down.has(url) ? 'refusal' : 'yes',
+          status: 200,
+          body: '',
+          certificateEndMs: clock.now() + 1e10,
+        })),
+      });
+    },
+    /** Makes an alert with these labels fire, as a rule of Prometheus would. */
+    fire: (name: string, labels: Record<string, string> = {}, isFiring = true) =>
+      put(`alerts/rules/${name}`, { promql: `vector(1) > ${isFiring ? 0 : 1}`, prometheus: { name, labels } }),
+    /** Lets so many seconds pass. Returns the messages since the last call. */
+    async news(seconds: number) {
+      await cluster.advance(1_000 * seconds);
+      const some = told;
+      told = [];
+      return some.sort();
+    },
+    async restart() {
+      cluster.crash(BROKER);
+      cluster.start(BROKER);
+      await cluster.until('the broker is ready again', allReady(cluster));
+    },
+  };
+}
+
+const row = (source: string, target: string, equal: string[] = []) => ({ source: [source], target: [target], equal });
+
+test("a user's inhibition holds alerts with equal labels, and its cause reaches their receivers", async () => {
+  const { put, call, fire, news, restart } = await started({ ops: {}, db: { match: { labels: { team: 'db' } } } });
+  await put('alerts/inhibitions/uplink', row('alertname="uplink"', 'alertname!="uplink"', ['site']));
+  await Promise.all([
+    fire('uplink', { site: 'a' }),
+    fire('slow', { site: 'a', team: 'db' }),
+    fire('errors', { site: 'a' }),
+    fire('far', { site: 'b' }),
+  ]);
+  assert.equal(await news(20), [
+    'db: uplink/cluster [slow/cluster]',
+    'ops: far/cluster; uplink/cluster [errors/cluster, slow/cluster]',
+  ]);
+  const { alerts } = await call<Json<'AlertList'>>('alerts');
+  assert.match(alerts.find(({ rule }) => rule === 'slow')?.heldBy ?? '', /^uplink\//);
+  await restart();
+  assert.equal(await news(70), [], 'a restart leaks nothing');
+
+  await fire('late', { site: 'a' });
+  assert.equal(await news(50), []);
+  assert.equal(await news(20), ['ops: update uplink/cluster [errors/cluster, late/cluster, slow/cluster]']);
+
+  await fire('uplink', { site: 'a' }, false);
+  await fire('errors', { site: 'a' }, false);
+  await news(3);
+  await fire('slow', { site: 'a', team: 'db' }, false);
+  assert.equal(await news(35), ['db: over uplink/cluster', 'ops: late/cluster', 'ops: over uplink/cluster']);
+});
+
+test('a label that both lack is equal, and alerts that fit both sides do not hold each other', async () => {
+  const { put, fire, news } = await started();
+  await put('alerts/inhibitions/tiers', row('tier=~"1|2"', 'tier=~"2|3"', ['site']));
+  await Promise.all([fire('one', { tier: '2' }), fire('other', { tier: '2' }), fire('low', { tier: '3' })]);
+  assert.equal(await news(15), ['ops: one/cluster [low/cluster]; other/cluster']);
+});
+
+test('the alerts of a cycle are all sent, and still hold the others', async () => {
+  const { put, fire, news } = await started();
+  for (const [source, target] of ['ab', 'bc', 'ca', 'cd'])
+    await put(`alerts/inhibitions/${source}${target}`, row(`alertname="${source}"`, `alertname="${target}"`));
+  await Promise.all(['a', 'b', 'c', 'd'].map((name) => fire(name)));
+  assert.equal(await news(15), ['ops: a/cluster; b/cluster; c/cluster [d/cluster]']);
+});
+
+test('a silenced cause hides only what its message has named', async () => {
+  const { put, fire, news } = await started();
+  await put('alerts/inhibitions/all', row('alertname="cause"', 'alertname!="cause"'));
+  await Promise.all([fire('cause'), fire('named')]);
+  assert.equal(await news(15), ['ops: cause/cluster [named/cluster]']);
+  await put('silences/s', { rules: ['cause'], for: '1h' });
+  await fire('later');
+  assert.equal(await news(15), ['ops: later/cluster']);
+});
+
+test('a check belongs to the host in its URL: a silence of the host covers it, and so does its alert', async () => {
+  const { put, call, host, runChecks, down, news } = await started({ ops: {}, shop: { match: { hosts: ['site'] } } });
+  const db = host('db');
+  const web = host('web.example.com');
+  runChecks();
+  await news(5);
+  const checks = {
+    port: { url: 'tcp://DB:5432' },
+    detached: { url: 'tcp://db:22', host: '' },
+    site: { url: 'https://shop.example.com/', host: 'web' },
+    foreign: { url: 'https://db.example.com/' },
+  };
+  for (const [name, check] of Object.entries(checks)) await put(`checks/${name}`, { ...check, every: '2s' });
+  const listed = (await call<Json<'CheckList'>>('checks')).checks.map(({ name, belongsTo }) => `${name} ${belongsTo}`);
+  assert.equal(listed, ['detached undefined', 'foreign undefined', 'port db', 'site web.example.com']);
+  await put('silences/s', { hosts: ['db'], for: '1h' });
+  await news(15);
+  db.stop();
+  for (const { url } of [checks.port, checks.detached]) down.add(url);
+  assert.equal(await news(40), ['ops: check-down/detached']);
+  web.stop();
+  down.add(checks.site.url);
+  assert.equal(await news(40), [
+    'ops: host-offline/web.example.com [check-down/site]',
+    'shop: host-offline/web.example.com [check-down/site]',
+  ]);
+});
+
+test('an agent that has been gone for long does not hide the outage of its site', async () => {
+  const { put, host, runChecks, down, news } = await started();
+  const web = host('web');
+  runChecks();
+  await put('checks/site', { url: 'https://web/', every: '10s' });
+  await news(10);
+  web.stop();
+  assert.equal(await news(240), ['ops: host-offline/web [check site]']);
+  down.add('https://web/');
+  assert.equal(await news(30), ['ops: check-down/site']);
+});
+
+test('a check waits for the next result of its parent, and recovers with it', async () => {
+  const { put, runChecks, down, news } = await started();
+  runChecks();
+  await put('checks/router', { url: 'ping://router', every: '30s' });
+  await put('checks/shop', { url: 'https://shop/', every: '2s', dependsOn: ['router'] });
+  await put('checks/slow', { url: 'https://slow/', every: '1m', dependsOn: ['shop'] });
+  await news(70);
+  for (const url of ['ping://router', 'https://shop/', 'https://slow/']) down.add(url);
+  assert.match((await news(150)).join('|'), /^ops: check-down\/router \[[^|]*slow[^|]*\]$/);
+  down.clear();
+  assert.equal(await news(120), ['ops: over check-down/router']);
+  down.add('https://shop/');
+  assert.match((await news(45)).join('|'), /^ops: check-down\/shop \[check slow\]$/);
+});
+
+test('saving warns of what has no effect, and older brokers get no new fields', async () => {
+  const { put, host, news } = await started();
+  host('db-1');
+  await news(5);
+  await put('checks/a', { heartbeat: '1h', dependsOn: ['b'] });
+  const { warnings } = await put<Json<'Check'>>('checks/b', { heartbeat: '1h', host: 'db1', dependsOn: ['a', 'c'] });
+  assert.match(warnings?.join('|') ?? '', /no host "db1"; did you mean db-1.*no check c.*leads back to b/);
+  const saved = await put<Json<'SavedInhibition'>>('alerts/inhibitions/i', row('zone="z1"', 'zone="z1"', ['zome']));
+  assert.match(saved.warnings.join('|'), /^equal: .* zome.*did you mean zone/);
+  await rejects(put('alerts/inhibitions/i', { target: ['a="b"'] }), /source has no matcher/);
+  await rejects(put('alerts/inhibitions/i', row('a="b"', 'a=~"("')), /^Error: target has "a=~\("/);
+
+  const old = await started({}, FEATURES.slice(0, -1));
+  await rejects(old.put('alerts/inhibitions/i', row('a="b"', 'a="c"')), /"release-0.4" is off/);
+  await rejects(old.put('checks/a', { heartbeat: '1h', host: '' }), /host needs the new formats/);
+});
+
+const PG_UP = 'pg_up{job=postgresql,port=5432}';
+const UNIT = 'systemd.unit.failed{systemd.unit.name=pg.service}';
+const POSTGRESQL: HostService = { name: 'postgresql', port: 5432, state: 'read', unit: 'pg.service' };
+
+for (const [severity, unitFor, expected] of [
+  ['critical', '0s', 'ops: unit-failed/db [check port, service postgresql]'],
+  ['critical', '55s', 'ops: postgresql-down/db [check-down/port, unit-failed/db]'],
+  ['warning', '0s', 'ops: postgresql-down/db [check-down/port, unit-failed/db]'],
+] as const)
+  test(`a service, its unit (${severity} after ${unitFor}) and the check of its port are one message`, async () => {
+    const { put, host, runChecks, down, news } = await started();
+    const values = { [PG_UP]: 1, [UNIT]: 0 };
+    host('db', values, [POSTGRESQL]);
+    runChecks();
+    await put('alerts/rules/unit-failed', { for: unitFor, severity });
+    await put('checks/port', { url: 'tcp://db:5432', every: '10s' });
+    await news(40);
+    values[UNIT] = 1;
+    down.add('tcp://db:5432');
+    // The agent reads the service only now and then.
+    const first = await news(12);
+    values[PG_UP] = 0;
+    assert.equal([...first, ...(await news(140))], [expected]);
+    values[UNIT] = 0;
+    down.clear();
+    const ended = await news(12);
+    values[PG_UP] = 1;
+    assert.equal([...ended, ...(await news(100))], [`ops: over ${expected.split(' ')[1]}`]);
+  });
+
+const failed = (container: string) => `container.problem{container.name=${container},container.problem=failed}`;
+
+test('a container that is killed for its memory is one message, with the service in it', async () => {
+  const { host, news } = await started();
+  const values = { [PG_UP]: 1, [failed('pg')]: 0, [failed('app')]: 0, 'system.memory.oom_kills': 0 };
+  host('db', values, [{ name: 'postgresql', port: 5432, state: 'read', container: 'pg' }]);
+  await news(40);
+  values['system.memory.oom_kills'] = 1;
+  assert.equal(await news(6), []);
+  values[failed('pg')] = 1;
+  assert.equal(await news(24), ['ops: container-failed/db [oom-kill/db, service postgresql]']);
+  values[PG_UP] = 0;
+  assert.equal(await news(120), []);
+  values[failed('app')] = 1;
+  assert.equal(await news(30), ['ops: container-failed/db'], 'another container is another outage');
+});
+
+test('a dead engine holds its containers, although they are noticed first', async () => {
+  const { host, news } = await started();
+  const engine = 'container.engine.ok{container.runtime=docker}';
+  const values = { [engine]: 1, [failed('a')]: 0, [failed('b')]: 0 };
+  host('web', values);
+  await news(10);
+  Object.assign(values, { [engine]: 0, [failed('a')]: 1, [failed('b')]: 1 });
+  assert.equal(await news(100), [
+    'ops: container-engine-down/web [container-failed/web, container-failed/web, unit docker.service]',
+  ]);
+});
+
+test('an old alert about a unit hides no new outage, and a primary holds its replica', async () => {
+  const { put, host, news } = await started();
+  const values = { [UNIT]: 1, 'redis_up{job=redis,port=6379}': 1 };
+  const replica = { 'redis_master_link_up{job=redis,port=6379,master_host=db,master_port=6379}': 1 };
+  host('db', values, [{ name: 'redis', port: 6379, state: 'read', unit: 'pg.service' }]);
+  host('copy', replica);
+  await put('alerts/rules/unit-failed', { for: '0s', severity: 'critical' });
+  assert.equal(await news(240), ['ops: unit-failed/db [service redis]']);
+  for (const page of [values, replica] as Record<string, number>[])
+    for (const key of Object.keys(page)) if (key !== UNIT) page[key] = 0;
+  const [message, ...others] = await news(220);
+  assert.match(message ?? '', /^ops: redis-down\/db \[redis-replication-broken\/copy/);
+  assert.equal(others, []);
+});
+
+test.run();
