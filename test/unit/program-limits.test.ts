@@ -79,7 +79,7 @@ test('TasksMax names the program with the most threads, and the cache of files d
   assert.equal(host.step('systemd.unit.memory.utilization'), ['shop.service=1.01']);
   files('shop', { 'pids.current': 10 });
   files('backup', { 'pids.events': 'max 5' });
-  assert.equal(host.step('process.limit.utilization'), [
+  assert.equal(host.after(3, 'process.limit.utilization'), [
     'java pids.max shop.service=0.2',
     'backup pids.max backup.service=1',
   ]);

@@ -221,7 +221,7 @@ export const agent = {
   notableForMs: 10 * 60_000,
   /** What uses this share of a limit is near it. */
   notableShare: 0.7,
-  /** The processes whose limits are read in five seconds. With more than twice as many, each is read less often. */
+  /** The processes whose limits are read in five seconds. With more than three times as many, each is read less often. */
   limitReadsMax: 1_000,
   /** The part of each table of TCP sockets that is searched for waiting connections and used ports. A socket takes about 150 bytes. */
   tcpTableBytesMax: 8 * MIB,

@@ -39,10 +39,8 @@ export interface Usage {
 
 export interface KnownProcess {
   readonly pid: number;
-  /** The same object for as long as the process lives. */
-  readonly handle: object;
-  /** That of an idle process may be `IDLE_MS` old. */
-  readonly stat: ProcessStat;
+  /** That of an idle process may be `IDLE_MS` old. Null while the process cannot be read. */
+  readonly stat: ProcessStat | null;
   readonly identity: Identity;
 }
 
@@ -156,10 +154,9 @@ export class ProcessTable {
     return this.#usage(hostTicks);
   }
 
-  /** The processes of the last scan. */
-  *processes(): Iterable<KnownProcess> {
-    for (const task of this.#known.values())
-      if (task.stat !== null) yield { pid: task.pid, handle: task, stat: task.stat, identity: task.identity };
+  /** The processes of the last scan. Each is the same object for as long as it lives. */
+  processes(): Iterable<KnownProcess> {
+    return this.#known.values();
   }
 
   #end(task: Task): void {

@@ -7,7 +7,7 @@ import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { parseTcpTable } from '../../../core/linux/tcp-table.ts';
 import { sortedLabels } from '../../../core/names.ts';
-import { readEvery, SLOW_MS } from '../host/less-often.ts';
+import { SLOW_MS } from '../host/less-often.ts';
 import { readListenerLines, readTcpTable } from '../host/tcp-table.ts';
 import { type Figure, notableSeries } from '../notable-series.ts';
 import type { Watcher } from '../watcher.ts';
@@ -86,10 +86,13 @@ export function watchListenQueues(root: string, programOf: (uid: number) => Figu
     void readWaiting(now).finally(() => (isReading = false));
   }
 
-  const lookIfDue = readEvery(SLOW_MS, look);
+  let lookedAt = Number.NEGATIVE_INFINITY;
   return {
     addTo(builder, now) {
-      lookIfDue(now);
+      if (now - lookedAt >= (before.size === 0 ? 2 * SLOW_MS : SLOW_MS)) {
+        lookedAt = now;
+        look(now);
+      }
       series.addTo(builder);
     },
   };

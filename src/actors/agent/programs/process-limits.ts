@@ -7,9 +7,10 @@ import { namesIn, readText, readWord } from '../host/files.ts';
 /** A process with lower limits has locked itself in on purpose, as parts of OpenSSH do. */
 const FILES_MIN = 8;
 export const TASKS_MIN = 4;
-const FILES_EVERY_MS = 10_000;
+const FILES_EVERY_MS = 15_000;
 const LIMITS_EVERY_MS = 30_000;
-const CGROUPS_EVERY_MS = 2 * 60_000;
+const IDLE_LIMITS_EVERY_MS = 2 * 60_000;
+const CGROUPS_EVERY_MS = 5 * 60_000;
 /** Above this share, the limits are read at each look, because the process may have raised them. */
 const NEAR = 0.5;
 
@@ -31,12 +32,23 @@ function cgroupOf(root: string, text: string, controller: string): string {
   return path === undefined ? '' : `${root}/sys/fs/cgroup${path}`;
 }
 
+interface Process {
+  readonly stat: ProcessStat;
+  /** Its threads and its children. */
+  readonly weight: number;
+}
+
 export class ProcessLimits {
   readonly #root: string;
   readonly #place: string;
   #filesMax = Number.POSITIVE_INFINITY;
   #cgroupsDueAt = Number.NEGATIVE_INFINITY;
-  #limitsAt = Number.NEGATIVE_INFINITY;
+  /** The process when its limits were last read. */
+  #atLimits: { readonly at: Millis; readonly stat?: ProcessStat; readonly count?: number } = {
+    at: Number.NEGATIVE_INFINITY,
+  };
+  #readAt: Millis = 0;
+  #lastStat: ProcessStat | null = null;
   #freezer = '';
   /** Its context switches at the last look, if it did not run then. */
   #switches = '';
@@ -55,33 +67,50 @@ export class ProcessLimits {
     this.#place = `${root}/proc/${pid}`;
   }
 
+  /** An idle process that wakes up is read sooner. */
+  isDue(now: Millis, stat: ProcessStat): boolean {
+    return (
+      now >= Math.min(this.dueAt, stat === this.#lastStat ? Number.POSITIVE_INFINITY : this.#readAt + FILES_EVERY_MS)
+    );
+  }
+
   /** @param isCounted the result of `countsFiles`. @param readCgroups gives /proc/PID/cgroup. */
-  read(now: Millis, isCounted: boolean, readCgroups: () => string): void {
-    const isDue = now - this.#limitsAt >= LIMITS_EVERY_MS;
-    if (isDue || this.files > NEAR) this.#readLimits(now);
+  read(now: Millis, { stat, weight }: Process, isCounted: boolean, readCgroups: () => string): void {
+    const count = isCounted ? (statOf(`${this.#place}/fd`)?.size ?? 0) : 0;
+    // The table of processes keeps the same object while nothing changes.
+    const isIdle = stat === this.#atLimits.stat && count === this.#atLimits.count;
+    const isDue = now - this.#atLimits.at >= (isIdle ? IDLE_LIMITS_EVERY_MS : LIMITS_EVERY_MS);
+    // Most processes have a few files, and start nothing. No limit is a danger to them.
+    const isSmall = isCounted && count < FILES_MIN && weight === 1;
+    const mustRead = !isSmall && (isDue || this.files > NEAR || count > NEAR * this.#filesMax);
+    if (mustRead) {
+      this.#readLimits();
+      this.#atLimits = { at: now, stat, count };
+    }
     if (now >= this.#cgroupsDueAt) {
-      // A process is often moved to its cgroup soon after its start.
+      // A process often changes its user or its cgroup soon after its start.
       this.#cgroupsDueAt = now + (this.#cgroupsDueAt > Number.NEGATIVE_INFINITY ? CGROUPS_EVERY_MS : 1);
       this.#readCgroups(readCgroups());
     }
-    if (isCounted) this.files = (statOf(`${this.#place}/fd`)?.size ?? 0) / this.#filesMax;
-    else if (isDue || this.files > NEAR) this.files = this.#listFiles() / this.#filesMax;
-    this.dueAt = now + (this.files > NEAR ? 0 : FILES_EVERY_MS);
+    if (isCounted) this.files = count / this.#filesMax;
+    else if (mustRead) this.files = this.#listFiles() / this.#filesMax;
+    this.dueAt = now + (this.files > NEAR ? 0 : stat === this.#lastStat ? 2 * FILES_EVERY_MS : FILES_EVERY_MS);
+    this.#lastStat = stat;
+    this.#readAt = now;
   }
 
-  #readLimits(now: Millis): void {
-    const text = readText(`${this.#place}/limits`, 'latin1');
+  #readLimits(): void {
+    const text = readText(`${this.#place}/limits`);
     const soft = (pattern: RegExp, least: number) => {
       const value = Number(pattern.exec(text)?.[1]);
       return value >= least ? value : Number.POSITIVE_INFINITY;
     };
     this.#filesMax = soft(/^Max open files +(\d+)/m, FILES_MIN);
     this.tasksMax = soft(/^Max processes +(\d+)/m, TASKS_MIN);
-    this.uid = statOf(this.#place)?.uid ?? -1;
-    this.#limitsAt = now;
   }
 
   #readCgroups(text: string): void {
+    this.uid = statOf(this.#place)?.uid ?? -1;
     this.pidsCgroup = cgroupOf(this.#root, text, 'pids');
     this.memoryCgroup = cgroupOf(this.#root, text, 'memory');
     this.#freezer = cgroupOf(this.#root, text, 'freezer');
@@ -91,7 +120,7 @@ export class ProcessLimits {
   #listFiles(): number {
     const user = process.getuid?.();
     if (user !== 0 && user !== this.uid) return 0;
-    const slots = Number(/^FDSize:\s+(\d+)/m.exec(readText(`${this.#place}/status`, 'latin1'))?.[1]);
+    const slots = Number(/^FDSize:\s+(\d+)/m.exec(readText(`${this.#place}/status`))?.[1]);
     return slots >= NEAR * this.#filesMax ? namesIn(`${this.#place}/fd`).length : 0;
   }
 
@@ -101,7 +130,7 @@ export class ProcessLimits {
     this.#switches = '';
     // Ctrl-Z stops a job of a terminal.
     if (state !== 'D' && (state !== 'T' || hasTerminal)) return null;
-    const status = readText(`${this.#place}/status`, 'latin1');
+    const status = readText(`${this.#place}/status`);
     if (!status.includes(`State:\t${state}`)) return null;
     this.#switches = status.match(/ctxt_switches:\s+\d+/g)?.join() ?? '';
     if (before === '' || before !== this.#switches) return null;

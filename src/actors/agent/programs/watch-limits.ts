@@ -4,6 +4,7 @@ import { cached } from '../../../core/cached.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { sortedLabels } from '../../../core/names.ts';
+import type { ProcessStat } from '../../../core/programs/process-files.ts';
 import type { Identity, KnownProcess, ProcessFiles, ProcessTable } from '../../../core/programs/process-table.ts';
 import { UNIT_NAME } from '../../../core/programs/program.ts';
 import { readEvery, SLOW_MS } from '../host/less-often.ts';
@@ -24,15 +25,19 @@ export interface LimitPorts {
   readonly labelsOf: (identity: Identity, now: Millis) => Labels | undefined;
 }
 
-interface Seen extends KnownProcess {
+/** It is kept from look to look, because an object for each process and look would double the cost. */
+interface Seen {
+  readonly pid: number;
   readonly own: ProcessLimits;
-  readonly labels: Labels;
+  stat: ProcessStat;
+  identity: Identity;
+  labels: Labels;
   /** Its threads and its children. */
   weight: number;
 }
 
 const { notableShare, limitReadsMax } = limits.agent;
-const CGROUPS_EVERY_MS = 10_000;
+const GROUPS_EVERY_MS = 15_000;
 const unitNamed = labelSets('systemd.unit.name');
 
 function groupBy<Key>(all: readonly Seen[], keyOf: (one: Seen) => Key): Map<Key, Seen[]> {
@@ -93,14 +98,15 @@ function followCgroups(root: string): (all: readonly Seen[]) => Record<'tasks' |
 
 export function watchLimits(ports: LimitPorts): Watcher {
   const { root } = ports;
+  const ownPid = process.pid;
   const isCounted = countsFiles(root);
-  const known = new WeakMap<KnownProcess['handle'], ProcessLimits>();
+  const known = new WeakMap<KnownProcess, Seen>();
   const used = notableSeries('process.limit.utilization', notableShare);
   const memory = notableSeries('systemd.unit.memory.utilization', notableShare);
   const stuck = notableSeries('process.stuck', 1);
   const readCgroups = followCgroups(root);
   let all: Seen[] = [];
-  const cgroups = readEvery(CGROUPS_EVERY_MS, () => readCgroups(all));
+  const groups = readEvery(GROUPS_EVERY_MS, () => ({ cgroups: readCgroups(all), users: [...userTasks(all)] }));
   const queues = watchListenQueues(root, (uid) => {
     const [one, ...others] = all.filter(({ own }) => own.uid === uid);
     const isOnly = one !== undefined && others.every(({ identity }) => identity.key === one.identity.key);
@@ -109,34 +115,45 @@ export function watchLimits(ports: LimitPorts): Watcher {
 
   function readProcesses(now: Millis): void {
     const byPid = new Map<number, Seen>();
-    for (const one of ports.table.processes()) {
-      const labels = one.stat.isKernelThread ? undefined : ports.labelsOf(one.identity, now);
-      if (labels === undefined) continue;
-      const own = known.get(one.handle) ?? new ProcessLimits(root, one.pid);
-      known.set(one.handle, own);
-      byPid.set(one.pid, { ...one, own, labels, weight: one.stat.threads });
+    for (const task of ports.table.processes()) {
+      const { pid, stat, identity } = task;
+      const labels = stat === null || stat.isKernelThread ? undefined : ports.labelsOf(identity, now);
+      if (stat === null || labels === undefined) continue;
+      const seen = cached(known, task, () => ({
+        pid,
+        own: new ProcessLimits(root, pid),
+        stat,
+        identity,
+        labels,
+        weight: 0,
+      }));
+      seen.stat = stat;
+      seen.identity = identity;
+      seen.labels = labels;
+      seen.weight = stat.threads;
+      byPid.set(pid, seen);
     }
     all = [...byPid.values()];
     for (const { stat } of all) {
       const parent = byPid.get(stat.parentPid);
       if (parent !== undefined) parent.weight++;
     }
-    const due = all.filter(({ own }) => own.dueAt <= now).sort((a, b) => a.own.dueAt - b.own.dueAt);
-    for (const { own, pid } of due.slice(0, limitReadsMax))
-      own.read(now, isCounted, () => ports.files.read(pid, 'cgroup'));
+    const due = all.filter(({ own, stat }) => own.isDue(now, stat));
+    if (due.length > limitReadsMax) due.sort((a, b) => a.own.dueAt - b.own.dueAt).length = limitReadsMax;
+    for (const one of due) one.own.read(now, one, isCounted, () => ports.files.read(one.pid, 'cgroup'));
   }
 
   const look = readEvery(SLOW_MS, (now) => {
     readProcesses(now);
-    const ofCgroups = cgroups(now);
+    const { cgroups, users } = groups(now);
     const files = all.flatMap((one) =>
       one.own.files >= notableShare / 2 ? atLimit(one, 'RLIMIT_NOFILE', one.own.files) : [],
     );
-    used.update(now, [...files, ...userTasks(all), ...ofCgroups.tasks]);
-    memory.update(now, ofCgroups.memory);
+    used.update(now, [...files, ...users, ...cgroups.tasks]);
+    memory.update(now, cgroups.memory);
     // The agent's own helpers wait for file systems that hang, which have their own alert.
     const standing = all.flatMap(({ own, stat, labels }) => {
-      const state = stat.parentPid === process.pid ? null : own.standstill(stat);
+      const state = stat.parentPid === ownPid ? null : own.standstill(stat);
       return state === null ? [] : { labels: labelsWith(labels, { 'process.state': state }), value: 1 };
     });
     stuck.update(now, standing);

@@ -51,7 +51,7 @@ export const OF_PROGRAMS: Readonly<Record<string, Entry>> = {
   'port-not-accepting': {
     ...EACH,
     metric: 'system.network.listen.wait',
-    threshold: 20,
+    threshold: 15,
     recover: 10,
     for: '5s',
     severity: 'critical',
