@@ -29,7 +29,7 @@ export function keepTexts(document: Document, visit: Visit, isTyped: IsTyped): v
 
 const TYPED_IN_RULES = new Set([
   ...['threshold', 'recover', 'for', 'window', 'ahead', 'off', 'together'],
-  ...['place', 'limit', 'after', 'repeat'],
+  ...['place', 'limit', 'after', 'repeat', 'start', 'from', 'until'],
 ]);
 
 /** For the sections of vedette's own rule files. Scenarios have them, too. */

@@ -81,9 +81,7 @@ function readOverride(written: unknown, number: number, zone: string): Override 
 }
 
 function timeOf(value: unknown, field: string, zone: string): Time {
-  const text = typeof value === 'string' ? value.trim() : value;
-  // A number in a YAML file arrives as a text.
-  const time = typeof text === 'string' && /^(?:0|\d{10,})$/.test(text) ? Number(text) : text;
+  const time = typeof value === 'string' ? value.trim() : value;
   if (typeof time === 'string' || typeof time === 'number') {
     const moment = momentIn(zone, time);
     if (Number.isInteger(moment) && moment >= 0 && moment <= LATEST) return time;
