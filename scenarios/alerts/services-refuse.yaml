@@ -20,6 +20,7 @@ steps:
   - { at: 1s, fault: metric, target: "agent:host-1", metric: redis_cluster_slots_fail, value: 0 }
   - { at: 1s, fault: metric, target: "agent:host-1", metric: nginx_refusing_connections, value: 1 }
   - { at: 1s, fault: metric, target: "agent:host-1", metric: nginx_workers_stopped, value: 1 }
+  - { at: 1s, fault: metric, target: "agent:host-1", metric: nginx_upstream_down, value: 1 }
   - { at: 1s, fault: metric, target: "agent:host-2", metric: redis_connected_slaves, value: 1 }
   - { at: 1s, for: 2m, fault: metric, target: "agent:host-2", metric: pg_checkpointer_start_time_seconds, value: 0, to: 12 }
   - { at: 1s, for: 2m, fault: metric, target: "agent:host-2", metric: redis_restarts_total, value: 0, to: 12 }
@@ -39,4 +40,5 @@ expect:
   - { alert-once: redis-sync-repeats }
   - { alert-once: nginx-workers-crashing }
   - { alert-once: nginx-worker-frozen }
+  - { alert-once: nginx-upstream-down }
   - { alert-once: nginx-refuses-connections }

@@ -61,6 +61,7 @@ import { isLoopbackHost, parseListeners, parseSocketPaths } from '../../src/core
 import { mysqlOptions } from '../../src/core/services/mysql-options.ts';
 import * as mysql from '../../src/core/services/mysql-packets.ts';
 import { parseNginxConfig } from '../../src/core/services/nginx-config.ts';
+import { localUpstreams } from '../../src/core/services/nginx-upstreams.ts';
 import { redisFields, redisPage } from '../../src/core/services/redis-info.ts';
 import { RedisRefusals } from '../../src/core/services/redis-refusals.ts';
 import { parseServiceSettings } from '../../src/core/services/settings.ts';
@@ -236,8 +237,9 @@ export const diskParsers: readonly Parser[] = [
     [
       'http { server { location ~* "^/(a|b)[_-]c{2}/?$" { stub_status; } a_by_lua_block { [=[}]=] -- }\n} } }',
       'http { include a/*; # }\n server { listen 80; server_name "a\\"" ${b}; location = /s { stub_status; } } }',
+      'http { upstream a { server unix:/a down; server [::1]:80; } server { proxy_pass http://a/$b; } }',
     ],
-    (text) => parseNginxConfig(text, () => ['listen 81; }']),
+    (text) => localUpstreams(parseNginxConfig(text, () => ['listen 81; }'])),
   ),
   ofText(
     'services: INFO',

@@ -489,6 +489,16 @@ for (const first of ['exporter', 'agent'])
     assert.match(await host.scrape(6379), 'redis_up 1');
   });
 
+test('an exporter that has no server of its own replaces no reader', async () => {
+  const host = makeHost();
+  host.redis(6379, () => INFO);
+  host.run(1, 9, 'redis_exporter', 'redis_exporter');
+  host.listen(9121, 9);
+  host.servers.set('http://127.0.0.1:9121/metrics', () => '# TYPE go_threads gauge\ngo_threads 5\n');
+  await host.pass(60);
+  assert.match(await host.scrape(6379), 'redis_up 1');
+});
+
 test('the list says when a service is down', async () => {
   const host = makeHost();
   host.redis(6379, () => INFO);
@@ -521,6 +531,34 @@ test('a pattern that would be endless, or has half a character, costs only its o
   host.servers.set('http://127.0.0.1:80/s', () => STATUS);
   await host.pass(10);
   assert.equal(host.states(), ['nginx 80 read']);
+});
+
+test('an upstream of nginx is down when all its servers on this host have stopped listening', async () => {
+  const host = makeHost();
+  const groups =
+    'upstream pair { server 127.0.0.1:3001; server localhost:3002; } upstream wide { server 127.0.0.1:3001; server a:80; }';
+  const passes = [
+    'http://127.0.0.1:3000/api',
+    'http://pair',
+    'http://wide',
+    'http://127.0.0.1:3009',
+    'http://unix:/var/run/a.sock:/b',
+  ];
+  const locations = passes.map((pass, at) => `location /${at} { proxy_pass ${pass}; }`).join(' ');
+  host.write('/etc/nginx/nginx.conf', `http { ${groups} server { ${locations} location /s { stub_status; } } }`);
+  host.run(1, 0, 'nginx', 'nginx: master process nginx');
+  for (const port of [80, 3000, 3001, 3002]) host.listen(port, 0);
+  host.write('/proc/net/unix', '0: 2 0 00010000 0001 01 7 /run/a.sock\n');
+  host.servers.set('http://127.0.0.1:80/s', () => STATUS);
+  await host.pass(10);
+  const down = async () => Array.from((await host.scrape(80)).matchAll(/upstream="(.*)"/g), ([, name]) => name);
+  assert.equal(await down(), []);
+  for (const port of [3000, 3001]) host.listen(port, null);
+  assert.equal(await down(), ['127.0.0.1:3000']);
+  host.listen(3000, 0);
+  host.listen(3002, null);
+  host.write('/proc/net/unix', '');
+  assert.equal(await down(), ['pair', 'unix:/var/run/a.sock']);
 });
 
 test('the page of nginx is found after Lua, and has a fourth counter in Tengine', async () => {

@@ -32,6 +32,8 @@ export const services = {
   includesDeepMax: 8,
   /** The addresses, names and paths at which the agent asks one nginx for its status. */
   pagesMax: 16,
+  /** The upstreams of one nginx that are watched. The later ones are left out. */
+  upstreamsMax: 1_000,
   /** An answer of Redis or MySQL, and all answers of PostgreSQL in one reading. A longer one counts as no answer. */
   infoBytesMax: 1 * MIB,
   rowsBytesMax: 16 * MIB,
@@ -63,7 +65,7 @@ export const services = {
   redis: {
     /** Loading for longer counts as refusing clients. */
     loadingMs: 10_000,
-    /** A server with more clients is not asked for their list, so a pause of writes shows only since Redis 8. */
+    /** A server with more clients is not asked for their list, so a pause of writes shows only if INFO tells it. */
     clientsListedMax: 2_000,
     /** A server that can evict nothing is full below the lesser of the first two. It stays so until the greater of the others is free. */
     memory: { fullShare: 0.01, fullBytes: 256 * KIB, nearShare: 0.02, nearBytes: 128 * KIB },

@@ -1,4 +1,5 @@
-// Finds the ports and the `stub_status` pages in the configuration of nginx, so that the agent need not probe for them.
+// Finds the ports, the upstreams and the `stub_status` pages in the configuration of nginx, so that the agent need not probe for them.
+import { cached } from '../cached.ts';
 import { limits } from '../limits.ts';
 import { exampleOf } from './pattern-example.ts';
 
@@ -17,6 +18,10 @@ export interface NginxConfig {
   /** The patterns that the block `http` includes. */
   readonly includes: string[];
   workerConnections: number;
+  /** The argument of each `proxy_pass` and its like. */
+  readonly passes: Set<string>;
+  /** The addresses of each block `upstream`. */
+  readonly groups: Map<string, string[]>;
 }
 
 /** A quote that is never closed ends with the file, so that the text is read only once. */
@@ -51,7 +56,13 @@ function pathIn([name, ...words]: readonly string[]): string | undefined {
 
 /** @param include returns the texts of the files that match a pattern. */
 export function parseNginxConfig(text: string, include: (pattern: string) => Iterable<string>): NginxConfig {
-  const config: NginxConfig = { servers: [], includes: [], workerConnections: 512 };
+  const config: NginxConfig = {
+    servers: [],
+    includes: [],
+    workerConnections: 512,
+    passes: new Set(),
+    groups: new Map(),
+  };
   const blocks: string[][] = [];
   const isInServer = () => blocks[0]?.[0] === 'http' && blocks[1]?.[0] === 'server';
 
@@ -61,6 +72,10 @@ export function parseNginxConfig(text: string, include: (pattern: string) => Ite
     if (name === 'include' && depth < limits.services.includesDeepMax)
       for (const included of include(first)) read(included, depth + 1);
     if (name === 'worker_connections') config.workerConnections = Number(first);
+    if (/^(?:proxy|fastcgi|uwsgi|scgi|grpc)_pass$/.test(name ?? '')) config.passes.add(first);
+    const [block, group = ''] = blocks.at(-1) ?? [];
+    if (name === 'server' && block === 'upstream' && !words.includes('down'))
+      cached(config.groups, group, () => []).push(first);
     const server = isInServer() ? config.servers.at(-1) : undefined;
     if (name === 'listen') server?.listens.push(words);
     if (name === 'server_name') for (const word of words) server?.names.push(word);

@@ -47,7 +47,7 @@ export class RedisRefusals {
   #isOutOfMemory = false;
   #pausedAt: Millis = Number.NEGATIVE_INFINITY;
 
-  /** Before Redis 8, INFO does not tell a pause from clients in BLPOP. Only the list of clients does, and that costs more. */
+  /** Most versions do not tell a pause from clients in BLPOP in INFO. The list of clients does, but it costs more. */
   mayBePaused(fields: RedisFields): boolean {
     const hasBlocked = numberIn(fields, 'blocked_clients') > 0;
     const isSmall = numberIn(fields, 'connected_clients') <= clientsListedMax;

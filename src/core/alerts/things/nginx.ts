@@ -39,6 +39,16 @@ export const OF_NGINX: Readonly<Record<string, ServiceEntry>> = {
     message: `${NGINX} is full, and refuses connections: {labels.cause}`,
     why: 'Visitors get errors, or wait. Raise worker_connections and worker_rlimit_nofile, or look for a slow upstream or slow clients.',
   },
+  'nginx-upstream-down': {
+    ...REFUSES,
+    promql: 'nginx_upstream_down',
+    // An application needs longer to restart than a server.
+    for: '30s',
+    topic: 'nginx_upstream_down',
+    words: 'An upstream on the host of nginx has stopped',
+    message: `${NGINX} answers with errors: its upstream {labels.upstream} has stopped`,
+    why: 'Nothing listens at that address any more, so its visitors get 502. Start the application, or remove it from the configuration.',
+  },
   'nginx-connections-full': {
     // nginx reads the two counters one after the other, so they may differ by a few. They cannot be read while it is full, so they show an
     // outage only after its end.

@@ -1,9 +1,13 @@
-// Tells whether nginx is full, and whether its workers are well. nginx-prometheus-exporter has none of these series.
+// Tells whether nginx is full, and whether its workers and upstreams run. nginx-prometheus-exporter has none of these series.
 import { describeError } from '../../../../core/errors.ts';
 import type { Millis } from '../../../../core/ids.ts';
 import { ErrorSpell } from '../../../../core/services/error-spell.ts';
+import { parseSocketPaths } from '../../../../core/services/listeners.ts';
+import { withoutVar } from '../../../../core/services/nginx-upstreams.ts';
 import type { Page } from '../../../../core/services/page.ts';
+import { readText } from '../../host/files.ts';
 import { type Access, type Found, Full } from '../reader.ts';
+import { readListeners } from '../scan-host.ts';
 import { countCrashes, type NginxMaster, type Worker, workersOf } from './nginx-workers.ts';
 
 /** The figures of stub_status, such as `accepted`. */
@@ -56,6 +60,21 @@ export function addWorkers(page: Page, status: Status, access: Access): void {
   if (master === undefined || workers.length === 0) return;
   page.add('nginx_workers_stopped', workers.filter(({ isStopped }) => isStopped).length);
   page.add('nginx_worker_crashes_total', access.kept(countCrashes)(master, workers));
+}
+
+const createSeen = () => new Set<string>();
+
+/** Only one that the agent has seen listening counts. The others belong to unused sites, or a firewall forwards their ports. */
+export function addUpstreams(page: Page, access: Access): void {
+  const { root = '', upstreams = [] } = access.found.master ?? {};
+  if (upstreams.length === 0) return;
+  const hasSockets = upstreams.some(({ places }) => places.some((place) => typeof place === 'string'));
+  const sockets = hasSockets ? parseSocketPaths(readText(`${root}/proc/net/unix`)).map(withoutVar) : [];
+  const open = new Set([...readListeners(root).map(({ port }) => port), ...sockets]);
+  const seen = access.kept(createSeen);
+  for (const { name, places } of upstreams)
+    if (places.some((place) => open.has(place))) seen.add(name);
+    else if (seen.has(name)) page.add('nginx_upstream_down', 1, { upstream: name });
 }
 
 function full(access: Access, cause: string): Full {

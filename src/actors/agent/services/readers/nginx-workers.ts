@@ -1,14 +1,16 @@
 // Watches the workers of one nginx, as far as /proc shows them to any user. stub_status tells neither its limits nor crashes.
 import { statSync } from 'node:fs';
 import { limits } from '../../../../core/limits.ts';
+import type { Upstream } from '../../../../core/services/nginx-upstreams.ts';
 import { readText } from '../../host/files.ts';
 
 export interface NginxMaster {
-  /** Its directory in /proc. */
-  readonly proc: string;
+  /** The directory that stands for `/`; '' except in tests. */
+  readonly root: string;
   readonly pid: number;
   /** The connections of a worker that are left for clients and upstreams. */
   readonly connectionsMax: number;
+  readonly upstreams: readonly Upstream[];
 }
 
 export interface Worker {
@@ -33,10 +35,10 @@ function openFiles(place: string): number {
 }
 
 /** Leaves out those that finish their work after a reload. @param isSilent true if nginx has not answered. */
-export function workersOf({ proc, pid: master }: NginxMaster, isSilent = false): Worker[] {
-  const children = readText(`${proc}/${master}/task/${master}/children`).match(/\d+/g) ?? [];
+export function workersOf({ root, pid: master }: NginxMaster, isSilent = false): Worker[] {
+  const children = readText(`${root}/proc/${master}/task/${master}/children`).match(/\d+/g) ?? [];
   return children.slice(0, limits.services.processesMax).flatMap((pid) => {
-    const place = `${proc}/${pid}`;
+    const place = `${root}/proc/${pid}`;
     if (!/: worker process[\s\0]*$/.test(readText(`${place}/cmdline`))) return [];
     const status = readText(`${place}/status`);
     const filesMax = Number(/^Max open files\s+(\d+)/m.exec(readText(`${place}/limits`))?.[1]);
@@ -62,12 +64,12 @@ const RELOAD_WAKEUPS = 2;
 export function countCrashes(): (master: NginxMaster, workers: readonly Worker[]) => number {
   let before: Look | undefined;
   let crashes = 0;
-  return ({ proc, pid }, workers) => {
+  return ({ root, pid }, workers) => {
     const now: Look = {
       master: pid,
       workers: new Set(workers.map((worker) => worker.pid)),
-      faults: Number(readText(`${proc}/${pid}/stat`).split(') ').at(-1)?.split(' ')[7]),
-      wakeups: fieldOf(readText(`${proc}/${pid}/status`), 'voluntary_ctxt_switches'),
+      faults: Number(readText(`${root}/proc/${pid}/stat`).split(') ').at(-1)?.split(' ')[7]),
+      wakeups: fieldOf(readText(`${root}/proc/${pid}/status`), 'voluntary_ctxt_switches'),
     };
     if (before?.master === pid) {
       const old = before.workers;

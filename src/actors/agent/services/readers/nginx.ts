@@ -13,13 +13,14 @@ import {
   type PageAddress,
   statusPagesOf,
 } from '../../../../core/services/nginx-pages.ts';
+import { localUpstreams } from '../../../../core/services/nginx-upstreams.ts';
 import { Page } from '../../../../core/services/page.ts';
 import { endpointOf } from '../../../../core/services/settings.ts';
 import { shellWord } from '../../../../core/services/shell.ts';
 import { namesIn } from '../../host/files.ts';
 import { uidOfFile } from '../owners.ts';
 import { type Access, Busy, type HostView, type Located, type Reader, Refusal } from '../reader.ts';
-import { addWorkers, type Status, whyClosed, whySilent } from './nginx-troubles.ts';
+import { addUpstreams, addWorkers, type Status, whyClosed, whySilent } from './nginx-troubles.ts';
 
 const CONFIG_FILES = ['/etc/nginx', '/usr/local/nginx/conf', '/usr/local/openresty/nginx/conf'];
 /** SELinux lets nginx listen on the first two. */
@@ -131,7 +132,8 @@ function serverOf(master: sockets.ServiceProcess, host: HostView, usual: readonl
   // Each socket that listens takes a connection, and so does the channel to the master.
   const listens = new Set(config.servers.flatMap((server) => server.listens.map(([address]) => address)));
   const connectionsMax = config.workerConnections - listens.size - 1;
-  const found = { port, home, remedy, master: { proc: `${host.root}/proc`, pid: master.pid, connectionsMax } };
+  const upstreams = localUpstreams(config);
+  const found = { port, home, remedy, master: { root: host.root, pid: master.pid, connectionsMax, upstreams } };
   const { pages, isBlocked } = statusPagesOf(config, view);
   const [page] = pages;
   if (page === undefined) return [{ ...found, address: '', obstacle: obstacleOf(config, isBlocked) }];
@@ -155,6 +157,7 @@ function pageOf(status: Status, access: Access): string {
     page.add(metric, value, {}, /^(?:accepted|handled|requests)$/.test(name));
   }
   addWorkers(page, status, access);
+  addUpstreams(page, access);
   return page.text;
 }
 

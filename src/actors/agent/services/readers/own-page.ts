@@ -34,6 +34,9 @@ export const ownPage: Reader = {
     // A package starts its exporter before anybody has given it a password. It must not report a healthy server as down.
     if (known.exports !== undefined && /^(?:pg|mysql|redis|nginx|haproxy)_up(?:\{.*\})? 0$/m.test(text))
       throw new Refusal(`It cannot read ${known.exports}; its log has the reason.`);
+    // It may serve only jobs that name a `target`.
+    if (known.exports !== undefined && text.length < wanted && text.startsWith('#') && !/^[a-z]+_up[{ ]/m.test(text))
+      throw new Refusal(`Its page ${access.found.address} has no series of ${known.exports}.`);
     if (/^\s*(?:#|[a-z_][\w:]*(?:\{| [-\d]))/i.test(text)) return '';
     throw new Refusal(`${access.found.address} is not a page of metrics.`, access.found.remedy);
   },

@@ -8,10 +8,14 @@ const TERMINATE = 'X\0\0\0\x04';
 const ANSWER_LENGTH_MAX = 10_000;
 
 /**
- * Sends no password, and leaves in a way that the server does not log. A refusal of the agent's own login says nothing about other clients.
- * @returns false if the server cannot start a process. @throws Busy if it is shutting down.
+ * Sends no password, and leaves in a way that the server does not log.
+ * @returns `refused` if it does not take the agent's login, which says nothing about other clients. @throws Busy if it is shutting down.
  */
-export async function knock(access: Access, user: string, database: string): Promise<boolean> {
+export async function knock(
+  access: Access,
+  user: string,
+  database: string,
+): Promise<'answered' | 'refused' | 'no process'> {
   const socket = await access.connect();
   const startup = Buffer.from(`${'\0'.repeat(8)}user\0${user}\0database\0${database}\0application_name\0vedette\0\0`);
   startup.writeUInt32BE(startup.length, 0);
@@ -22,10 +26,10 @@ export async function knock(access: Access, user: string, database: string): Pro
     answer += piece;
     if (answer.length > ANSWER_LENGTH_MAX) break;
     // The postmaster itself writes an error as a bare text. Other messages have a length, which begins with zeros.
-    if (/^E[^\0]/.test(answer)) return false;
+    if (/^E[^\0]/.test(answer)) return 'no process';
     if (answer.includes('\0C57P03\0')) throw new Busy('it is shutting down, and takes no new connections');
     if (answer[0] === 'R' && answer.length >= AUTHENTICATION_OK.length && !socket.writableEnded)
       socket.end(answer.startsWith(AUTHENTICATION_OK) ? TERMINATE : '');
   }
-  return true;
+  return answer.includes('VFATAL\0') ? 'refused' : 'answered';
 }

@@ -197,6 +197,7 @@ export const postgresql: Reader = {
     const kept = new Map<Query, { readonly rows: readonly Row[]; readonly until: number }>();
     let [readings, bytes, version] = [0, 0, 0];
     let sql: Sql | undefined;
+    let knocksFrom = 0;
 
     async function rowsOf(query: Query, client: Sql): Promise<readonly Row[]> {
       const known = kept.get(query);
@@ -230,8 +231,10 @@ export const postgresql: Reader = {
           if (version >= (query.since ?? 0) && version < (query.before ?? Number.POSITIVE_INFINITY))
             addRows(page, server, query, await rowsOf(query, sql));
         const isFull = refusals.some(({ cause }) => cause === AT_MAX_CONNECTIONS);
-        if (!isFull && !(await knock(access, roleOf(access), databaseOf(access))))
-          page.add(REFUSING, 1, { server, cause: NO_PROCESS });
+        const answer = isFull || readings < knocksFrom ? null : await knock(access, roleOf(access), databaseOf(access));
+        if (answer === 'no process') page.add(REFUSING, 1, { server, cause: NO_PROCESS });
+        // Each refusal is a line in the server's log.
+        if (answer === 'refused') knocksFrom = readings + failedEveryReadings;
         return page.text;
       } catch (error) {
         throw explained(error, access);
