@@ -233,7 +233,8 @@ const endSessions = () =>
     `${PSQL} -c "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'psql' AND pid <> pg_backend_pid()"`,
   );
 
-test('PostgreSQL tells why it does not do its work', async () => {
+test('PostgreSQL tells why it does not do its work, even if the agent may have only one connection', async () => {
+  await host.run(`${PSQL} -c 'ALTER ROLE nobody CONNECTION LIMIT 1'`);
   await causesBecome('pg_replication_stopped', 'its replay is paused');
   await set("SET synchronous_standby_names = 'gone'");
   await causesBecome('pg_refusing_writes', 'commits wait for a synchronous standby');
@@ -253,7 +254,7 @@ test('PostgreSQL tells why it does not do its work', async () => {
   await causesBecome('pg_refusing_connections', 'it has reached the limit of the database template1');
   await endSessions();
   await causesBecome('pg_refusing_connections');
-  assert.not.match(await host.run('cat /var/log/agent.log'), /left out|MaxListeners/);
+  assert.not.match(await host.run('cat /var/log/agent.log'), /left out|MaxListeners|EPIPE|ECONNRESET/);
 });
 
 test('WAL that waits for a missing program shows, although PostgreSQL counts no failure; so does a crash', async () => {
