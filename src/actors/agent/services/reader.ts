@@ -112,6 +112,10 @@ export class Refusal extends Error {
 /** The server is starting, full or slow, and needs no help to answer later. */
 export class Busy extends Error {}
 
+/** A server that refuses a client at once makes its first write fail. The server's answer is then lost. */
+export const isClosedUnread = (error: unknown): boolean =>
+  /^(?:EPIPE|ECONNRESET)$/.test((error as NodeJS.ErrnoException).code ?? '');
+
 /** The server runs, but refuses the agent like any other client. It is not down. */
 export class Full extends Busy {
   /** The series that say so. */

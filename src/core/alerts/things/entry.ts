@@ -11,6 +11,8 @@ export type ServiceEntry = Entry & {
   readonly topic: string;
   /** The unit of a query's value, as `unitOf` in text.ts gives it. */
   readonly unit?: 'share' | 's' | 'By';
+  /** The rules that see the same problem later, or as a mere figure. This one holds back their alerts (inhibitions/built-in.ts). */
+  readonly explains?: readonly string[];
   /** The fields that were different in release 0.3.0. */
   readonly former?: { readonly promql: string; readonly message?: string };
 };

@@ -24,6 +24,7 @@ export const OF_REDIS: Readonly<Record<string, ServiceEntry>> = {
     ...REFUSES,
     promql: 'redis_refusing_clients',
     topic: 'redis_refusing_clients',
+    explains: ['redis-connections-full'],
     words: 'Redis refuses clients',
     message: `${REDIS} refuses clients: {labels.cause}`,
     why: 'They get errors. CLIENT LIST shows who holds the connections, SCRIPT KILL ends a script, and INFO persistence shows how far it has loaded.',
@@ -33,6 +34,7 @@ export const OF_REDIS: Readonly<Record<string, ServiceEntry>> = {
     // Only redis_exporter has the second metric. The errors of a failover show in at most two scrapes.
     promql: 'redis_refusing_writes or changes(redis_errors_total{err=~"OOM|MISCONF|NOREPLICAS|READONLY"}[2m]) > 2',
     topic: 'redis_refusing_writes',
+    explains: ['redis-memory-full', 'redis-saving-fails'],
     words: 'Redis refuses writes',
     message: `${REDIS} refuses writes: {labels.cause}: {labels.err}`,
     why: 'Its clients can store nothing. Depending on the cause: raise maxmemory, free the disk, start the replicas, send the clients to the primary, or run CLIENT UNPAUSE.',

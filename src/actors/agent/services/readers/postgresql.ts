@@ -9,7 +9,7 @@ import { shellWord } from '../../../../core/services/shell.ts';
 import { readText } from '../../host/files.ts';
 import { uidOfFile } from '../owners.ts';
 import { type Access, Busy, Full, type Located, type Reader, Refusal } from '../reader.ts';
-import { knock, lacksProcess } from './postgresql-knock.ts';
+import { knock } from './postgresql-knock.ts';
 import { QUERIES, type Query, type Row } from './postgresql-queries.ts';
 import { AT_MAX_CONNECTIONS, causeOfLimit, CONNECTIONS_QUERY, TROUBLE_QUERIES } from './postgresql-troubles.ts';
 
@@ -84,7 +84,6 @@ function explained(error: unknown, access: Access): unknown {
 /** @param last the last bytes that the server has sent. */
 function whyClosed(last: Buffer, access: Access): Busy {
   const text = last.toString('latin1');
-  if (lacksProcess(text)) return new Full(REFUSING, NO_PROCESS, { server: serverOf(access) });
   if (!text.includes('\0C53300\0')) return new Busy('it has closed the connection of the agent');
   // The limits of the agent's own role and database say nothing about other clients.
   if (/\0R(?:InitializeSessionUserId|CheckMyDatabase)\0/.test(text))
@@ -237,7 +236,12 @@ export const postgresql: Reader = {
         if (answer === 'refused') knocksFrom = readings + failedEveryReadings;
         return page.text;
       } catch (error) {
-        throw explained(error, access);
+        const known = explained(error, access);
+        // The package does not understand a server that cannot start a process.
+        const isUnclear =
+          version === 0 && !(known instanceof Refusal || known instanceof Busy || access.signal.aborted);
+        const answer = isUnclear && (await knock(access, roleOf(access), databaseOf(access)));
+        throw answer === 'no process' ? new Full(REFUSING, NO_PROCESS, { server }) : known;
       }
     };
   },

@@ -10,7 +10,7 @@ import {
   REFUSING_CLIENTS,
 } from '../../../../core/services/redis-refusals.ts';
 import { shellWord } from '../../../../core/services/shell.ts';
-import { type Access, Busy, Full, type Located, type Reader, Refusal } from '../reader.ts';
+import { type Access, Busy, Full, isClosedUnread, type Located, type Reader, Refusal } from '../reader.ts';
 
 type Ask = (...words: string[]) => Promise<string>;
 
@@ -44,10 +44,14 @@ async function connect(access: Access): Promise<Ask> {
     );
   });
   const pieces: AsyncIterator<string> = socket.setEncoding('latin1')[Symbol.asyncIterator]();
+  let isNew = access.found.address.startsWith('/');
   const ask: Ask = async (...words) => {
     socket.write(`*${words.length}\r\n${words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`).join('')}`);
     for (let text = ''; text.length <= limits.services.infoBytesMax; ) {
-      const piece = await pieces.next();
+      const piece = await pieces.next().catch((error: unknown) => {
+        throw isNew && isClosedUnread(error) ? new Full(REFUSING_CLIENTS, AT_MAXCLIENTS) : error;
+      });
+      isNew = false;
       if (piece.done === true) throw new Error('it closed the connection');
       text += piece.value;
       if (!/^[-+$*]/.test(text)) throw new Refusal('It does not answer as Redis does.');
