@@ -129,11 +129,12 @@ function readSlowFigures(hierarchy: Hierarchy, container: Watched, usedBytes: nu
   const { memoryRoot, memoryLimitFile, pidsRoot, total } = hierarchy;
   const { path, cgroup, refusedForks } = container;
   const stat = readText(`${memoryRoot}${path}/memory.stat`);
-  const cacheBytes = parseStatValue(stat, `${total}inactive_file`) || 0;
+  const bytesOf = (field: string) => parseStatValue(stat, total + field) || 0;
+  const cacheBytes = bytesOf('inactive_file');
   // The names of pods change with each deployment, and Kubernetes has its own alerts about their limits.
   if (cgroup.inPod) return { cacheBytes, shares: { memory: Number.NaN, pids: Number.NaN } };
-  // The kernel also drops the files that are in use before it kills a process.
-  const neededBytes = Math.max(0, usedBytes - cacheBytes - (parseStatValue(stat, `${total}active_file`) || 0));
+  // The kernel also drops the files that are in use, and its own caches, before it kills a process.
+  const neededBytes = Math.max(0, usedBytes - cacheBytes - bytesOf('active_file') - bytesOf('slab_reclaimable'));
   const limit = readNumber(`${memoryRoot}${path}/${memoryLimitFile}`);
   const pidsMax = readNumber(`${pidsRoot}${path}/pids.max`);
   let pids = Number.NaN;
