@@ -1,5 +1,5 @@
 // level: slow
-// watchdog: 180s
+// watchdog: 300s
 // The built-in alerts about PostgreSQL, MySQL, Redis and nginx: a whole broker on virtual time, and a Prometheus that sends the series of exporters.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -178,6 +178,20 @@ test('what refuses work is told within a minute, with its cause, and a burst is 
     'ops: Redis on db refuses clients: busy',
     'ops: nginx on db is full, and refuses connections: files',
   ]);
+});
+
+test('a Redis that fills up at once sends one message and its end, but another server keeps its warning', async () => {
+  const refusing = 'redis_refusing_writes{port=1,cause=full}';
+  const used = 'redis_memory_used_bytes{port=1}';
+  const db: Page = { redis_up: 1, 'redis_memory_max_bytes{port=1}': 100, 'redis_memory_max_bytes{port=2}': 100 };
+  const { news } = await watched({ db });
+  Object.assign(db, { [refusing]: 1, [used]: 100, 'redis_memory_used_bytes{port=2}': 95 });
+  assert.equal(await news(4 * MINUTE), [
+    'ops: Redis 1 on db refuses writes: full',
+    'ops: Redis 2 on db uses 95 % of its memory',
+  ]);
+  Object.assign(db, { [refusing]: STALE, [used]: 10 });
+  assert.equal(await news(4 * MINUTE), ['ops: over: Redis 1 on db refuses writes: full']);
 });
 
 test('the series of the exporters also tell of limits, refusals and restarts', async () => {

@@ -135,6 +135,17 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
     target: server(false),
     fits: isSameServer,
   },
+  'server-refuses': {
+    shown: words(
+      'a server that refuses work, or has stopped copying',
+      'its warnings about the same',
+      ['host', 'port'],
+      'Such as redis-refuses-writes and redis-memory-full.',
+    ),
+    source: ({ host }, rule) => asServiceRule(rule)?.explains?.map((name) => `${host} ${name}`) ?? [],
+    target: (alert, rule) => (asServiceRule(rule) === undefined ? [] : [`${alert.host} ${alert.rule}`]),
+    fits: (source, target) => isSameServer(source, target) && source.labels['slot_name'] === target.labels['slot_name'],
+  },
   'needed-server': {
     shown: words(
       'a server or a container engine that is down',
