@@ -23,7 +23,7 @@ export const containers = {
   eventBytesMax: 256 * KIB,
   /** A container's newest lines, among which the cause of its problem is searched. */
   logLines: 500,
-  /** A container is reported when it is this old. One with `--rm` that ends sooner is a job. */
+  /** A container is reported when it is this old. One of `docker run --rm` that ends sooner is a job. */
   youngMs: 10_000,
   /** A restart loop is so many crashes within `loopWithinMs` that span `loopSpanMs`. Crashes within `burstMs` count as one. */
   loopCrashes: 3,
@@ -34,6 +34,6 @@ export const containers = {
   plannedRunMs: 60_000,
   /** A loop is over when the container has run for this time, and twice as long as in the loop. */
   stableMs: 30_000,
-  /** The crash of a container with `--rm` is reported for this time, unless another one takes its name. */
+  /** The crash of a container of `docker run --rm` is reported for this time, unless another one takes its name. */
   removedMs: 60 * 60_000,
 } as const;
