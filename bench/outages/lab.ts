@@ -1,4 +1,4 @@
-// The machines of the benchmark: vedette's server, and the hosts with their agents. vedette is installed as docs/install.md says.
+// The machines of the benchmark: vedette's server, and the hosts with their agents.
 import { chownSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Commands, quoted } from '../machines/commands.ts';
@@ -8,6 +8,8 @@ import { createNetwork } from '../machines/network.ts';
 import { unpackProgram } from '../machines/program-files.ts';
 import { bootSystemd, type SystemdMachine, type SystemdOptions } from '../machines/systemd.ts';
 import type { Host } from './case.ts';
+import { installServer, PROGRAM, SERVER } from './install.ts';
+import { addChecks, type Message, recordMessages } from './messages.ts';
 import { background } from './scripts.ts';
 
 export interface RunningHost extends Host {
@@ -19,20 +21,17 @@ export interface RunningHost extends Host {
 export interface Lab {
   readonly server: SystemdMachine;
   readonly hosts: readonly RunningHost[];
+  /** It grows with each message that a receiver gets. */
+  readonly messages: readonly Message[];
   stop(): Promise<void>;
 }
 
-/** All machines share one copy of the program, at the place to which `install` would copy it. */
-export const PROGRAM = '/opt/vedette';
-export const VEDETTE = `${PROGRAM}/bin/vedette`;
-const SERVER = 'monitor';
 const PACKAGES = ['postgresql', 'mariadb-server', 'redis-server', 'nginx', 'procps', 'iproute2'];
 /** The packages enable a server each. */
 const MASKED = ['postgresql', 'postgresql@15-main', 'mariadb', 'redis-server', 'nginx'].map(
   (name) => `${name}.service`,
 );
 const DOCKER_GROUP = 990;
-const FLAGS = '--services auto --journal';
 /** More at a time would only wait for the processor, and run into the timeouts of systemd. */
 const HOSTS_AT_A_TIME = 3;
 const CASES_AT_A_TIME = 3;
@@ -57,19 +56,6 @@ async function startClients({ cases, shell }: RunningHost): Promise<void> {
     client === undefined ? [] : background(`sleep ${(index * 0.7) % 5}; while :; do (${client}); sleep 5; done`),
   );
   await runScript(shell, loops.join('\n'));
-}
-
-/** Resolves to a function that installs an agent of this server. */
-async function installServer(server: SystemdMachine): Promise<(machine: SystemdMachine) => Promise<void>> {
-  await server.run(`${VEDETTE} install server --address ${SERVER} ${FLAGS}`);
-  const authority = await server.run('cat /etc/vedette/certs/ca.crt');
-  const [token = ''] = /vedette_\S+/.exec(await server.run(`${VEDETTE} tokens create --role agent`)) ?? [];
-  const flags = `--brokers ${SERVER}:7411 --certs /root/certs --token-file /root/token ${FLAGS}`;
-  return async (machine) => {
-    await machine.write('/root/certs/ca.crt', authority);
-    await machine.write('/root/token', token);
-    await machine.run(`${VEDETTE} install agent ${flags}`);
-  };
 }
 
 /** Resolves when all cases are set up, and every host has its agent. */
@@ -115,8 +101,11 @@ export async function openLab(
     const nameHosts = (machine: SystemdMachine) =>
       machine.write('/etc/hosts', ['127.0.0.1 localhost', ...addresses, ''].join('\n'));
     await nameHosts(server);
-    const [installAgent] = await Promise.all([
-      installServer(server),
+    const installed = installServer(server);
+    const [installAgent, messages] = await Promise.all([
+      installed,
+      // Saving a receiver takes longer once there are hosts to compare it with.
+      installed.then(() => recordMessages(server, planned)),
       inTurns(planned, HOSTS_AT_A_TIME, async (host) => {
         const running = await bootHost(host);
         hosts.push(running);
@@ -127,7 +116,8 @@ export async function openLab(
     await Promise.all([server, ...hosts.map(({ machine }) => machine)].map(nameHosts));
     await inTurns(hosts, HOSTS_AT_A_TIME, ({ machine }) => installAgent(machine));
     await Promise.all(hosts.map(startClients));
-    return { server, hosts, stop };
+    await addChecks(server, planned);
+    return { server, hosts, messages, stop };
   } catch (error) {
     await stop();
     throw error;

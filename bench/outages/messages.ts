@@ -7,7 +7,7 @@ import { until } from '../../scenarios/engine/live/until.ts';
 import { quoted } from '../machines/commands.ts';
 import type { SystemdMachine } from '../machines/systemd.ts';
 import type { Case, Host, Names } from './case.ts';
-import { PROGRAM, VEDETTE } from './lab.ts';
+import { PROGRAM, VEDETTE } from './install.ts';
 
 /** The fields of docs/receivers.md that the benchmark reads. */
 export interface SentAlert {
@@ -67,9 +67,11 @@ export async function recordMessages(server: SystemdMachine, hosts: readonly Hos
     for (const one of host.cases) if (one.kind !== 'harmless') receivers[one.name] = receiverOf(host, one);
   await server.write('/root/alerts.yaml', JSON.stringify({ receivers }));
   await server.run(`${VEDETTE} alerts apply /root/alerts.yaml`);
+  return messages;
+}
 
+export async function addChecks(server: SystemdMachine, hosts: readonly Host[]): Promise<void> {
   const checks = hosts.flatMap(({ cases }) => cases.flatMap((one) => Object.entries(one.checks ?? {})));
   await server.write('/root/checks.yaml', JSON.stringify({ checks: Object.fromEntries(checks) }));
   if (checks.length > 0) await server.run(`${VEDETTE} checks apply /root/checks.yaml`);
-  return messages;
 }

@@ -4,7 +4,7 @@ import type { BenchFlags } from '../flags.ts';
 import type { Host } from './case.ts';
 import { judge, type Verdict } from './judge.ts';
 import { type Lab, openLab } from './lab.ts';
-import { EVERYTHING, recordMessages } from './messages.ts';
+import { EVERYTHING } from './messages.ts';
 import { proveHealthy, runCase } from './proof.ts';
 import { watchSharedMachine } from './shared-machine.ts';
 
@@ -32,8 +32,7 @@ export async function runOutages(
     const opened = await openLab(planned, directory, progress);
     lab = opened;
     await machine.readClock(opened.server);
-    progress('adding the receivers and the checks');
-    const messages = await recordMessages(opened.server, planned);
+    const { messages } = opened;
     const hosts = planned.flatMap(({ name }) => opened.hosts.filter((host) => host.name === name));
     const cases = hosts.flatMap((host) =>
       host.cases.map((one, index) => ({ host, one, place: index / host.cases.length })),
