@@ -4,7 +4,7 @@ import { IMAGE } from '../../machines/docker.ts';
 import { type Case, type Host, type Thing, withCheck } from '../case.ts';
 import { get } from '../scripts.ts';
 
-const HEALTH = `--health-cmd 'wget -q -T 2 -O /dev/null 127.0.0.1' --health-interval 5s --health-retries 3`;
+const HEALTH = `--health-cmd 'wget -q -O /dev/null 127.0.0.1' --health-timeout 4s --health-interval 5s --health-retries 3`;
 const MANY_RESTARTS = /restarts=(?:[3-9]|\d\d)/;
 const inspect = (name: string, format: string) => `docker inspect --format ${quoted(format)} ${name}`;
 const STATE =
@@ -17,10 +17,11 @@ const run = (name: string, port: number, fault: string, flags = '', before = '')
 };
 
 function container(name: string, port: number, fault = '', flags = ''): Thing & { readonly cause: string } {
+  const isHealthy = flags.includes(HEALTH) ? `${inspect(name, '{{.State.Health.Status}}')} | grep -qx healthy` : ':';
   return {
     names: { container: [name], port: [`${port}`] },
     setUp: run(name, port, fault, flags),
-    works: `(${get(`http://127.0.0.1:${port}/`)}) || { ${inspect(name, STATE)}; exit 1; }`,
+    works: `(${get(`http://127.0.0.1:${port}/`)}) && ${isHealthy} || { ${inspect(name, STATE)}; exit 1; }`,
     cause: `docker exec ${name} touch /fault`,
   };
 }
