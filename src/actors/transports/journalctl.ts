@@ -21,9 +21,10 @@ function problemOf(code: unknown, said: string): string | null {
   return `journalctl has failed (${plainText(said) || code}). Try "journalctl --system --lines=1" as the agent's user`;
 }
 
-const env = { ...process.env, LC_ALL: 'C', SYSTEMD_COLORS: '0' };
+const environment = () => ({ ...process.env, LC_ALL: 'C', SYSTEMD_COLORS: '0' });
 
 function createRunner(): Journalctl {
+  const env = environment();
   // A process that waits for a broken disk cannot be killed. More would pile up.
   let isRunning = false;
   return (args, signal) =>
@@ -89,6 +90,7 @@ export function createJournalctl(): Journalctl {
 
 /** Returns a function that passes on each new line until the signal is aborted. It rejects if `journalctl` ends by itself. */
 export function createJournalFollower() {
+  const env = environment();
   const scope = createScope(createRunner());
   return async (args: readonly string[], take: (line: string) => void, signal: AbortSignal): Promise<void> => {
     const flags = [...(await scope(signal)), '--follow', '--lines=0', ...args];
