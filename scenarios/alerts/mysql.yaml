@@ -33,6 +33,7 @@ steps:
   - { at: 1s, fault: metric, target: "agent:host-4", metric: mysql_slave_status_seconds_behind_master, value: 900 }
   - { at: 1s, fault: metric, target: "agent:host-4", metric: mysql_slave_status_sql_delay, value: 0 }
   - { at: 1s, for: 59s, fault: metric, target: "agent:host-2", metric: mysql_global_variables_read_only, value: 0 }
+  - { at: 1s, fault: metric, target: "agent:host-4", metric: mysql_slave_status_master_port, value: 3306 }
   - { at: 1s, for: 3m, fault: metric, target: "agent:host-2", metric: mysql_restarts_total, value: 0, to: 18 }
   - { at: 1m, fault: metric, target: "agent:host-2", metric: mysql_global_variables_read_only, value: 1 }
 expect:

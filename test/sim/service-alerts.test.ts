@@ -321,6 +321,7 @@ const channel = (fields: Page = {}, labels = 'master_host=db-1'): Page =>
       last_io_errno: 0,
       last_sql_errno: 0,
       sql_delay: 0,
+      master_port: 3306,
       ...fields,
     }).map(([name, value]) => [`mysql_slave_status_${name}{${labels}}`, value]),
   );
@@ -385,6 +386,17 @@ test('MySQL that has become read-only, or has stopped replicating, keeps its ale
   primary[READ_ONLY_HERE] = 0;
   Object.assign(replica, channel());
   assert.is((await news(2 * MINUTE)).filter((text) => text.includes('over')).length, 2);
+});
+
+test('a primary of MySQL that is down is one message, although its replica has lost it', async () => {
+  const labels = 'master_host=127.0.0.1,port=3307';
+  const db: Page = { 'mysql_up{port=3306}': 1, ...channel({}, labels) };
+  const { news, alerts } = await watched({ 'db-1': db });
+  await news(MINUTE);
+  db['mysql_up{port=3306}'] = 0;
+  Object.assign(db, channel({ slave_io_running: 0, last_io_errno: 2003 }, labels));
+  assert.equal(await news(3 * MINUTE), ['ops: MySQL on db-1 is down']);
+  assert.is(alerts().list().alerts.length, 2);
 });
 
 test.run();

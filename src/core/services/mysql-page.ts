@@ -44,7 +44,7 @@ const FAMILIES = [
 
 const OF_CHANNEL =
   wordsOf(`slave_io_running slave_sql_running seconds_behind_master sql_delay last_io_errno last_sql_errno master_server_id
-  read_master_log_pos exec_master_log_pos relay_log_space`);
+  master_port read_master_log_pos exec_master_log_pos relay_log_space`);
 const CHANNEL_LABELS = ['master_host', 'master_uuid', 'channel_name', 'connection_name'];
 
 /** NaN for other texts. */

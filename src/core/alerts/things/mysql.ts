@@ -92,6 +92,7 @@ export const OF_MYSQL: Readonly<Record<string, ServiceEntry>> = {
   'mysql-refuses-writes': {
     ...REFUSES,
     promql: 'mysql_refusing_writes',
+    explains: ['mysql-queries-blocked', 'mysql-connections-full'],
     topic: 'mysql_refusing_writes',
     words: 'MySQL takes no writes',
     message: `${MYSQL} takes no writes: {labels.cause}`,
@@ -118,6 +119,7 @@ export const OF_MYSQL: Readonly<Record<string, ServiceEntry>> = {
   'mysql-queries-blocked': {
     promql: `mysql_lock_wait_seconds > 20 or ((${EXPORTER_SHOWS_WAITS}) unless mysql_waiting_queries)`,
     for: '8s',
+    explains: ['mysql-connections-full'],
     topic: 'mysql_lock_wait_seconds',
     words: 'Queries have been waiting for a lock or a replica for more than 20 s',
     message: `Queries hang in ${MYSQL}: {labels.cause}`,
@@ -133,8 +135,10 @@ export const OF_MYSQL: Readonly<Record<string, ServiceEntry>> = {
     why: 'Its clients read old data, and a failover would lose changes. SHOW REPLICA STATUS has the error. If it is no replica any more, run RESET REPLICA ALL.',
   },
   'mysql-replica-cut-off': {
-    promql: `${IO} == 0 and ${CONNECTING} and ${SQL} == 1`,
+    // With the port as a label, the alert of a primary that is down holds this one back.
+    promql: `count_values without () ("master_port", ${either('mysql_slave_status_master_port')} and ${IO} == 0 and ${CONNECTING} and ${SQL} == 1)`,
     for: '90s',
+    explains: ['mysql-replica-late'],
     topic: 'mysql_slave_status_(?:slave|replica)_io_running',
     words: 'A replica cannot reach its primary',
     message: `${MYSQL} has lost its primary {labels.master_host}: {labels.connection_name}: {labels.channel_name}`,
