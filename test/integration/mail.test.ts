@@ -126,6 +126,19 @@ test('a server on this host may have any certificate, but with ca it must have t
   known.close();
 });
 
+test('a mail of alertmanager.yml has its recipient, headers and HTML, and require_tls: false leaves TLS out', async () => {
+  const { address, mails, close } = await startMailServer(new Map(), await createSelfSigned(7));
+  const headers = { Subject: 'Look: {{ .Status }}', 'X-Note': 'a\r\nBcc: b@example.com' };
+  const alertmanager = { receiver: 'ops', type: 'email', headers, html: '<b>{{ .Receiver }}</b>', require_tls: false };
+  const url = `smtp://${address}&to=${encodeURIComponent('{{ .Receiver }}+x@example.com')}`;
+  assert.is(await senderTo({ url, alertmanager })(), 'sent');
+  assert.equal([mails[0]?.to, mails[0]?.isSecure], [['ops+x@example.com'], false]);
+  for (const part of [/^Subject: Look: firing/m, /^X-Note: a/m, /text\/html.*<b>ops<\/b>/s])
+    assert.match(mails[0]?.text ?? '', part);
+  assert.not.match(mails[0]?.text ?? '', /^Bcc:/m);
+  close();
+});
+
 test('the greeting has a real name, which can be set', async () => {
   const { address, greetings, close } = await startMailServer(new Map());
   for (const more of ['', '&hello=mon.example.com'])

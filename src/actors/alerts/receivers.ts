@@ -35,6 +35,7 @@ export interface ReceiversPorts {
   readonly clock: Clock;
 }
 
+const NO_ROUTES = 'it gets no alerts, because the cluster has no routes: apply alertmanager.yml again';
 const NOT_MOVED =
   'the open incidents stay at the former key of PagerDuty, because the format "pagerduty-keys" is off: resolve them yourself. The new key gets only new alerts';
 
@@ -105,7 +106,13 @@ export function createReceivers(ports: ReceiversPorts): Pick<Alerts, 'receivers'
   });
 
   return {
-    receivers: () => store.entries().map((entry) => answerOf(entry, documents.receivers())),
+    receivers: () =>
+      store.entries().map((entry) => {
+        const answer = answerOf(entry, documents.receivers());
+        // Saving does not warn of this, because the routes are stored last.
+        const isCutOff = entry.value.alertmanager !== undefined && documents.routed() === undefined;
+        return isCutOff ? { ...answer, warnings: [...answer.warnings, NO_ROUTES] } : answer;
+      }),
     async putReceiver(name, written, version) {
       if (isRotation(written)) refuseCycle(name, new Map(documents.receivers()).set(name, parseReceiver(written)));
       const saved = await store.save(name, written, version);

@@ -12,14 +12,28 @@ import { ReceiverDialog } from './receiver-dialog.tsx';
 
 /** `critical alerts of db-*, after 15 min, again every 4 h` */
 function routingText(receiver: Receiver): string {
-  const { kind, match = {}, fallback, after, repeat, logLines, during, rotation, memberOf } = receiver;
+  const {
+    kind,
+    match = {},
+    fallback,
+    after,
+    repeat,
+    logLines,
+    during,
+    rotation,
+    memberOf,
+    groupBy,
+    alertmanager,
+  } = receiver;
   const { severity, hosts, ...others } = match;
   if (kind === 'heartbeat') return 'called every minute';
   const which = `${severity?.join(' or ') ?? 'all'} alerts${hosts ? ` of ${hosts.join(', ')}` : ''}`;
   const own = `${which}${selectorText(others) && ` with ${selectorText(others)}`}${fallback ? ' that go to no other receiver' : ''}`;
   return [
     ...(memberOf ? [`the alerts of ${memberOf.join(', ')} in its shifts`] : []),
-    ...(!memberOf || receiver.match || fallback ? [own] : []),
+    ...(alertmanager ? [`the alerts that alertmanager.yml routes to ${String(alertmanager['receiver'])}`] : []),
+    ...(!(memberOf || alertmanager) || receiver.match || fallback ? [own] : []),
+    ...(groupBy ? [groupBy.includes('...') ? 'one by one' : `grouped by ${groupBy.join(' and ')}`] : []),
     ...(rotation ? [`to ${rotationText({ ...rotation, shift: spanText(rotation.shift) })}`] : []),
     ...(rotation?.overrides ? [count(rotation.overrides.length, 'override')] : []),
     ...(during ? [hoursText(during)] : []),
