@@ -37,9 +37,6 @@ export function fromAlertmanager(content: Json, path: string, lose: ReadPorts['l
   });
 }
 
-export const inhibitionName = (at: number): string => `alertmanager-${at + 1}`;
-export const isFromInhibitRules = (name: string): boolean => /^alertmanager-\d+$/.test(name);
-
 const integrationOf = (receiver: Json | undefined) => receiver?.['alertmanager'] as Integration | undefined;
 /** Leaves room for a type and a number. */
 const NAME_LENGTH_MAX = 48;

@@ -7,6 +7,7 @@
 //
 // A document of the file may also be a rule file of Prometheus (prometheus-rules.ts), a PrometheusRule or List of Kubernetes, or an
 // alertmanager.yml (alertmanager-file.ts).
+import { inhibitionName } from '../../core/alerts/alertmanager/inhibit-rules.ts';
 import { isAlertmanagerFile } from '../../core/alerts/alertmanager/read-file.ts';
 import type { ReadIntegration } from '../../core/alerts/alertmanager/read-receivers.ts';
 import { routeTreeKind, TREE_NAME } from '../../core/alerts/alertmanager/route-tree.ts';
@@ -25,7 +26,7 @@ import { isObject } from '../../core/is-object.ts';
 import { recordingRuleKind } from '../../core/promql/recording-rule.ts';
 import { checkWritten } from '../common/named-entries.ts';
 import { skipWarning } from '../common/neighbours.ts';
-import { fromAlertmanager, inhibitionName } from './alertmanager-file.ts';
+import { fromAlertmanager } from './alertmanager-file.ts';
 import { fromPrometheus, type ImportedRule, itemsOf, type Reporter } from './prometheus-rules.ts';
 import { type Path, readDocuments, type YamlDocument } from '../../actors/stores/yaml-documents.ts';
 

@@ -1,6 +1,7 @@
 // The actions of `vedette alerts` that check, store, print, test and delete rules.
 import { existsSync, statSync } from 'node:fs';
 import { dependsOnOthers } from '../../core/alerts/on-call/warnings.ts';
+import { isFromInhibitRules } from '../../core/alerts/alertmanager/inhibit-rules.ts';
 import { testedText } from '../../core/alerts/tested-text.ts';
 import { hideSecrets } from '../../core/secrets.ts';
 import type { Json } from '../../actors/api/table/json.ts';
@@ -27,7 +28,7 @@ import {
 } from '../common/stored-documents.ts';
 import { periodOf } from '../common/time-range.ts';
 import { warnOfFailingRules } from './active.ts';
-import { isFromInhibitRules, planReceivers } from './alertmanager-file.ts';
+import { planReceivers } from './alertmanager-file.ts';
 import { matchingText } from './matching.ts';
 import { rotationsFirst, warnOfGaps } from './on-call.ts';
 import { print, timeText } from './output.ts';

@@ -1,6 +1,7 @@
 // Joins the tree of routes and the receivers of its integrations.
 //
 // Invariant: the tree sees the labels that an Alertmanager would get from vedette, so nothing changes when that is switched off.
+import { cached } from '../../cached.ts';
 import { isFromPrometheus } from '../alert-log.ts';
 import { sentLabels } from '../notification.ts';
 import type { Labels, Selectable } from '../selection.ts';
@@ -22,6 +23,12 @@ interface Known {
   readonly routes: readonly TreeRoute[];
 }
 
+const ownLabels = new WeakMap<Selectable, Labels>();
+
+/** Without the external labels. */
+export const labelsOfAlert = (alert: Selectable): Labels =>
+  cached(ownLabels, alert, () => managerLabels({ ...alert, labels: sentLabels(alert), severityLabel: alert.severity }));
+
 /** @param externalLabels returns null until they are read. */
 export function createRouted(tree: RouteTree, externalLabels: () => Labels | null): Routed {
   // Every receiver asks about every alert in each round.
@@ -32,8 +39,7 @@ export function createRouted(tree: RouteTree, externalLabels: () => Labels | nul
     const inputs = [alert.rule, alert.subject, alert.severity, alert.seriesLabels, external];
     const before = known.get(alert.labels);
     if (before?.inputs.every((input, at) => input === inputs[at])) return before;
-    const own = managerLabels({ ...alert, labels: sentLabels(alert), severityLabel: alert.severity });
-    const labels = cleaned({ ...external, ...own });
+    const labels = cleaned({ ...external, ...labelsOfAlert(alert) });
     const found = { inputs, labels, routes: routesFor(tree.root, labels) };
     known.set(alert.labels, found);
     return found;

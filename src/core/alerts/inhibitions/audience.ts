@@ -5,9 +5,11 @@
 //      less urgent alerts, if somebody else is told of it.
 //   2. Its message names them. If one fires later that no message has named, the cause is sent again after a while.
 //   3. A receiver that does not choose the cause learns only of its own alerts.
+//   4. What `inhibit_rules` hold back gives the integrations of that file no message, as in Alertmanager.
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
 import type { AgreedAlert, Delivery } from '../alert-log.ts';
+import type { Routing } from '../routing.ts';
 import type { Selectable } from '../selection.ts';
 import { rankOf } from '../severity.ts';
 import type { Timed } from '../stand-ins.ts';
@@ -29,7 +31,7 @@ export interface Audience {
 
 export interface AudienceState {
   readonly inhibitor: Inhibitor;
-  readonly receivers: ReadonlyMap<string, unknown>;
+  readonly receivers: ReadonlyMap<string, Pick<Routing, 'alertmanager'>>;
   /** True if the receiver chooses the alert. */
   readonly fits: (alert: Selectable, name: string) => boolean;
   readonly isSilenced: (alert: Selectable) => boolean;
@@ -46,8 +48,16 @@ export function createAudience({ inhibitor, receivers, fits, isSilenced, now }: 
   const givesWay = (alert: Told, name: string): boolean =>
     !alert.notified.includes(name) && standIns.givesWay(alert, name, (other) => fits(other, name));
 
+  /** Another row may have taken the alert first, so this asks the file's rows themselves. */
+  const isInhibitedFor = (alert: AgreedAlert, name: string): boolean =>
+    receivers.get(name)?.alertmanager !== undefined && inhibitor.isInhibitedByFile(alert);
+
   const wouldGet = (alert: AgreedAlert, name: string): boolean =>
-    !alert.notified.includes(name) && isLoud(alert) && fits(alert, name) && !givesWay(alert, name);
+    !alert.notified.includes(name) &&
+    !isInhibitedFor(alert, name) &&
+    isLoud(alert) &&
+    fits(alert, name) &&
+    !givesWay(alert, name);
 
   function isSpared(alert: AgreedAlert): boolean {
     const hold = holdOf(alert);

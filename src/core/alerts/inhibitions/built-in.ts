@@ -37,6 +37,8 @@ export interface Row {
   readonly isOwnHost?: true;
   /** The source tells the same as the target. It replaces that only at its own receivers, and also while it is pending or silenced. */
   readonly replaces?: true;
+  /** The row is one of `inhibit_rules`. At the integrations of that file, its source goes only where the routes send it. */
+  readonly isFromFile?: true;
   /** The sources count only if together they pass this test. */
   readonly cover?: (sources: readonly Timed[], target: Timed) => boolean;
 }

@@ -32,6 +32,8 @@ export interface Inhibitor {
   holdOf(alert: Timed): Hold | undefined;
   /** The alerts in the tree of this one, nearest first. Empty unless it is a root. */
   heldUnder(alert: Timed): readonly AgreedAlert[];
+  /** True if a source of the `inhibit_rules` of alertmanager.yml fits it. */
+  isInhibitedByFile(alert: Timed): boolean;
   /** The alerts for which this one stands in. */
   replacedBy(alert: Timed): readonly AgreedAlert[];
 }
@@ -176,6 +178,8 @@ export function createInhibitor(state: InhibitorState, isSilenced: (alert: Timed
       }
       return undefined;
     },
+    isInhibitedByFile: (alert) =>
+      some(sources.meeting(alert), ([source, row]) => row.isFromFile === true && counts(source, alert, row)),
     heldUnder: (alert) => under.get(alertKey(alert)) ?? [],
     replacedBy: (alert) => replaced.get(alertKey(alert)) ?? [],
   };

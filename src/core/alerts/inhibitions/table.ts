@@ -2,7 +2,11 @@
 //
 // Each side of a row gives an alert some keys. A source and a target meet if they share one, so no step compares all pairs of alerts.
 import { cached } from '../../cached.ts';
+import { labelOf } from '../../names.ts';
 import { alertKey } from '../alert-log.ts';
+import { isFromInhibitRules } from '../alertmanager/inhibit-rules.ts';
+import { labelsOfAlert } from '../alertmanager/routed.ts';
+import { parseMatchers } from '../matchers.ts';
 import type { Rule } from '../rule.ts';
 import { selectAlerts, valuesOf } from '../selection.ts';
 import type { Timed } from '../stand-ins.ts';
@@ -18,14 +22,22 @@ interface Key {
 
 export type Table = (alert: Timed) => Readonly<Record<SideName, readonly Key[]>>;
 
+/** Sees only the labels that Alertmanager would get. So a rule of Prometheus without a severity has none. */
+const exactly = (matchers: readonly string[]) => (alert: Timed) =>
+  parseMatchers(matchers).every(({ label, matches }) => matches(labelOf(labelsOfAlert(alert), label) ?? ''));
+
 /** As in Alertmanager, an alert that fits both sides is not held by another one that does. */
-function rowOf({ source, target, equal }: Inhibition): Row {
+function rowOf([name, { source, target, equal }]: readonly [string, Inhibition]): Row {
+  const isFromFile = isFromInhibitRules(name);
   // Like a silence, the row must cover every series of an alert to hide it.
-  const isSource = selectAlerts([], {}, source, 'some');
-  const isTarget = selectAlerts([], {}, target, 'every');
+  const isSource = isFromFile ? exactly(source) : selectAlerts([], {}, source, 'some');
+  const isTarget = isFromFile ? exactly(target) : selectAlerts([], {}, target, 'every');
+  const valueOf = (alert: Timed, label: string) =>
+    isFromFile ? (labelOf(labelsOfAlert(alert), label) ?? '') : valuesOf(alert, label, false);
   const keysOf = (alert: Timed, kinds: readonly string[]) =>
-    kinds.map((kind) => JSON.stringify([kind, ...equal.map((label) => valuesOf(alert, label, false))]));
+    kinds.map((kind) => JSON.stringify([kind, ...equal.map((label) => valueOf(alert, label))]));
   return {
+    ...(isFromFile && { isFromFile }),
     source: (alert) => (isSource(alert) ? keysOf(alert, [isTarget(alert) ? 'both' : 'source']) : []),
     target: (alert) => (isTarget(alert) ? keysOf(alert, isSource(alert) ? ['source'] : ['source', 'both']) : []),
   };
@@ -39,7 +51,7 @@ export const tableOf = (inhibitions: ReadonlyMap<string, Inhibition>, rules: Rea
     cached(tables, inhibitions, () => new WeakMap()),
     rules,
     () => {
-      const rows = [...Object.values(BUILT_IN_ROWS), ...Array.from(inhibitions.values(), rowOf)];
+      const rows = [...Object.values(BUILT_IN_ROWS), ...Array.from(inhibitions, rowOf)];
       const known = new WeakMap<Timed, ReturnType<Table>>();
       const keysOf = (alert: Timed, side: SideName): Key[] =>
         rows.flatMap((row, at) =>

@@ -1,0 +1,240 @@
+// level: slow
+// Gives the same alertmanager.yml to Alertmanager and to a broker, and compares their routes and their messages.
+// needs: alertmanager amtool
+// watchdog: 240s
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { text as textOf } from 'node:stream/consumers';
+import { isDeepStrictEqual } from 'node:util';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { stringify } from 'yaml';
+import { freePortBase } from '../../scenarios/engine/live/ports.ts';
+import { managedBroker } from '../support/managed-broker.ts';
+import { fc } from '../support/fast-check.ts';
+import { tempDirectory } from '../support/temp.ts';
+import { until } from '../support/until.ts';
+import { startVedette } from '../support/vedette-process.ts';
+
+const test = suite('the same messages as Alertmanager');
+const directory = tempDirectory('same-messages');
+const children: ChildProcess[] = [];
+process.on('exit', () => children.forEach((child) => child.kill('SIGKILL')));
+test.after(() => children.forEach((child) => child.kill('SIGKILL')));
+
+function fileWith(name: string, content: string | object): string {
+  writeFileSync(join(directory, name), typeof content === 'string' ? content : stringify(content, { version: '1.1' }));
+  return join(directory, name);
+}
+
+const NAMES = ['ops', 'null', 'team X', 'team-X', '数据库', 'a/b'];
+const name = fc.constantFrom('severity', 'team', 'alertname', 'instance');
+const value = fc.constantFrom('warning', 'db', 'db-1', 'web', 'drill');
+const pattern = fc.constantFrom('db|web', 'db.*', '.+', '.*', '^w.*$', '(?i)DB', 'd', String.raw`db-\d`, '|db');
+const matcher = fc.oneof(
+  fc.tuple(name, fc.constantFrom('=', '!=', ' = '), fc.oneof(value, fc.constant('""'))).map((parts) => parts.join('')),
+  fc.tuple(name, fc.constantFrom('=~', '!~'), pattern).map(([label, op, text]) => `${label}${op}"${text}"`),
+);
+
+const routeOf = (depth: number): fc.Arbitrary<object> =>
+  fc
+    .tuple(
+      fc.oneof(
+        fc.record({ match: fc.dictionary(name, value, { maxKeys: 1 }) }),
+        fc.record({ match_re: fc.dictionary(name, pattern, { minKeys: 1, maxKeys: 1 }) }),
+        fc.record({ matchers: fc.array(matcher, { minLength: 1, maxLength: 2 }) }),
+      ),
+      fc.record({ receiver: fc.constantFrom(...NAMES), continue: fc.boolean() }, { requiredKeys: [] }),
+      depth === 0 ? fc.constant([]) : fc.array(routeOf(depth - 1), { maxLength: 3 }),
+    )
+    .map(([conditions, fields, routes]) => ({ ...conditions, ...fields, routes }));
+
+test('a drill names the receivers that amtool names, in random trees', async () => {
+  const broker = await managedBroker();
+  const hook = { url: 'http://hook.invalid/' };
+  const receivers = NAMES.map((each, at) => ({ name: each, webhook_configs: [[hook], [], [hook, hook]][at % 3] }));
+  const labelSets = fc.array(fc.dictionary(name, value, { minKeys: 1 }), { minLength: 6, maxLength: 6 });
+  const property = fc.asyncProperty(
+    fc.array(routeOf(2), { minLength: 2, maxLength: 4 }),
+    labelSets,
+    async (routes, all) => {
+      const file = { route: { receiver: 'ops', routes }, receivers };
+      const path = fileWith('tree.yml', file);
+      await broker.apply(file);
+      for (const labels of all) {
+        const words = Object.entries(labels).map((pair) => pair.join('='));
+        const program = process.env['VEDETTE_AMTOOL'] ?? 'amtool';
+        const printed = execFileSync(program, ['config', 'routes', 'test', `--config.file=${path}`, ...words], {
+          encoding: 'utf8',
+          stdio: 'pipe',
+        });
+        const told = (await broker.drill({ labels })).receivers.map((one) => one.name);
+        assert.equal(told, [...new Set(printed.trim().split(','))], words.join());
+      }
+    },
+  );
+  await fc.assert(property, { numRuns: 40, endOnFailure: true });
+});
+
+const TEMPLATES = `
+{{ define "slack.default.username" }}bot of {{ .Receiver }}{{ end }}
+{{ define "line" }}{{ .Labels.alertname | toUpper }} {{ .Status | title }} {{ (.StartsAt.Add 28800e9).Format "Mon Jan _2 2006 03:04:05.000pm -07:00 MST" }}
+{{- if not .EndsAt.IsZero }} for {{ .EndsAt.Sub .StartsAt }}{{ end }} {{ .StartsAt }} {{ .StartsAt.Unix }} {{ .Fingerprint }}
+{{ range (.Labels.Remove (stringSlice "site")).SortedPairs }}{{ .Name }}: {{ .Value }}; {{ end }}{{ .Annotations.missing }}{{ end }}
+{{ define "all" }}{{ len .Alerts.Firing }}/{{ .Alerts.Resolved | len }} {{ range .Alerts }}{{ template "line" . }}{{ end }}{{ end }}`;
+
+function configuration(url: string): object {
+  const text = '{{ template "all" . }}';
+  const slack = {
+    api_url: `${url}/slack`,
+    channel: '#{{ .CommonLabels.team }}',
+    send_resolved: true,
+    title_link: '{{ .ExternalURL }}',
+    fallback: '{{ .CommonLabels.Names | join "," }}',
+    text,
+    fields: [{ title: 'first', value: '{{ (index .Alerts 0).Annotations.summary }}', short: true }],
+  };
+  const pagerduty = { url: `${url}/pagerduty`, routing_key: 'key', severity: 'critical', source: 'here' };
+  return {
+    templates: ['*.tmpl'],
+    route: {
+      receiver: 'all (others)',
+      group_by: ['site'],
+      group_wait: '6s',
+      group_interval: '2s',
+      routes: [
+        { match_re: { team: 'db|cache' }, matchers: ['site!="a\\"b"'], receiver: 'db', continue: true },
+        { match: { team: 'db' }, receiver: 'db', group_by: ['...'], continue: true },
+        { matchers: ['team=~".+"'], routes: [{ match: { severity: 'info' }, receiver: 'null' }] },
+      ],
+    },
+    inhibit_rules: [
+      { source_match: { severity: 'critical' }, target_match_re: { severity: 'warn.*' }, equal: ['site', 'team'] },
+      // Alerts that fit both sides do not hold each other back.
+      { source_matchers: ['team="cache"'], target_matchers: ['team="cache"'] },
+    ],
+    receivers: [
+      { name: 'null' },
+      { name: 'all (others)', webhook_configs: [{ url: `${url}/all` }, { url: `${url}/few`, max_alerts: 1 }] },
+      { name: 'db', webhook_configs: [{ url: `${url}/db` }], slack_configs: [slack], pagerduty_configs: [pagerduty] },
+    ],
+  };
+}
+
+const ALERTS = {
+  Down: { team: 'db', site: 'a', severity: 'critical' },
+  Slow: { team: 'db', site: 'a', severity: 'warning' },
+  SlowElsewhere: { team: 'db', site: 'b "ü"\t', severity: 'warning' },
+  Cold: { team: 'cache', site: 'a', job: 'z' },
+  Colder: { team: 'cache', site: 'a', job: 'y', severity: 'page' },
+  Note: { team: 'web', severity: 'info' },
+  Lone: {},
+};
+
+type Body = Readonly<Record<string, unknown>>;
+
+/** vedette writes its own texts where a file has no template. */
+function comparable(path: string, body: Body): readonly [key: unknown, content: unknown] {
+  if (path === 'slack') {
+    const [attachment] = body['attachments'] as Body[];
+    const set = Object.entries(attachment ?? {}).filter(([, one]) => one !== '');
+    return [
+      `${attachment?.['title']}`.replace(/\[.*\] | \(.*/gs, ''),
+      { ...body, attachments: Object.fromEntries(set) },
+    ];
+  }
+  if (path !== 'pagerduty') return [body['groupKey'], body];
+  const { summary, severity, source } = body['payload'] as Body;
+  return [body['dedup_key'], [body['routing_key'], body['event_action'], summary, severity, source]];
+}
+
+test('webhooks, Slack and PagerDuty get what Alertmanager sends them', async () => {
+  const base = await freePortBase(4);
+  const [grpc = '', http = '', manager = '', hooks = ''] = [1, 2, 3, 4].map((at) => `127.0.0.1:${base + at}`);
+  const last: Readonly<Record<string, Record<string, unknown>>> = { ours: {}, theirs: {} };
+  const server = createServer(async (request, response) => {
+    const [, side = '', path = ''] = request.url?.split('/') ?? [];
+    const [key, content] = comparable(path, JSON.parse(await textOf(request)) as Body);
+    Object.assign(last[side] ?? {}, { [`${path} ${key}`]: content });
+    response.end('ok');
+  }).unref();
+  await once(server.listen(base + 4, '127.0.0.1'), 'listening');
+  fileWith('a.tmpl', TEMPLATES);
+  const flags = [
+    `--config.file=${fileWith('theirs.yml', configuration(`http://${hooks}/theirs`))}`,
+    `--storage.path=${join(directory, 'manager')}`,
+    `--web.listen-address=${manager}`,
+    `--web.external-url=http://${manager}`,
+    '--cluster.listen-address=',
+  ];
+  children.push(spawn(process.env['VEDETTE_ALERTMANAGER'] ?? 'prometheus-alertmanager', flags, { stdio: 'ignore' }));
+  const place = ['--grpc', grpc, '--http', http, '--data', join(directory, 'b1')];
+  children.push(startVedette('broker', '--id', 'b1', ...place, '--peers', `b1=${grpc}`, '--shards', '1').child);
+  for (const url of [`${http}/readyz`, `${manager}/-/ready`])
+    await until(`${url} answers`, async () => (await fetch(`http://${url}`).catch(() => null))?.ok === true, 60_000);
+
+  async function alerts(...words: string[]): Promise<string> {
+    const { closed, output } = startVedette('alerts', ...words, '--brokers', grpc);
+    assert.is(await closed, 0, output());
+    return output();
+  }
+  const rulesOf = (names: readonly string[]): string => {
+    const rules = Object.entries(ALERTS).map(([alert, labels]) => ({
+      alert,
+      expr: `vector(1) > ${names.includes(alert) ? 0 : 1}`,
+      labels,
+      annotations: { summary: `<${alert}>`, shared: 'yes' },
+    }));
+    return fileWith('rules.yml', { groups: [{ name: 'g', rules }] });
+  };
+  async function bothHaveSent(isDone: (sent: string) => boolean): Promise<void> {
+    await until('Alertmanager has sent', () => isDone(JSON.stringify(last['theirs'])), 60_000);
+    await until('vedette has sent the same', () => isDeepStrictEqual(last['ours'], last['theirs']), 30_000).catch(
+      () => {},
+    );
+    assert.equal(last['ours'], last['theirs']);
+  }
+
+  // Alertmanager gets its alerts from vedette, so they have the same times.
+  const dashboard = `http://${manager}`;
+  const feed = fileWith('feed.yml', { receivers: { feed: { url: `${dashboard}/api/v2/alerts`, dashboard } } });
+  const ours = fileWith('ours.yml', configuration(`http://${hooks}/ours`));
+  await alerts('apply', ours, feed, '--dashboard-url', dashboard);
+  await alerts('apply', rulesOf(Object.keys(ALERTS)));
+  await bothHaveSent(
+    (sent) => sent.includes('<Lone>') && sent.includes('<SlowElsewhere>') && sent.includes('<Colder>'),
+  );
+  assert.not.match(JSON.stringify(last), /<Slow>|<Note>/);
+
+  await alerts('apply', rulesOf(['Down', 'Slow', 'Cold', 'Note', 'Lone']));
+  await bothHaveSent((sent) => sent.includes('"resolve"') && sent.includes('COLDER Resolved'));
+
+  // vedette gives a target some seconds to end with its source, so only the group that has nothing else is the same.
+  await alerts('apply', rulesOf(['Slow', 'Cold', 'Note', 'Lone']));
+  const key = 'db {}/{team="db"}:{alertname="Slow", severity="warning", site="a", team="db"}';
+  await until('both have sent the target', () => Boolean(last['ours']?.[key] && last['theirs']?.[key]), 60_000);
+  assert.equal(last['ours']?.[key], last['theirs']?.[key]);
+
+  const exported = await alerts('export');
+  assert.not.match(exported, /\/ours\/|: key/);
+  const again = await alerts('apply', fileWith('export.yml', exported));
+  assert.not.match(again, /is stored\n/);
+  const smaller = fileWith('ours.yml', {
+    route: { receiver: 'db' },
+    receivers: [{ name: 'db', webhook_configs: [{ url: dashboard }] }],
+  });
+  const deleted = [...(await alerts('apply', smaller)).matchAll(/^(\S+) is deleted$/gm)].map((found) => found[1]);
+  assert.equal(deleted.sort(), [
+    'alertmanager-1',
+    'alertmanager-2',
+    'all-others',
+    'all-others-webhook',
+    'db-pagerduty',
+    'db-slack',
+  ]);
+});
+
+test.run();

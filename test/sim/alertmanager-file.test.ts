@@ -1,0 +1,210 @@
+// level: slow
+// watchdog: 120s
+// When the integrations of an alertmanager.yml get their messages. A complete broker runs on virtual time.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Payload } from '../../src/core/alerts/messages/payloads.ts';
+import { MINUTE_MS } from '../../src/core/units.ts';
+import { managedBroker } from '../support/managed-broker.ts';
+import { startAgent } from '../support/scenes.ts';
+
+const test = suite('alertmanager.yml in a broker');
+
+interface Hook {
+  readonly status: string;
+  readonly alerts: readonly { readonly status: string; readonly labels: Readonly<Record<string, string>> }[];
+}
+
+/** `HOST: +firing -resolved` */
+function summaryOf({ url, body }: Payload): string {
+  const { alerts } = JSON.parse(body) as Hook;
+  const names = alerts.map(({ status, labels }) => `${status === 'firing' ? '+' : '-'}${labels['alertname']}`);
+  return `${new URL(url).hostname}: ${names.sort().join(' ')}`;
+}
+
+const hook = (name: string, fields: object = {}) => ({
+  name,
+  webhook_configs: [{ url: `http://${name}/`, ...fields }],
+});
+const TIMES = { group_wait: '20s', group_interval: '1m', repeat_interval: '3m' };
+
+async function brokerWith(file: object, ...builtIn: string[]) {
+  const broker = await managedBroker();
+  await broker.keepOnly(...builtIn);
+  await broker.apply(file);
+  return {
+    ...broker,
+    fire: (name: string, labels: object = {}) => broker.load(name, { expr: 'vector(1)', labels }),
+    end: (name: string) => broker.ask(broker.alerts().deleteRule(name)),
+    told: async (seconds: number) => (await broker.messages(seconds * 1_000)).map(summaryOf).sort(),
+  };
+}
+
+test('a group waits, is sent whole at its interval, is repeated, and keeps its rhythm after a crash', async () => {
+  const { fire, end, told, crash, start } = await brokerWith({
+    route: { receiver: 'ops', ...TIMES },
+    receivers: [hook('ops')],
+  });
+  await fire('A');
+  assert.equal(await told(19), []);
+  assert.equal(await told(11), ['ops: +A']);
+  await fire('B');
+  assert.equal(await told(45), []);
+  assert.equal(await told(15), ['ops: +A +B']);
+  crash();
+  await start();
+  await end('A');
+  assert.equal(await told(35), []);
+  assert.equal(await told(25), ['ops: +B -A']);
+  assert.equal(await told(160), []);
+  assert.equal(await told(20), ['ops: +B']);
+  await end('B');
+  assert.equal(await told(300), ['ops: -B']);
+});
+
+test('short alerts, alerts that come back, and ends without send_resolved give no message', async () => {
+  const route = {
+    receiver: 'ops',
+    ...TIMES,
+    group_by: ['alertname'],
+    routes: [{ match: { alertname: 'Q' }, receiver: 'quiet' }],
+  };
+  const { fire, end, told, alerts } = await brokerWith({
+    route,
+    receivers: [hook('ops'), hook('quiet', { send_resolved: false })],
+  });
+  for (const name of ['Short', 'Back', 'Q']) await fire(name);
+  await told(8);
+  await end('Short');
+  assert.equal(await told(22), ['ops: +Back', 'quiet: +Q']);
+  await end('Back');
+  await end('Q');
+  await told(10);
+  await fire('Back');
+  assert.equal(await told(120), []);
+  await end('Back');
+  assert.equal(await told(70), ['ops: -Back']);
+  assert.equal(alerts().list().alerts, []);
+});
+
+test('two routes to one receiver are two groups, each with its own times', async () => {
+  const routes = [
+    { continue: true, group_wait: '1s' },
+    { match: { team: 'db' }, group_by: ['...'], group_wait: '40s' },
+  ];
+  const { fire, end, told } = await brokerWith({
+    route: { receiver: 'ops', ...TIMES, routes },
+    receivers: [hook('ops')],
+  });
+  await fire('A', { team: 'db' });
+  assert.equal(await told(30), ['ops: +A']);
+  assert.equal(await told(20), ['ops: +A']);
+  await end('A');
+  assert.equal(await told(200), ['ops: -A', 'ops: -A']);
+});
+
+test('a muted route sends what still fires when its time is over, and a drill knows that', async () => {
+  const broker = await brokerWith({ route: { receiver: 'day' }, receivers: [hook('day')] });
+  const now = broker.cluster.clock.now();
+  const clockAt = (minutes: number) => new Date(now + minutes * MINUTE_MS).toISOString().slice(11, 16);
+  const routes = [
+    { receiver: 'day', mute_time_intervals: ['now'], continue: true },
+    { receiver: 'night', active_time_intervals: ['now'] },
+  ];
+  await broker.apply({
+    route: { receiver: 'day', ...TIMES, repeat_interval: '1h', routes },
+    time_intervals: [{ name: 'now', time_intervals: [{ times: [{ start_time: '00:00', end_time: clockAt(3) }] }] }],
+    receivers: [hook('day'), hook('night')],
+  });
+  const drilled = async (at: string) =>
+    (await broker.drill({ labels: { a: 'b' }, at })).receivers.map(({ name, afterMs }) => [name, afterMs]);
+  assert.equal([await drilled('now'), await drilled('+5m')], [[['night', 20_000]], [['day', 20_000]]]);
+  await broker.fire('Lasting');
+  await broker.fire('Passing');
+  assert.equal(await broker.told(40), ['night: +Lasting +Passing']);
+  await broker.end('Passing');
+  assert.equal(await broker.told(70), ['night: +Lasting -Passing']);
+  assert.equal(await broker.told(100), ['day: +Lasting']);
+});
+
+test('a group that fails keeps no other one waiting, and arrives when the service is back', async () => {
+  const route = { receiver: 'ops', ...TIMES, group_by: ['alertname'] };
+  const { fire, told, service } = await brokerWith({ route, receivers: [hook('ops')] });
+  service.faultOf = ({ body }) => (body.includes('"A"') ? 'receiver' : null);
+  await fire('A');
+  await told(60);
+  await fire('B');
+  assert.equal(await told(30), ['ops: +B']);
+  service.faultOf = () => null;
+  assert.equal(await told(130), ['ops: +A']);
+});
+
+test('built-in alerts pass through the routes, and external labels count for the rules of Prometheus', async () => {
+  const routes = [
+    { matchers: ['alertname="host-offline"', 'instance="web"', 'severity=~".+"'], receiver: 'hosts' },
+    { match: { region: 'eu' }, receiver: 'eu' },
+  ];
+  const file = {
+    route: { receiver: 'ops', ...TIMES, routes },
+    receivers: ['ops', 'hosts', 'eu'].map((name) => hook(name)),
+  };
+  const { cluster, add, fire, told } = await brokerWith(file, 'host-offline');
+  add('agent', 'vedette', { 'vedette_external_label{name=region,value=eu}': 1 });
+  const { agent } = startAgent(cluster, 'web', 0, 2_000);
+  await told(20);
+  agent.stop();
+  await fire('A');
+  assert.equal(await told(120), ['eu: +A', 'hosts: +host-offline']);
+});
+
+test('the source of an inhibition goes only where the routes send it', async () => {
+  const { fire, end, told } = await brokerWith({
+    route: { receiver: 'ops', ...TIMES, routes: [{ match: { alertname: 'Inhibitor' }, receiver: 'null' }] },
+    inhibit_rules: [{ source_match: { alertname: 'Inhibitor' }, target_match: { severity: 'info' } }],
+    receivers: [hook('ops'), { name: 'null' }],
+  });
+  await fire('Inhibitor', { severity: 'critical' });
+  await fire('Info', { severity: 'info' });
+  assert.equal(await told(90), []);
+  await end('Inhibitor');
+  assert.equal(await told(90), ['ops: +Info']);
+});
+
+test('for inhibit_rules, a rule of Prometheus without a severity has none', async () => {
+  const { fire, told } = await brokerWith({
+    route: { receiver: 'ops', ...TIMES },
+    inhibit_rules: [{ source_match: { severity: 'critical' }, target_match: { severity: 'warning' } }],
+    receivers: [hook('ops')],
+  });
+  await Promise.all([fire('Page', { severity: 'critical' }), fire('Warning', { severity: 'warning' }), fire('Plain')]);
+  assert.equal(await told(40), ['ops: +Page +Plain']);
+});
+
+test('if a service refuses what a template gives, it gets the default text', async () => {
+  const telegram = { bot_token: 'token', chat_id: 1, message: '<b>not closed' };
+  const { fire, messages, service } = await brokerWith({
+    route: { receiver: 'ops', ...TIMES },
+    receivers: [{ name: 'ops', telegram_configs: [telegram] }],
+  });
+  service.faultOf = ({ body }) => (body.includes('not closed') ? 'message' : null);
+  await fire('Full');
+  const [message, other] = await messages(60_000);
+  assert.match(message?.body ?? '', /Full.*has refused the text of the templates/);
+  assert.is(other, undefined);
+});
+
+test('a receiver with groupBy gets a message for each group', async () => {
+  const { fire, messages, ask, alerts } = await brokerWith({
+    route: { receiver: 'null' },
+    receivers: [{ name: 'null' }],
+  });
+  await ask(alerts().putReceiver('own', { url: 'http://own/', groupBy: ['team'] }));
+  await Promise.all([fire('A', { team: 'db' }), fire('B', { team: 'db' }), fire('C', { team: 'web' }), fire('D')]);
+  const groups = (await messages(30_000)).map(({ body }) => {
+    const { groupLabels, alerts: sent } = JSON.parse(body) as { groupLabels: object; alerts: { rule: string }[] };
+    return `${JSON.stringify(groupLabels)} ${sent.map(({ rule }) => rule).sort()}`;
+  });
+  assert.equal(groups.sort(), ['{"team":"db"} A,B', '{"team":"web"} C', '{} D']);
+});
+
+test.run();
