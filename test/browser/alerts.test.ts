@@ -210,4 +210,26 @@ test('an admin sets up a rotation with hours and an override, sees who is on cal
   assert.equal(problems, []);
 });
 
+test('an admin adds an inhibition, and gives a check a parent', async () => {
+  await page.goto(`${cluster.url}/alerts?tab=inhibitions`);
+  await page.getByText('offline-host').waitFor();
+  await button('New inhibition').click();
+  const dialog = page.getByRole('dialog');
+  await dialog.getByLabel('Name').fill('memory-first');
+  await dialog.getByLabel('While this alert fires').fill('alertname="memory"');
+  await dialog.getByLabel('Hold back these').fill('alertname=~"twin"');
+  await dialog.getByLabel('If these labels are equal').fill('instance');
+  await button('Save inhibition').click();
+  await button('memory-first').waitFor();
+  assert.match((await alertsOf('twin'))[0]?.heldBy ?? '', /^memory\/web-1\//);
+
+  await put('checks/router', { heartbeat: '1h' });
+  await page.goto(`${cluster.url}/checks?check=shop`);
+  await button('Edit').click();
+  await dialog.getByLabel('Belongs to the host').fill('web-1');
+  await dialog.getByLabel('Depends on the checks').fill('router');
+  await button('Save check').click();
+  await page.getByText('belongs to web-1 · depends on router').waitFor();
+});
+
 test.run();

@@ -294,6 +294,21 @@ test('a container that is killed for its memory is one message, with the service
   assert.equal(await news(30), ['ops: container-failed/db'], 'another container is another outage');
 });
 
+test('a container holds the check of the port that it publishes, and no other', async () => {
+  const { put, host, runChecks, down, news } = await started();
+  const app = failed('app').replace('}', ',container.ports=8080}');
+  const values = { [app]: 0 };
+  host('web', values);
+  runChecks();
+  for (const port of [8080, 9090]) await put(`checks/p${port}`, { url: `http://web:${port}/`, every: '5s' });
+  await news(15);
+  values[app] = 1;
+  down.add('http://web:8080/');
+  assert.equal(await news(40), ['ops: container-failed/web [check-down/p8080]']);
+  down.add('http://web:9090/');
+  assert.equal(await news(30), ['ops: check-down/p9090']);
+});
+
 test('a dead engine holds its containers, although they are noticed first', async () => {
   const { host, news } = await started();
   const engine = 'container.engine.ok{container.runtime=docker}';

@@ -3,6 +3,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type ContainerWatcher, watchEngines } from '../../src/actors/agent/containers/containers.ts';
 import '../../src/actors/agent/containers/watch-engine.ts';
+import { parseContainer } from '../../src/core/containers/docker-api.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { createMemoryEngine, SECRET } from '../support/memory-engine.ts';
 import { until } from '../support/until.ts';
@@ -402,6 +403,12 @@ test('a damaged file counts as none', async () => {
     await host.pass(15);
     assert.equal(host.series('info', 1), ['shop:1 web running']);
   }
+});
+
+test('a container has the TCP ports that it publishes', () => {
+  const on = (...ports: string[]) => ports.map((HostPort) => ({ HostPort }));
+  const PortBindings = { '443/tcp': on('8443', '8443'), '80/tcp': on('880', ''), '53/udp': on('53'), '1/tcp': null };
+  assert.is(parseContainer({ Id: 'a'.repeat(64), HostConfig: { PortBindings } }, false).ports, '880,8443');
 });
 
 test.run();

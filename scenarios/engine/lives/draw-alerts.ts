@@ -46,6 +46,6 @@ export function drawAlerts(random: Random): Plain {
       from: pick(random, ['0s', '10s', '30s']),
       for: pick(random, ['20s', '1d']),
     })),
-    receivers: named('team', random.integer(0, 2), () => ({ match: { severity: [pick(random, SEVERITIES)] } })),
+    receivers: Object.fromEntries(SEVERITIES.map((word) => [word, { match: { severity: [word] } }])),
   };
 }

@@ -16,6 +16,8 @@ export interface Listed {
 
 export interface Container extends Listed {
   readonly name: string;
+  /** The first TCP ports of the host that it publishes, such as `80,443`. They tie its alerts to the checks of these ports. */
+  readonly ports: string;
   readonly image: string;
   /** Its project of Compose, or its stack of Swarm; '' if it has none. */
   readonly project: string;

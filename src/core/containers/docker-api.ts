@@ -5,6 +5,7 @@ import { isObject } from '../is-object.ts';
 import { type Container, type ContainerEvent, isContainerId, type Listed, type State } from './container.ts';
 
 const TEXT_LENGTH_MAX = 200;
+const PORTS_MAX = 10;
 
 export const fieldOf = (json: unknown, ...path: readonly string[]): unknown =>
   path.reduce((value, name) => (isObject(value) ? value[name] : undefined), json);
@@ -62,6 +63,21 @@ function useOf(json: unknown): Container['use'] {
   return fieldOf(json, 'Config', 'AttachStdout') === true ? 'attached' : 'unknown';
 }
 
+/** The settings have them also while the container does not run. A port that the engine chooses is left out. */
+function portsOf(json: unknown): string {
+  const bindings = fieldOf(json, 'HostConfig', 'PortBindings');
+  const ofTcp = Object.entries(isObject(bindings) ? bindings : {}).flatMap(([port, to]) =>
+    port.endsWith('/tcp') ? to : [],
+  );
+  const ports = ofTcp
+    .map((binding) => textOf(fieldOf(binding, 'HostPort')))
+    .filter((port) => /^[1-9]\d{0,4}$/.test(port));
+  return [...new Set(ports)]
+    .sort((a, b) => Number(a) - Number(b))
+    .slice(0, PORTS_MAX)
+    .join();
+}
+
 /** @throws VedetteError UNAVAILABLE */
 export function parseContainer(json: unknown, isOfPodman: boolean): Container {
   const id = textOf(fieldOf(json, 'Id'));
@@ -75,6 +91,7 @@ export function parseContainer(json: unknown, isOfPodman: boolean): Container {
   return {
     id,
     name: textOf(fieldOf(json, 'Name')).replace(/^\//, ''),
+    ports: portsOf(json),
     image: textOf(fieldOf(json, 'Config', 'Image')).replace(/(?<=.)@sha256:.*/, ''),
     project: label('com.docker.compose.project') || label('com.docker.stack.namespace'),
     state,

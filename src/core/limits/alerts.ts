@@ -33,8 +33,8 @@ export const alerts = {
     graceMaxMs: 10 * 60_000,
     /** A cause that has been recovering for this time holds only the alerts that its messages have named. */
     recoveringMs: 30_000,
-    /** The longest waits of an alert for the next sign of a parent: of a check, a host, or a service, which is read within `scrapeMs`. `oom-kill` waits for its victim. */
-    wait: { maxMs: 2 * 60_000, hostMs: 45_000, serviceMs: 60_000, scrapeMs: 18_000, victimMs: 8_000 },
+    /** The longest waits of an alert for the next sign of a parent: of a check, a host, or a service, which is read within `scrapeMs`, and `hangMs` more if it hangs. `oom-kill` waits for its victim. */
+    wait: { maxMs: 2 * 60_000, hostMs: 45_000, serviceMs: 60_000, scrapeMs: 18_000, hangMs: 12_000, victimMs: 8_000 },
     /** A message about a host, a check or a service waits this much longer while the list of hosts is incomplete. */
     hostsWaitMs: 5_000,
     /** If no message has named a held alert for this time, the message about its cause is sent again. */

@@ -79,7 +79,7 @@ const OWN_LABELS: ReadonlyMap<string, string> = new Map(
     ...['system.paging.direction', 'system.paging.fault.type', 'system.pressure.kind', 'system.pressure.resource'],
     ...['hw.state', 'hw.type', 'system.raid.disk.state', 'system.network.bond.port.state'],
     ...['systemd.unit.active_state', 'systemd.unit.name', 'systemd.unit', PROGRAM_NAME],
-    ...['container.image.name', 'container.state', 'container.health', 'container.project'],
+    ...['container.image.name', 'container.state', 'container.health', 'container.project', 'container.ports'],
     ...['container.problem', 'container.runtime'],
     ...['systemd.unit.problem', 'systemd.unit.dependency', 'process.limit.name', 'system.limit.name'],
     ...['k8s.namespace.name', 'k8s.workload.name'],

@@ -64,6 +64,7 @@ const problemLabels = ({ container, problem }: Judged): Labels =>
   withoutEmpty({
     'container.name': lastingName(container.name),
     'container.project': container.project,
+    'container.ports': container.ports,
     'container.problem': problem?.kind ?? '',
     reason: problem?.reason ?? '',
   });

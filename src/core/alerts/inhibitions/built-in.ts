@@ -121,13 +121,18 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
     isOwnHost: true,
   },
   'host-of-check': {
-    shown: words('an offline host', 'its checks', ['host'], 'A check belongs to its `host`, or to the one in its URL.'),
+    shown: words(
+      'an offline host',
+      'its checks',
+      ['host'],
+      'A check belongs to the host that it names, or to the one in its URL.',
+    ),
     source: offlineHost,
     target: ({ ties }) => (ties?.host ? [ties.host] : []),
     fits: isSameOutage,
   },
   'parent-of-check': {
-    shown: words('a check that is down', 'the checks that depend on it', [], 'They name it in `dependsOn`.'),
+    shown: words('a check that is down', 'the checks that depend on it', [], 'They name it as their parent.'),
     source: (alert, rule) => (isAboutCheck(rule) && meansDown(rule) ? thingKeysOf(alert) : []),
     target: needs,
   },
@@ -150,14 +155,14 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
   },
   'needed-server': {
     shown: words(
-      'a server or a container engine that is down',
+      'a server, unit, container or engine that is down',
       'what needs it',
       [],
-      'These are the checks of its port, its replicas, and its containers.',
+      'These are the checks of its ports, its replicas, and the units or containers that cannot run without it.',
     ),
     source: (alert, rule) => (!isAboutCheck(rule) && meansDown(rule) ? thingKeysOf(alert) : []),
     target: needs,
-    fits: isSameOutage,
+    fits: (source, target) => rankOf(source.severity) <= rankOf(target.severity) && isSameOutage(source, target),
   },
   'same-thing': {
     shown: words(
@@ -168,6 +173,7 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
     ),
     source: places,
     target: places,
+    // Two rules about one service see different problems, unless a row above says otherwise.
     fits: (source, target) =>
       !(SERVICE_RULES.has(source.rule) && SERVICE_RULES.has(target.rule)) &&
       goesFirst(source, target) &&
@@ -184,7 +190,7 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
     waitMs: inhibitions.wait.victimMs,
   },
   'own-rule-for-target': {
-    shown: words('your rule about `up` or offline hosts', 'target-down', ['host', 'job'], 'Only at its own receivers.'),
+    shown: words('your rule about “up” or offline hosts', 'target-down', ['host', 'job'], 'Only at its own receivers.'),
     source: byHost(
       (alert, rule) =>
         isAboutScrape(rule) ||
@@ -196,7 +202,12 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
     replaces: true,
   },
   'own-rule-for-host': {
-    shown: words('your rules about `up`', 'host-offline', ['host', 'every job'], 'Only at their own receivers.'),
+    shown: words(
+      'a set of your rules about “up”',
+      'host-offline',
+      ['host', 'every job'],
+      'Only at their own receivers.',
+    ),
     source: byHost((_, rule) => isAboutScrape(rule)),
     target: byHost(isHostOffline),
     // A job that failed long before says nothing about the machine.

@@ -76,7 +76,7 @@ function cyclesIn(table: Table, open: Iterable<AgreedAlert>, { counts }: Judge):
 
 function growTrees(table: Table, all: readonly AgreedAlert[], judge: Judge): Map<AgreedAlert, Hold> {
   const holds = new Map<AgreedAlert, Hold>();
-  const open = new Set(all.filter((alert) => table(alert).source.length + table(alert).target.length > 0));
+  const open = new Set(all);
   const sources = new Index(table, 'source', open);
   const targets = new Index(
     table,
@@ -131,6 +131,7 @@ export function createInhibitor(state: InhibitorState, isSilenced: (alert: Timed
   }
 
   function replacing(alert: Timed): AgreedAlert[] {
+    if (!sources.mayMeet(alert, true)) return [];
     const byRow = new Map<Row, AgreedAlert[]>();
     for (const [source, row] of sources.meeting(alert, true))
       if (counts(source, alert, row)) cached(byRow, row, () => []).push(source);
@@ -158,7 +159,8 @@ export function createInhibitor(state: InhibitorState, isSilenced: (alert: Timed
     return voices?.some((voice) => voice.deliveries.some((delivery) => isNamed(alert, voice, delivery))) ?? true;
   }
 
-  const holds = growTrees(table, all, { counts, mayHide });
+  const involved = all.filter((alert) => table(alert).source.length > 0 || sources.mayMeet(alert, false));
+  const holds = growTrees(table, involved, { counts, mayHide });
   const under = new Map<string, AgreedAlert[]>();
   for (const [alert, { root }] of holds)
     if (root.state !== 'ended') cached(under, alertKey(root), () => []).push(alert);

@@ -102,14 +102,21 @@ export interface Prospects {
 
 export function indexProspects(table: Table, prospects: readonly Prospect[]): Prospects {
   const sources = new Index(table, 'source', prospects);
-  const targets = new Index(table, 'target', prospects);
+  // A pending alert is in the tree of its cause already.
+  const targets = new Index(
+    table,
+    'target',
+    prospects.filter((one) => !('state' in one)),
+  );
   return {
     awaitedBy(alert, now, ledMs) {
       for (const [parent, row] of sources.meeting(alert)) {
         // A new leader first has to hear from the hosts and checks again.
         const hasTime = Math.abs(now - alert.firedMs) < parent.waitMs || ledMs < Math.min(parent.waitMs, wait.hostMs);
+        // A check fails only after its timeouts. Another alert may begin before the reading of a service that hangs has had its own.
+        const hangMs = 'port' in parent.labels && !('check' in alert.labels) ? wait.hangMs : 0;
         // gathering.ts waits for an alert's own host.
-        if (hasTime && parent.workedMs <= alert.beganMs && !row.isOwnHost) return alertKey(parent);
+        if (hasTime && parent.workedMs <= alert.beganMs + hangMs && !row.isOwnHost) return alertKey(parent);
       }
       const isEarly = table(alert).target.some(({ row }) => Math.abs(now - alert.firedMs) < (row.waitMs ?? 0));
       return isEarly ? ANY_SOURCE : '';

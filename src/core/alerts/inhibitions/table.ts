@@ -3,7 +3,6 @@
 // Each side of a row gives an alert some keys. A source and a target meet if they share one, so no step compares all pairs of alerts.
 import { cached } from '../../cached.ts';
 import { labelOf } from '../../names.ts';
-import { alertKey } from '../alert-log.ts';
 import { isFromInhibitRules } from '../alertmanager/inhibit-rules.ts';
 import { labelsOfAlert } from '../alertmanager/routed.ts';
 import { parseMatchers } from '../matchers.ts';
@@ -79,6 +78,12 @@ export class Index<Member extends Timed> {
     for (const { text } of this.#table(alert)[this.#side]) this.#groups.get(text)?.delete(alert);
   }
 
+  /** False if no member can meet this alert. It costs less than `meeting`. */
+  mayMeet(alert: Timed, replaces: boolean): boolean {
+    const keys = this.#table(alert)[this.#side === 'source' ? 'target' : 'source'];
+    return keys.some(({ row, text }) => (row.replaces === true) === replaces && this.#groups.has(text));
+  }
+
   /** The members that meet an alert of the other side. @param replaces selects the rows with this field, or the others. */
   *meeting(alert: Timed, replaces = false): Generator<readonly [Member, Row]> {
     const isSources = this.#side === 'source';
@@ -86,7 +91,8 @@ export class Index<Member extends Timed> {
       if ((row.replaces === true) !== replaces) continue;
       for (const member of this.#groups.get(text) ?? []) {
         const fits = isSources ? row.fits?.(member, alert) : row.fits?.(alert, member);
-        if (fits !== false && alertKey(member) !== alertKey(alert)) yield [member, row];
+        const isSame = member.rule === alert.rule && member.subject === alert.subject;
+        if (fits !== false && !isSame) yield [member, row];
       }
     }
   }

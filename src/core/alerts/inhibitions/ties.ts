@@ -38,6 +38,7 @@ const DOWN_METRICS = [
   'vedette.check.down',
   TARGET_DOWN_METRIC,
   ENGINE_METRIC,
+  'container.problem',
   'systemd.unit.failed',
   'system.network.listen.wait',
 ];
@@ -45,7 +46,8 @@ const { lagMs: usualLagMs } = limits.alerts.inhibitions;
 
 /** True if the alerts of a rule say that their things do no work. */
 export const meansDown = (rule: Rule | undefined): boolean =>
-  rule !== undefined && (DOWN_METRICS.includes(rule.metric) || asServiceRule(rule)?.up === rule.metric);
+  rule !== undefined &&
+  (DOWN_METRICS.includes(rule.metric.replace(/\{.*/s, '')) || asServiceRule(rule)?.up === rule.metric);
 
 /** Alerts that share such a thing are about the same service. */
 export const isPlace = (thing: string): boolean => /^(?:unit|container|port) /.test(thing);
@@ -97,6 +99,7 @@ function thingTies(alert: Tied, rule: Rule, { hosts, findHost }: Surroundings): 
     ...named('unit', unit),
     ...named('container', container),
     ...named('port', service?.port ?? label('port')),
+    ...(label('container.ports')?.split(',') ?? []).flatMap((port) => named('port', port)),
   ];
   const own = [...(container ? [ENGINE] : []), ...named('unit', label('systemd.unit.dependency'))];
   const needs = [...own.map((thing) => `${alert.host} ${thing}`), ...primaryOf(alert, findHost)];
