@@ -48,6 +48,9 @@ export interface BuiltInRow extends Row {
   readonly shown: Inhibition & { readonly description: string };
 }
 
+/** The `firedMs` of a prospect (prospects.ts). So it comes after every alert that has fired. */
+export const NOT_YET: Millis = Number.MAX_SAFE_INTEGER;
+
 const { backOnlineMs, inhibitions } = limits.alerts;
 
 /** A query needs longer than a metric to see that its problem is over. */
@@ -84,7 +87,7 @@ const isSameServer = (one: Timed, other: Timed): boolean =>
 
 /** A strict order, so that of two alerts only one holds the other. */
 function goesFirst(one: Timed, other: Timed): boolean {
-  const [firedMs = 0, otherMs = 0] = [one, other].map((alert) => alert.firedMs || Number.MAX_SAFE_INTEGER);
+  const [firedMs = 0, otherMs = 0] = [one, other].map((alert) => alert.firedMs || NOT_YET);
   const order = rankOf(one.severity) - rankOf(other.severity) || firedMs - otherMs;
   return order === 0 ? alertKey(one) < alertKey(other) : order < 0;
 }
@@ -183,8 +186,9 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
     shown: words('a service, unit or container that has just failed', 'oom-kill', ['host'], 'It is the likely victim.'),
     source: byHost((alert) => thingKeysOf(alert, isPlace).length > 0),
     target: byHost((alert, rule) => alert.rule === 'oom-kill' && rule?.metric === 'system.memory.oom_kills'),
+    // Only the time ties them. So the kill is held only by a more urgent alert. It waits for any, and then shares its message.
     fits: (source, target) =>
-      rankOf(source.severity) <= rankOf(target.severity) &&
+      (rankOf(source.severity) < rankOf(target.severity) || source.firedMs === NOT_YET) &&
       Math.abs(source.beganMs - target.beganMs) < inhibitions.lagMs,
     graceMs: (rule) => settlingMs(rule) + (rule?.windowMs ?? 0),
     waitMs: inhibitions.wait.victimMs,

@@ -14,6 +14,7 @@ import { type AgreedAlert, alertKey } from '../alert-log.ts';
 import type { Rule } from '../rule.ts';
 import type { Selectable } from '../selection.ts';
 import type { Timed } from '../stand-ins.ts';
+import { NOT_YET } from './built-in.ts';
 import { Index, type Table } from './table.ts';
 import { checkLagMs, NO_TIES, type Surroundings, type TiedHost, tiesOf } from './ties.ts';
 
@@ -34,8 +35,6 @@ export interface Outlook extends Surroundings {
 
 const { wait } = limits.alerts.inhibitions;
 const ANY_SOURCE = 'any source';
-/** So a prospect comes after every alert that has fired. */
-const NOT_YET: Millis = Number.MAX_SAFE_INTEGER;
 
 /** The time since which so many agents have seen the check work that the others cannot outvote them. */
 function workedMsOf({ state, agents }: Verdict): Millis {
