@@ -195,6 +195,27 @@ test('a service has its unit or container, also while it is down and after a res
   assert.equal(places(restarted), expected);
 });
 
+test("each of Debian's clusters of PostgreSQL has its own unit, although one user has all their sockets", async () => {
+  const host = makeHost({ reads: false });
+  const ports = [5432, 5433];
+  const socketOf = (port: number) => `/run/postgresql/.s.PGSQL.${port}`;
+  for (const port of ports) {
+    host.run(port, process.getuid?.() ?? 0, 'postgres', `/usr/lib/postgresql/15/bin/postgres -D /srv/p${port}`);
+    host.write(`/proc/${port}/cgroup`, `0::/system.slice/system-postgresql.slice/postgresql@15-p${port}.service\n`);
+    host.write(`/etc/postgresql/15/p${port}/postgresql.conf`, `#port = 1\nport = ${port}\t# needs a restart\n`);
+    host.write(`${socketOf(port)}.lock`, '');
+  }
+  host.write(
+    '/proc/net/unix',
+    ports.map((port) => `0: 00000002 00000000 00010000 0001 01 1 ${socketOf(port)}\n`).join(''),
+  );
+  await host.pass(10);
+  assert.equal(
+    host.list().map(({ port, unit }) => `${port} ${unit}`),
+    ports.map((port) => `${port} postgresql@15-p${port}.service`),
+  );
+});
+
 test('Valkey has its own version', async () => {
   const host = makeHost();
   host.redis(6379, () =>

@@ -16,6 +16,15 @@ async function describe(cgroupText: string, listContainers: ListContainers): Pro
   return { container: name || container.id.slice(0, SHORT_ID) };
 }
 
+/** One user runs all of Debian's clusters of PostgreSQL, so their sockets look alike. Their units name the files that have their ports. */
+const mayHave =
+  (root: string, port: number) =>
+  ({ runsIn: { unit = '' } }: { readonly runsIn: RunsIn }): boolean => {
+    const [, version, name] = /^postgresql@(\d[\d.]*)-(\w[\w.-]*)\.service$/.exec(unit) ?? [];
+    const settings = name === undefined ? '' : readText(`${root}/etc/postgresql/${version}/${name}/postgresql.conf`);
+    return Number([...settings.matchAll(/^[ \t]*port[ \t=']+(\d+)/gm)].at(-1)?.[1] ?? port) === port;
+  };
+
 /**
  * Adds `runsIn` to each server. It stays empty if the processes of several units or containers could have the port.
  * @param find returns the servers that some of the processes run.
@@ -42,7 +51,8 @@ export async function withRunsIn<Server extends Found>(
       runsIn: await describe(text, listContainers),
     });
   return servers.map((server) => {
-    const [place, other] = places.filter((one) => one.servers.some(({ port }) => port === server.port));
+    const possible = places.filter((one) => one.servers.some(({ port }) => port === server.port));
+    const [place, other] = possible.length > 1 ? possible.filter(mayHave(root, server.port)) : possible;
     return { ...server, runsIn: other === undefined ? (place?.runsIn ?? {}) : {} };
   });
 }
