@@ -24,7 +24,7 @@ export function withRoutes(
 
   /** @param integrations those that get the alert. */
   function toldOf(name: string, integrations: readonly Told[]): Told[] {
-    const [{ afterMs = 0, via = [] } = {}] = integrations;
+    const { afterMs, via } = integrations[0] ?? { afterMs: 0, via: [] };
     const routes = routesTo(routed, name, alert).filter(
       (route) => !isMuted(route, drill.atMs + afterMs + route.groupWaitMs),
     );

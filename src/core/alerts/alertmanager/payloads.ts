@@ -7,7 +7,7 @@ import type { Payload } from '../messages/payloads.ts';
 import type { NotifiedAlert } from '../notification.ts';
 import { type Receiver, routingKeyOf } from '../receiver.ts';
 import { calling } from './default-templates.ts';
-import type { Json } from './fields.ts';
+import { type Json, textIn } from './fields.ts';
 import { createFiller, type Filler } from './filler.ts';
 import { groupData, templateData, webhookJson } from './group-data.ts';
 import type { Integration, IntegrationType } from './integration.ts';
@@ -41,7 +41,7 @@ function slack({ settings, fill }: Message): Json {
   const usual = (field: string): string => fill.text(field, calling(`slack.default.${field.replace('_', '')}`));
   const short = settings['short_fields'] ?? false;
   const outer = {
-    channel: fill.of('channel', String(settings['channel'] ?? '')),
+    channel: fill.of('channel', textIn(settings, 'channel')),
     username: usual('username'),
     icon_emoji: usual('icon_emoji'),
     icon_url: usual('icon_url'),
@@ -105,7 +105,7 @@ function msteamsv2({ fill, isFiring }: Message): Json {
 }
 
 function telegram({ receiver, settings, fill, ownText }: Message): Json {
-  const mode = String(settings['parse_mode'] ?? 'HTML');
+  const mode = 'parse_mode' in settings ? textIn(settings, 'parse_mode') : 'HTML';
   const filled = fill.text('message', calling('telegram.default.message'), mode === 'HTML');
   // vedette's own text is HTML.
   const isHtml = mode === 'HTML' || filled === ownText;
