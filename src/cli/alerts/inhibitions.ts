@@ -15,7 +15,7 @@ export const inhibitions = (values: Values): Promise<number> =>
       table(
         ['name', 'source', 'target', 'equal'],
         all.map(({ name, builtIn, source, target, equal }) => [
-          cell(builtIn ? `${name} (built in)` : name, builtIn ? 'dim' : undefined),
+          cell(name, builtIn ? 'dim' : undefined),
           cell(source.join(', ')),
           cell(target.join(', ')),
           cell(equal.join(', ') || '–'),

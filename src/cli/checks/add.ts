@@ -19,7 +19,8 @@ const FLAGS: Flags = {
   timeout: { value: 'DURATION', help: 'add: the longest time of a run; 10s by default' },
   retries: { value: 'N', help: 'add: how often a failed run is repeated before it counts; 1 by default' },
   from: { value: 'NAME=VALUE', repeats: true, help: 'add: only agents with this label run it' },
-  host: { value: 'HOST', help: 'add: the host that it belongs to, or "" for none; by default, the one in its URL' },
+  host: { value: 'HOST', help: 'add: the host that it belongs to; by default, the one in its URL' },
+  detached: { help: 'add: it belongs to no host, even if its URL names one' },
   'depends-on': { value: 'CHECK,…', repeats: true, help: 'add: hold back its alerts while this check is down' },
   status: { value: 'CODE,…', repeats: true, help: 'add: the expected status, or a range; 200-299 by default' },
   text: { value: 'TEXT', help: 'add: a text that the body or a DNS record must contain' },
@@ -74,7 +75,7 @@ function fieldsOf(values: Values): Record<string, unknown> {
         values.optional(name),
       ]),
     ),
-    host: values.optional('host'),
+    host: values.switch('detached') ? '' : values.optional('host'),
     dependsOn: read('depends-on', (text) => text.split(/\s*,\s*/)),
     from: read('from', (text) => labelsFrom(text.split(/,(?=[^,=]+=)/), 'from')),
     expect: (expect.status ?? expect.text ?? expect.absent) === undefined ? undefined : expect,
@@ -93,6 +94,8 @@ export async function add(values: Values, words: readonly string[]): Promise<num
     throw invalidArgument('words', 'vedette checks add takes a URL, such as example.com');
   if (isJob ? all.length !== 1 : all.length > 2)
     throw invalidArgument('words', 'write vedette checks add [NAME] URL, or for a job: add NAME --heartbeat 25h');
+  if (values.switch('detached') && values.optional('host') !== undefined)
+    throw invalidArgument('detached', '--detached means no host: leave out either it or --host');
   const url = isJob ? undefined : completeUrl(all.pop() ?? '');
   const [given] = all;
   // The error about a name would quote a URL, and its password.
