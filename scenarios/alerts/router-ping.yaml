@@ -26,7 +26,34 @@ receivers:
   owner: { match: { hosts: [host-9] } }
 for: 280s
 steps:
-  - { at: 40s, fault: crash, target: ["agent:host-2", "agent:host-3", "agent:host-4", "agent:host-5", "agent:host-6", "agent:host-7", "agent:host-8", "agent:host-9", "agent:host-10", "agent:host-11", "agent:host-12", "agent:host-13", "agent:host-14", "agent:host-15", "agent:host-16", "agent:host-17", "agent:host-18", "agent:host-19", "agent:host-20", "agent:host-21"], for: 150s }
+  - {
+      at: 40s,
+      fault: crash,
+      target:
+        [
+          "agent:host-2",
+          "agent:host-3",
+          "agent:host-4",
+          "agent:host-5",
+          "agent:host-6",
+          "agent:host-7",
+          "agent:host-8",
+          "agent:host-9",
+          "agent:host-10",
+          "agent:host-11",
+          "agent:host-12",
+          "agent:host-13",
+          "agent:host-14",
+          "agent:host-15",
+          "agent:host-16",
+          "agent:host-17",
+          "agent:host-18",
+          "agent:host-19",
+          "agent:host-20",
+          "agent:host-21",
+        ],
+      for: 150s,
+    }
   - { at: 40s, fault: service, check: router, kind: unreachable, for: 150s }
   - { at: 40s, fault: service, check: site-1, kind: unreachable, for: 150s }
   - { at: 40s, fault: service, check: site-2, kind: unreachable, for: 150s }
