@@ -22,7 +22,15 @@ steps:
   - { at: 1s, fault: metric, target: "agent:host-1", metric: nginx_workers_stopped, value: 1 }
   - { at: 1s, fault: metric, target: "agent:host-1", metric: nginx_upstream_down, value: 1 }
   - { at: 1s, fault: metric, target: "agent:host-2", metric: redis_connected_slaves, value: 1 }
-  - { at: 1s, for: 2m, fault: metric, target: "agent:host-2", metric: pg_checkpointer_start_time_seconds, value: 0, to: 12 }
+  - {
+      at: 1s,
+      for: 2m,
+      fault: metric,
+      target: "agent:host-2",
+      metric: pg_checkpointer_start_time_seconds,
+      value: 0,
+      to: 12,
+    }
   - { at: 1s, for: 2m, fault: metric, target: "agent:host-2", metric: redis_restarts_total, value: 0, to: 12 }
   - { at: 1s, for: 2m, fault: metric, target: "agent:host-2", metric: redis_replica_resyncs_full, value: 0, to: 12 }
   - { at: 1s, for: 2m, fault: metric, target: "agent:host-2", metric: nginx_worker_crashes_total, value: 0, to: 12 }

@@ -181,6 +181,10 @@ export const splitSelectors = (text: string): string[] =>
     .map((selector) => selector.trim())
     .filter((selector) => selector !== '');
 
+/** The labels of all selectors in such a list. */
+export const labelsOfSelectors = (text: string): Selector['labels'] =>
+  splitSelectors(text).flatMap((selector) => parseSelector(selector).labels);
+
 /**
  * A value in quotes ends at the first quote before a comma, a closing brace or the end. It has no escapes, so `"C:\temp"` is that path. The
  * last alternative matches a quote that is never closed, so that the text is read only once.

@@ -73,6 +73,7 @@ const EXCEPTIONS: Record<string, string[]> = {
   ],
   [READERS]: [
     'POST /mcp',
+    'POST /api/v1/alerts/drill',
     'POST /api/v1/pull',
     'POST /api/v1/query/batch',
     ...'format_query labels query query_exemplars query_range series'

@@ -7,7 +7,7 @@
 import type { Change } from '../explain/change.ts';
 import { wordsOf } from '../explain/scale.ts';
 import { type Named, type Resource, resourceOf } from '../explain/topics.ts';
-import { labelOf, parseSelector } from '../names.ts';
+import { labelOf, parseSelector, splitSelectors } from '../names.ts';
 import { CONTAINER_NAME, PROGRAM_CPU, PROGRAM_MEMORY, PROGRAM_NAME, UNIT_NAME } from '../programs/program.ts';
 import type { Alert } from './alert-log.ts';
 import { watchesOffline } from './stand-ins.ts';
@@ -48,10 +48,11 @@ const LABEL_LISTS = /\{[^{}]*\}|\[[^[\]]*\]|\b(?:by|without|on|ignoring|group_le
 const KEYWORD = /^(?:and|or|unless|bool|offset|atan2|group_left|group_right|inf|nan)$/i;
 
 function watchedBy({ metric, promql }: Rule, labels: Alert['labels']): Named[] {
-  if (promql === '') {
-    const selector = parseSelector(metric);
-    return [{ metric: selector.name, labels: { ...labels, ...Object.fromEntries(selector.labels) } }];
-  }
+  if (promql === '')
+    return splitSelectors(metric).map((text) => {
+      const selector = parseSelector(text);
+      return { metric: selector.name, labels: { ...labels, ...Object.fromEntries(selector.labels) } };
+    });
   const bare = promql.replaceAll(NO_METRICS, ' ').replaceAll(LABEL_LISTS, ' ');
   const names = new Set(bare.match(/(?<![\w:.])[a-z_][\w:]*(?![\w:]|\s*\()/gi));
   // A recording rule is called level:metric:operations.

@@ -3,7 +3,7 @@
 //   { "metric": "system.cpu.utilization", "window": "1m", "threshold": 0.9 }  ─▶  avg_over_time(system_cpu_utilization_ratio[1m]) > 0.9
 import { parseFunction } from '../compute/functions.ts';
 import { hostMetrics } from '../host-metrics.ts';
-import { parseSelector } from '../names.ts';
+import { parseSelector, splitSelectors } from '../names.ts';
 import { promqlLabel, promqlName } from '../prometheus/names.ts';
 import { durationText } from '../units.ts';
 import { type Rule, THRESHOLD_NONE } from './rule.ts';
@@ -20,7 +20,11 @@ function valueOf({ metric, fn, windowMs, hosts, labels, together, aheadMs }: Rul
   const { kind, quantile } = functionOf(fn);
   const isRate = kind === 'rate' || kind === 'increase';
   function overWindow(matchers: readonly string[]): string {
-    const range = `${selectorOf(metric, hosts, matchers)}[${durationText(windowMs)}]`;
+    const each = splitSelectors(metric).map((selector) => ofSelector(selector, matchers));
+    return each.length > 1 ? `(${each.join(' or ')})` : each.join();
+  }
+  function ofSelector(selector: string, matchers: readonly string[]): string {
+    const range = `${selectorOf(selector, hosts, matchers)}[${durationText(windowMs)}]`;
     if (aheadMs > 0) return `predict_linear(${range}, ${aheadMs / 1000})`;
     if (isRate) return `${kind}(${range})`;
     return kind === 'quantile' ? `quantile_over_time(${quantile}, ${range})` : `${kind}_over_time(${range})`;

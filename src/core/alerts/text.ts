@@ -3,7 +3,7 @@
 import { nearest } from '../did-you-mean.ts';
 import { hostMetrics } from '../host-metrics.ts';
 import { invalidArgument } from '../errors.ts';
-import { labelOf, parseSelector, sortedLabels, VERBATIM } from '../names.ts';
+import { labelOf, parseSelector, sortedLabels, splitSelectors, VERBATIM } from '../names.ts';
 import { shownName } from '../own-hosts.ts';
 import { fromPromqlLabels } from '../prometheus/series.ts';
 import { apart, exact, finerSizeText, significant, WHOLES } from '../rounding.ts';
@@ -133,7 +133,7 @@ export const inParentheses = (text: string): string => (text === '' ? '' : ` (${
  * @param only if it is not empty, other labels are left out.
  */
 function seriesText(rule: Rule, host: string, labels: SeriesValue['labels'], only: readonly string[]): string {
-  const selected = parseSelector(rule.metric).labels;
+  const selected = splitSelectors(rule.metric).length > 1 ? [] : parseSelector(rule.metric).labels;
   const isImplied = (name: string, value: string) =>
     ['instance', VERBATIM].includes(name) ||
     host.includes(`${name}=${value}`) ||

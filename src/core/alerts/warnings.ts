@@ -5,7 +5,7 @@ import type { SeriesDefinition } from '../frame.ts';
 import { hostMetrics } from '../host-metrics.ts';
 import { findLabel, type Labels, matchValues } from '../labels.ts';
 import { misplacedLabels } from '../misplaced-labels.ts';
-import { isGlob, matchNames, parseSelector } from '../names.ts';
+import { isGlob, labelsOfSelectors, matchNames, parseSelector } from '../names.ts';
 import { nearestMetric } from '../nearest-metric.ts';
 import { matchHosts, namesOfHost } from '../own-hosts.ts';
 import { exact } from '../rounding.ts';
@@ -114,7 +114,7 @@ function foreignWarnings({ hosts, labels, metric }: Rule): string[] {
   return [
     ...foreignNameWarnings('hosts', hosts),
     ...foreignLabelWarnings('labels', Object.entries(labels)),
-    ...foreignLabelWarnings('metric', parseSelector(metric).labels),
+    ...foreignLabelWarnings('metric', labelsOfSelectors(metric)),
   ].slice(0, WARNINGS_MAX);
 }
 
@@ -128,7 +128,7 @@ export const foreignNameWarnings = (field: string, patterns: readonly string[], 
 function selectionWarnings(rule: Rule, { hosts, labels }: KnownNames): string[] {
   const warnings =
     hosts === undefined ? [] : unmatched('host', rule.hosts, hosts.flatMap(namesOfHost), { match: matchHosts });
-  const selected = [...Object.entries(rule.labels), ...parseSelector(rule.metric).labels];
+  const selected = [...Object.entries(rule.labels), ...labelsOfSelectors(rule.metric)];
   for (const [label, pattern] of labels === undefined ? [] : selected.slice(0, WARNINGS_MAX)) {
     const values = labels?.get(label);
     if (values === undefined)

@@ -12,7 +12,7 @@ export interface Measure {
 const AGENTS = [
   [/\.io$/, '_bytes_total'],
   [/[._]time$/, '_seconds_total'],
-  [/(?:oom_kills|operations|faults|packet\.\w+|errors|segments|retransmits|created)$/, '_total'],
+  [/(?:oom_kills|operations|faults|packet\.\w+|errors|segments|retransmits|created|unit\.restarts)$/, '_total'],
   [/(?:utilization|progress|load_average\.\w+)$/, '_ratio'],
   [/(?:memory|paging|filesystem)\.(?:usage|limit|linux\.available|zfs\.arc)$/, '_bytes'],
   [/(?:uptime|duration|remaining)$/, '_seconds'],
