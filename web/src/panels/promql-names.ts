@@ -15,14 +15,17 @@ const AGENTS = [
   [/(?:oom_kills|operations|faults|packet\.\w+|errors|segments|retransmits|created|unit\.restarts)$/, '_total'],
   [/(?:utilization|progress|load_average\.\w+)$/, '_ratio'],
   [/(?:memory|paging|filesystem)\.(?:usage|limit|linux\.available|zfs\.arc)$/, '_bytes'],
-  [/(?:uptime|duration|remaining)$/, '_seconds'],
+  [/(?:uptime|duration|remaining|listen\.wait)$/, '_seconds'],
   [/temperature$/, '_celsius'],
 ] as const;
 
+/** The Collector has other metrics of containers and processes. */
+const OF_CONTAINERS = /^container\.(?:(?:memory|pids)\.utilization|info|restarts|exit_code|problem|engine\.ok)$/;
+const OF_PROCESSES =
+  /^(?:(?:container|process)\.(?:cpu\.usage|memory\.usage|disk\.io)|process\.(?:limit\.utilization|stuck))$/;
+
 export const isAgents = (metric: string): boolean =>
-  /^(?:(?:systemd?|hw|check|vedette\.agent)\.|(?:container|process)\.(?:cpu\.usage|memory\.usage|disk\.io)$)/.test(
-    metric,
-  );
+  /^(?:systemd?|hw|check|vedette\.agent)\./.test(metric) || OF_CONTAINERS.test(metric) || OF_PROCESSES.test(metric);
 
 /** Null if the name depends on a unit that is not given. */
 export function promqlName(metric: string, measure?: Measure): string | null {
