@@ -3,6 +3,7 @@
 // Invariant: a selector also matches the series of release 0.1.0, and a message can be read without the labels that these lack.
 import { CONFIG_ERROR } from '../scrape-targets/config-series.ts';
 import type { RuleJson } from './rule.ts';
+import { IS_SET } from './things/entry.ts';
 
 const MOUNT = '{labels.system.filesystem.mountpoint}';
 const DEVICE = '{labels.system.device}';
@@ -21,8 +22,7 @@ const FULL = { fn: 'last', window: '2m', threshold: 0.95, recover: 0.93, for: '1
 const FULL_SOON = { fn: 'max', window: '1h', ahead: '1d', threshold: 1, recover: 0.95, for: '10m' };
 /** A rate needs two samples, also of a host that reports once a minute. */
 const RATE = { each: 'series', fn: 'rate', window: '3m' };
-/** For a series that is 0 while all is well. */
-const IS_SET = { each: 'series', fn: 'last', threshold: 0, recover: 0, for: '1m' };
+const STAYS_SET = { ...IS_SET, for: '1m' };
 
 export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
   'cpu-high': {
@@ -64,7 +64,7 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
     why: 'If files are added as in the last hour, programs will fail to create any before tomorrow.',
   },
   'disk-read-only': {
-    ...IS_SET,
+    ...STAYS_SET,
     metric: 'system.filesystem.forced_readonly',
     for: '10s',
     severity: 'critical',
@@ -72,7 +72,7 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
     why: 'The kernel does this after an error of the disk or the file system, and programs fail to write. `dmesg` shows the error.',
   },
   'disk-damaged': {
-    ...IS_SET,
+    ...STAYS_SET,
     metric: 'system.filesystem.damaged',
     for: '30s',
     severity: 'critical',
@@ -80,7 +80,7 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
     why: 'More writes may destroy data. `dmesg` shows the errors, and `e2fsck` repairs the file system while it is unmounted.',
   },
   'disk-unreadable': {
-    ...IS_SET,
+    ...STAYS_SET,
     metric: 'system.filesystem.unreadable',
     for: '30s',
     message: `Disk ${MOUNT} of {host} hangs or fails`,
@@ -96,7 +96,7 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
     why: 'The disk cannot keep up, so everything that reads or writes is slow.',
   },
   'raid-degraded': {
-    ...IS_SET,
+    ...STAYS_SET,
     // `degraded` or `failed`.
     metric: 'hw.status{hw.id=md*,hw.state=*ed}',
     severity: 'critical',
@@ -104,13 +104,13 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
     why: 'The array lacks a disk, so another failure may lose its data. /proc/mdstat shows which one.',
   },
   'raid-disk-failed': {
-    ...IS_SET,
+    ...STAYS_SET,
     metric: 'system.raid.disks{system.raid.disk.state=failed}',
     message: `Disks that have failed in RAID ${DEVICE} of {host}: {value}`,
     why: 'Replace the disk, even if a spare one has taken over. /proc/mdstat marks it with (F).',
   },
   'zfs-pool-degraded': {
-    ...IS_SET,
+    ...STAYS_SET,
     metric: 'hw.status{hw.id=zfs/*,hw.state=*ed}',
     severity: 'critical',
     message: 'Pool {labels.hw.id} of {host} is not healthy: {labels.hw.state}',
@@ -135,7 +135,7 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
     why: 'Packets are damaged or lost, which slows connections down. Check the cable, the port of the switch, and the MTU.',
   },
   'bond-degraded': {
-    ...IS_SET,
+    ...STAYS_SET,
     metric: 'system.network.bond.ports{system.network.bond.port.state=down}',
     message: `Ports of bond ${INTERFACE} on {host} that are down: {value}`,
     why: 'The bond has lost bandwidth, and may not survive another failure. /proc/net/bonding shows which port.',
@@ -157,7 +157,7 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
     why: 'Without handles no program can open a file or a connection. Find the one that leaks them, or raise fs.file-max.',
   },
   'unit-failed': {
-    ...IS_SET,
+    ...STAYS_SET,
     metric: 'systemd.unit.failed',
     related: { unless: 'systemd.unit.terminated' },
     for: '15s',
@@ -184,7 +184,7 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
     why: 'It will drift. Start chrony or systemd-timesyncd, and check that it reaches its servers.',
   },
   'textfile-failing': {
-    ...IS_SET,
+    ...STAYS_SET,
     metric: 'node_textfile_scrape_error',
     each: 'host',
     window: '2m',
@@ -192,14 +192,14 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
     why: 'Its metrics are missing, and so are their alerts. The log of the agent or of node_exporter names the file.',
   },
   'scrape-config-failing': {
-    ...IS_SET,
+    ...STAYS_SET,
     metric: CONFIG_ERROR,
     for: '30s',
     message: 'The --scrape-config of {host} has a problem: {labels.error}',
     why: 'Its changes do not take effect, or some targets or samples are missing. `vedette prometheus check` and the log of the agent have the details.',
   },
   'samples-dropped': {
-    ...IS_SET,
+    ...STAYS_SET,
     metric: 'vedette.agent.dropping',
     for: '30s',
     message: 'The agent of {host} drops samples: {labels.reason}',

@@ -1,20 +1,12 @@
 // The built-in rules about containers. The agent tells a crash from a deliberate stop, and gives a container one problem at a time
 // (core/containers/problem.ts).
-import type { Entry } from './entry.ts';
+import { type Entry, hasProblem } from './entry.ts';
 
 const CONTAINER = 'Container {labels.container.name} on {host}';
 
-const hasProblem = (problem: string) => ({
-  metric: `container.problem{container.problem=${problem}}`,
-  each: 'series',
-  fn: 'last',
-  threshold: 0,
-  recover: 0,
-});
-
 export const OF_CONTAINERS: Readonly<Record<string, Entry>> = {
   'container-failed': {
-    ...hasProblem('failed'),
+    ...hasProblem('container', 'failed'),
     for: '10s',
     severity: 'critical',
     words: 'A container has crashed or cannot start',
@@ -22,7 +14,7 @@ export const OF_CONTAINERS: Readonly<Record<string, Entry>> = {
     why: 'Nobody has stopped it, and it is not started again. `docker logs` shows its last output. The alert ends when it runs or is removed.',
   },
   'container-restarting': {
-    ...hasProblem('restarting'),
+    ...hasProblem('container', 'restarting'),
     for: '5s',
     severity: 'critical',
     words: 'A container ends and is restarted again and again',
@@ -30,7 +22,7 @@ export const OF_CONTAINERS: Readonly<Record<string, Entry>> = {
     why: 'It does no work between its runs, and drops what it has begun. `docker logs` shows why it ends.',
   },
   'container-unhealthy': {
-    ...hasProblem('unhealthy'),
+    ...hasProblem('container', 'unhealthy'),
     for: '15s',
     severity: 'critical',
     words: 'A container fails its health check',
@@ -38,7 +30,7 @@ export const OF_CONTAINERS: Readonly<Record<string, Entry>> = {
     why: 'By its own check, it does not do its work. `docker inspect` shows the output of the check.',
   },
   'container-paused': {
-    ...hasProblem('paused'),
+    ...hasProblem('container', 'paused'),
     for: '2m',
     words: 'A container is paused',
     message: `${CONTAINER} is paused, and answers nobody`,

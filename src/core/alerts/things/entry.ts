@@ -17,6 +17,13 @@ export type ServiceEntry = Entry & {
   readonly former?: { readonly promql: string; readonly message?: string };
 };
 
+/** For series that are 0 while all is well. */
+export const IS_SET = { each: 'series', fn: 'last', threshold: 0, recover: 0 };
+/** For the series in which the agent names the problem of a container or a unit. */
+export const hasProblem = (thing: 'container' | 'systemd.unit', problem: string) => ({
+  ...IS_SET,
+  metric: `${thing}.problem{${thing}.problem=${problem}}`,
+});
 /** For a series that is 1 while all is well. The window holds a sample even if an exporter is scraped once a minute. */
 export const IS_ZERO = { fn: 'last', window: '2m', when: 'below', threshold: 0.5, recover: 0.5 };
 /** A restart is no news. */

@@ -1,6 +1,6 @@
 // The built-in rules about programs, and about the limits of the kernel that stop them. Those about a share wait less once it is used up
 // (../used-up.ts).
-import type { Entry } from './entry.ts';
+import { type Entry, IS_SET } from './entry.ts';
 
 const LABELS = '{labels.process.executable.name}: {labels.systemd.unit.name}: {labels.container.name}';
 const PROGRAM = `Program ${LABELS} on {host}`;
@@ -15,7 +15,6 @@ const inState = (state: string) => oneOf('process.stuck', 'process.state', state
 
 const EACH = { each: 'series', fn: 'last' };
 const NEAR_LIMIT = { ...EACH, threshold: 0.9, recover: 0.8, for: '2m' };
-const IS_SET = { ...EACH, threshold: 0, recover: 0 };
 
 export const OF_PROGRAMS: Readonly<Record<string, Entry>> = {
   'program-files-full': {

@@ -1,32 +1,24 @@
 // The built-in rules about the units of systemd. The agent judges them (core/systemd). `unit-failed` is older, and is in ../host-rules.ts.
-import type { Entry } from './entry.ts';
+import { type Entry, hasProblem } from './entry.ts';
 
 const UNIT = 'Unit {labels.systemd.unit.name} on {host}';
 
-const hasProblem = (problem: string) => ({
-  metric: `systemd.unit.problem{systemd.unit.problem=${problem}}`,
-  each: 'series',
-  fn: 'last',
-  threshold: 0,
-  recover: 0,
-});
-
 export const OF_UNITS: Readonly<Record<string, Entry>> = {
   'unit-restarting': {
-    ...hasProblem('restarting'),
+    ...hasProblem('systemd.unit', 'restarting'),
     severity: 'critical',
     words: 'A systemd unit ends and is restarted again and again',
     message: `${UNIT} does not stay up: it ends again and again`,
     why: 'It does no work between its runs, and drops what it has begun. `journalctl -u` shows why it ends.',
   },
   'unit-stuck': {
-    ...hasProblem('stuck'),
+    ...hasProblem('systemd.unit', 'stuck'),
     words: 'A systemd unit has been starting or stopping for 2 min',
     message: `${UNIT} hangs while it starts or stops`,
     why: 'It does not do its work, and other units wait for it. `systemctl status` shows the process that it waits for.',
   },
   'unit-not-started': {
-    ...hasProblem('blocked'),
+    ...hasProblem('systemd.unit', 'blocked'),
     // Longer than `unit-failed`, which holds it while the dependency is broken.
     for: '30s',
     words: 'A systemd unit does not run, because one that it needs has failed',
@@ -34,7 +26,7 @@ export const OF_UNITS: Readonly<Record<string, Entry>> = {
     why: 'systemd does not start it again when the other unit is repaired. Run `systemctl start`.',
   },
   'unit-logs-errors': {
-    ...hasProblem('errors'),
+    ...hasProblem('systemd.unit', 'errors'),
     words: 'A systemd unit suddenly logs many errors',
     message: `${UNIT} suddenly logs many errors`,
     why: 'It runs, but much of its work probably fails. `journalctl -u` shows the errors.',
