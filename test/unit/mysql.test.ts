@@ -49,6 +49,7 @@ function follow(metric: string, changes: readonly Change[]): string[] {
       accounts: [],
       freeBytes: Number.NaN,
       isOutOfFiles: false,
+      worked: new Set(),
       at: 15_000 * index,
     });
     return new RegExp(`^${metric}(?:\\{cause="(.*)"\\})? (.*)`, 'm').exec(page.text)?.slice(1).join(' ').trim() ?? '';

@@ -6,6 +6,7 @@ import { setImmediate } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { KNOWN_SERVICES } from '../../src/actors/agent/services/known-services.ts';
+import type { PlannedService } from '../../src/actors/agent/services/plan.ts';
 import type { HttpAccess } from '../../src/actors/agent/services/reader.ts';
 import { rememberedIn } from '../../src/actors/agent/services/remembered.ts';
 import { RunningService } from '../../src/actors/agent/services/running-service.ts';
@@ -73,13 +74,16 @@ function makeHost({ reads = true, settings = '', root = tempDirectory('services'
   }
   const common = { clock, warn() {}, intervalMs: 15_000, hostId: 'db', user: 'me', directory, connect, fetchPage };
   const remembered = rememberedIn(directory);
+  const plans: PlannedService[] = [];
+  function start(plan: PlannedService, changed: () => void): RunningService {
+    plans.push(plan);
+    return new RunningService(plan, { ...common, remembered, changed });
+  }
   const services = watchServices({
     ...{ ...common, root, services: KNOWN_SERVICES, settings: settingsOf(settings), isOwnHost: isLoopbackHost },
     listContainers: async () => [{ id: CONTAINER_ID, name: 'shop-cache-1' }],
     consent: { remedy: 'allow it' },
-    reading: reads
-      ? { remembered, start: (plan, changed) => new RunningService(plan, { ...common, remembered, changed }) }
-      : null,
+    reading: reads ? { remembered, start } : null,
   });
   async function pass(seconds: number): Promise<void> {
     for (let step = 0; step <= seconds / 5; step++) {
@@ -100,7 +104,23 @@ function makeHost({ reads = true, settings = '', root = tempDirectory('services'
   }
   const list = () => services.list() ?? [];
   const states = () => list().map(({ name, port, state }) => `${name} ${port} ${state}`);
-  return { root, directory, services, servers, asked, sent, write, listen, run, redis, pass, scrape, list, states };
+  return {
+    root,
+    directory,
+    services,
+    servers,
+    plans,
+    asked,
+    sent,
+    write,
+    listen,
+    run,
+    redis,
+    pass,
+    scrape,
+    list,
+    states,
+  };
 }
 
 test('program and port must both fit, and without consent the agent connects to nothing', async () => {
@@ -716,6 +736,80 @@ test('MariaDB is found by its options, and an exporter that an earlier agent has
   assert.equal(host.states(), ['mysql 3310 read', 'mysqld_exporter 9104 read']);
   assert.is(await host.scrape(9104), 'mysql_up 1\n');
   assert.equal(host.asked, ['http://127.0.0.1:9104/metrics']);
+});
+
+const OTHER = ME + 1;
+const socketLines = (...paths: string[]) => paths.map((path) => `0: 2 0 00010000 0001 01 7 ${path}\n`).join('');
+
+for (const [name, port, real, title, socket] of [
+  ['mysql', 3306, 'mysqld', 'mysqld --skip-networking --socket=/home/a/m.sock', '/home/a/m.sock'],
+  ['postgresql', 5432, 'postgres', 'postgres -k /home/a', '/home/a/.s.PGSQL.5432'],
+] as const) {
+  function withSecondServer() {
+    const file = `${tempDirectory('password')}/secret`;
+    writeFileSync(file, 'hush\n');
+    const host = makeHost({ settings: `${name}.password-file=${file}` });
+    host.run(1, ME, real, title);
+    for (const path of [socket, `${socket}.lock`]) host.write(path, '');
+    host.write('/proc/net/unix', socketLines(socket));
+    return host;
+  }
+
+  test(`a second ${name} without a port does not take the place of the real one, even while that is down`, async () => {
+    const host = withSecondServer();
+    host.run(2, OTHER, real, real);
+    host.listen(port, OTHER);
+    await host.pass(0);
+    await until('a server is asked', () => host.asked.length > 0);
+    host.write(`/data/${name}-${port}`, `\n#${OTHER}\n`);
+    host.listen(port, null);
+    await host.pass(60);
+    assert.match(host.list()[0]?.reason ?? '', 'It has stopped');
+    assert.equal([...new Set(host.asked)], [`127.0.0.1:${port}`]);
+  });
+
+  test(`a ${name} with only a socket in a home directory gets no general password`, async () => {
+    const host = withSecondServer();
+    await host.pass(0);
+    assert.equal(host.plans[0]?.found?.address, socket);
+    assert.equal(host.plans[0]?.settings, {});
+  });
+}
+
+test('a Redis with only a socket keeps its place beside a second one, also while it is down', async () => {
+  const host = makeHost();
+  const start = (pid: number, socket: string) => {
+    host.run(pid, 104, 'redis-server', `redis-server unixsocket:${socket}`);
+    host.servers.set(socket, () => INFO);
+  };
+  start(2, '/srv/real.sock');
+  await host.pass(10);
+  start(1, '/tmp/test.sock');
+  await host.pass(310);
+  assert.match(await host.scrape(0), 'redis_up 1');
+  rmSync(`${host.root}/proc/2`, { recursive: true });
+  await host.pass(310);
+  assert.match(await host.scrape(0), 'redis_up 0');
+  assert.equal(host.asked, ['/srv/real.sock']);
+});
+
+test('an upstream that does not return after a reboot is down, until the file of its nginx is deleted', async () => {
+  const before = makeHost();
+  const locations = 'location / { proxy_pass http://127.0.0.1:3000; } location /s { stub_status; }';
+  before.write('/etc/nginx/nginx.conf', `http { server { ${locations} } }`);
+  before.run(77, 0, 'nginx', 'nginx: master process nginx');
+  for (const port of [80, 3000]) before.listen(port, 0);
+  before.servers.set('http://127.0.0.1:80/s', () => STATUS);
+  await before.pass(20);
+  before.services.stop();
+  const host = makeHost({ root: before.root });
+  host.listen(80, 0);
+  host.servers.set('http://127.0.0.1:80/s', () => STATUS);
+  await host.pass(10);
+  assert.match(await host.scrape(80), 'nginx_upstream_down{upstream="127.0.0.1:3000"} 1');
+  rmSync(`${host.directory}/nginx-80`);
+  await host.pass(20);
+  assert.not.match(await host.scrape(80), 'nginx_upstream_down');
 });
 
 test.run();

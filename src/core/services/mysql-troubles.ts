@@ -21,6 +21,8 @@ export interface Reading {
   readonly freeBytes: number;
   /** True if a query of the agent has failed for that reason. */
   readonly isOutOfFiles: boolean;
+  /** What has worked before. It outlasts the agent. */
+  readonly worked: Set<string>;
   /** Monotonic. */
   readonly at: Millis;
 }
@@ -29,6 +31,7 @@ export const REFUSING = 'mysql_refusing_connections';
 export const AT_MAX_CONNECTIONS = 'it has reached max_connections';
 export const NO_THREAD = 'it cannot start more threads';
 export const NO_FILE = 'it cannot open more files';
+const WRITES = 'writes';
 const AN_ACCOUNT = 'an account has reached its limit';
 const FOR_ROW = 'they wait for a locked row';
 
@@ -73,7 +76,6 @@ export class MysqlTroubles {
   #startedAt: Millis | undefined;
   #restarts = 0;
   #refusedUser: string | undefined;
-  #wasWritable = false;
   #wait: { readonly cause: string; readonly since: Millis; seenAt: Millis } | undefined;
 
   add(page: Page, reading: Reading): void {
@@ -123,13 +125,13 @@ export class MysqlTroubles {
   }
 
   /** `read_only` has a rule of its own, which also works with the exporter. */
-  #obstacleToWrites({ variables, freeBytes }: Reading): string | undefined {
+  #obstacleToWrites({ variables, freeBytes, worked }: Reading): string | undefined {
     const flag = ['innodb_read_only', 'transaction_read_only', 'tx_read_only'].find(
       (name) => variables.get(name) === 1,
     );
-    this.#wasWritable ||= flag === undefined && variables.get('read_only') === 0;
+    if (flag === undefined && variables.get('read_only') === 0) worked.add(WRITES);
     if (freeBytes < diskFullBytes) return 'its disk is full';
-    return flag !== undefined && this.#wasWritable ? `${flag} is on` : undefined;
+    return flag !== undefined && worked.has(WRITES) ? `${flag} is on` : undefined;
   }
 
   /** Clients give up and ask again, so this measures for how long some query has been waiting, and not one query. */

@@ -14,6 +14,8 @@ export interface PlannedService {
   readonly settings: Partial<ServiceSettings>;
   readonly runsIn: RunsIn;
   readonly wasRead: boolean;
+  /** Its file, if it was read. */
+  readonly remembered: RememberedService | undefined;
   /** The server that its password is meant for, as it was first read. */
   readonly trusted: RememberedService | undefined;
   readonly ownersAt: Facts['ownersAt'];
@@ -30,6 +32,8 @@ export interface RememberedService {
   /** '' if it is not known. */
   readonly owner: string;
   readonly runsIn?: RunsIn;
+  /** See `Access`. */
+  readonly worked?: readonly string[];
   /** True if the agent no longer reads it. Then only its owner counts. */
   readonly isFormer?: boolean;
 }
@@ -58,6 +62,27 @@ export interface Facts {
 
 export const SCRAPED = '--scrape';
 
+/** Ordinary users cannot write to these. */
+const SYSTEM_SOCKET = /^\/(?:(?:var\/)?run|var\/lib)\/(?:mysqld?|mariadb|postgresql|redis|valkey)[\w-]*\/[^/]+$/;
+
+/** Any user can start such a server, and it may claim any port. */
+const isStray = ({ lacksPort, address }: Found): boolean => lacksPort === true && !SYSTEM_SOCKET.test(address);
+
+/** Leaves one server for each port. A stray one never takes the place of another that was read. */
+function chosen(found: readonly FoundService[], remembered: readonly RememberedService[]): FoundService[] {
+  const best = new Map<number, { readonly one: FoundService; readonly rank: number }>();
+  for (const one of found) {
+    const before = remembered.find(({ port }) => port === one.port);
+    const isOwn = one.owner === before?.owner;
+    const isHome = isOwn && one.home !== undefined && one.home === before?.home;
+    if (isStray(one) && before !== undefined && !isHome && !(isOwn && before.home === '')) continue;
+    const signs = [isHome, one.lacksPort !== true, isOwn, SYSTEM_SOCKET.test(one.address)];
+    const rank = signs.reduce((sum, sign) => 2 * sum + Number(sign), 0);
+    if (rank > (best.get(one.port)?.rank ?? -1)) best.set(one.port, { one, rank });
+  }
+  return Array.from(best.values(), ({ one }) => one);
+}
+
 function ofKind(known: KnownService, facts: Facts): PlannedService[] {
   const { name, ports } = known;
   const given = facts.settings.filter((one) => one.name === name);
@@ -65,10 +90,18 @@ function ofKind(known: KnownService, facts: Facts): PlannedService[] {
   const owned = facts.remembered.filter((one) => one.name === name && one.owner !== '');
   const all = new Map<number, Pick<PlannedService, 'found' | 'settings'>>();
   const general = given.find(({ port }) => port === null);
-  // A password is meant for one server, and anybody can start another.
+  const found = chosen(
+    facts.found.filter((one) => one.known === known),
+    remembered,
+  );
+  // A password is meant for one server, and anybody can start another. One that is remembered without a home has had it already.
+  const isBarred = (one: Found) =>
+    general?.['password-file'] !== undefined &&
+    isStray(one) &&
+    remembered.find(({ port }) => port === one.port)?.home !== '';
+  const usual = ports.filter((port) => !found.some((one) => one.port === port && isBarred(one)));
   const settingsOf = (port: number): Partial<ServiceSettings> =>
-    given.find((one) => one.port === port) ?? (ports.includes(port) ? general : undefined) ?? {};
-  const found = facts.found.filter((one) => one.known === known);
+    given.find((one) => one.port === port) ?? (usual.includes(port) ? general : undefined) ?? {};
   for (const settings of given) {
     const { address } = settings;
     if (address === undefined) continue;
@@ -101,6 +134,7 @@ function ofKind(known: KnownService, facts: Facts): PlannedService[] {
         ...one,
         runsIn,
         wasRead: before !== undefined,
+        remembered: before,
         trusted,
         ownersAt,
         isLeaving: isOff || hasMoved,

@@ -32,8 +32,10 @@ export interface Found {
   readonly owner?: string;
   /** The places at which its page may be, if there are several. */
   readonly pages?: readonly PageAddress[];
-  /** Identifies it, if its port may change. */
+  /** Identifies it, if its port may change, or another server may claim the same one. */
   readonly home?: string;
+  /** True if it does not listen on its port. Then `address` is a socket. */
+  readonly lacksPort?: boolean;
   /** Set if it cannot be read, as a sentence. Then the agent does not connect. */
   readonly obstacle?: string;
   /** The step that makes it serve its page. */
@@ -79,6 +81,8 @@ export interface Access {
   readonly retryCommand: string;
   /** Aborted after any failure, and when the service is no longer read. That closes its connections. */
   readonly signal: AbortSignal;
+  /** The names of its parts that the agent has seen working, such as upstreams. The reader changes the set, and it outlasts the agent. */
+  readonly worked: Set<string>;
   /** Logs that a part of the page is missing. */
   warn(problem: string): void;
   /** Monotonic. */

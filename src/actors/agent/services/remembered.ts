@@ -1,7 +1,9 @@
 // Remembers the services that were read, so that one that stops is reported as down, also after a restart. Each is a file NAME-PORT, which
-// has its `home`, `owner` (reader.ts), unit and container, a line for each. The user deletes the file of a service that was removed on purpose.
+// has its `home`, `owner` (reader.ts), unit and container, a line for each, and then one for each name in `worked`.
+// The user deletes the file of a service that was removed on purpose.
 // When the agent itself stops reading one, the file becomes NAME-PORT.former. Any user can cause that with an exporter, so the owner must stay known.
 import { mkdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { escape, unescape } from 'node:querystring';
 import { namesIn, readText } from '../host/files.ts';
 import { idOf, type RememberedService } from './plan.ts';
 
@@ -32,8 +34,8 @@ export function rememberedIn(directory: string): Remembered {
   const unsaved = new Map<string, RememberedService>();
   function save(): void {
     succeeds(() => mkdirSync(directory, { recursive: true }));
-    for (const [id, { home, owner, runsIn }] of unsaved) {
-      const lines = [home, owner, runsIn?.unit ?? '', runsIn?.container ?? ''];
+    for (const [id, { home, owner, runsIn, worked = [] }] of unsaved) {
+      const lines = [home, owner, runsIn?.unit ?? '', runsIn?.container ?? '', ...worked.map(escape)];
       if (succeeds(() => writeFileSync(`${directory}/${id}`, `${lines.join('\n')}\n`))) unsaved.delete(id);
     }
   }
@@ -43,9 +45,10 @@ export function rememberedIn(directory: string): Remembered {
       const saved = namesIn(directory).flatMap((id) => {
         const [, name, port, former] = /^(.+)-(\d{1,5})(\.former)?$/.exec(id) ?? [];
         if (name === undefined) return [];
-        const [home = '', owner = '', unit, container] = readText(`${directory}/${id}`).split('\n');
+        const [home = '', owner = '', unit, container, ...rest] = readText(`${directory}/${id}`).split('\n');
         const runsIn = { ...(unit && { unit }), ...(container && { container }) };
-        return [{ name, port: Number(port), home, owner, runsIn, isFormer: former !== undefined }];
+        const worked = rest.filter((line) => line !== '').map((line) => unescape(line));
+        return [{ name, port: Number(port), home, owner, runsIn, worked, isFormer: former !== undefined }];
       });
       return [...saved, ...unsaved.values()];
     },

@@ -62,6 +62,7 @@ export class RunningService {
   readonly #report: (problem: string) => void;
   readonly #warnOfPart: (problem: string) => void;
   readonly #kept = new Map<() => unknown, unknown>();
+  readonly #worked: Set<string>;
   #plan: PlannedService;
   #session: (() => Promise<string>) | null = null;
   #closing = new AbortController();
@@ -74,6 +75,7 @@ export class RunningService {
 
   constructor(plan: PlannedService, ports: RunningServicePorts) {
     [this.#plan, this.#ports] = [plan, ports];
+    this.#worked = new Set(plan.remembered?.worked);
     this.#report = createProblemLog(`${plan.name} on port ${plan.port}`, ports);
     this.#warnOfPart = createProblemLog(`${plan.name} on port ${plan.port}`, ports);
   }
@@ -113,7 +115,11 @@ export class RunningService {
     const { found, wasRead } = plan;
     // A session has the password, and HTTP sends it with each request.
     if (placeOf(found) !== placeOf(this.#plan.found)) this.stop();
+    if (this.#plan.wasRead && !wasRead) this.#worked.clear();
     this.#plan = plan;
+    const worked = [...this.#worked].sort();
+    if (plan.remembered !== undefined && worked.join() !== (plan.remembered.worked ?? []).join())
+      this.#ports.remembered.add({ ...plan.remembered, runsIn: plan.runsIn, worked });
     // Its owner may have been unknown when it was first read.
     if (wasRead && plan.trusted === undefined && found !== null && ownerOf(plan) !== undefined) this.#remember(plan);
     if (this.hasTarget || found === null || this.#isTrying) return;
@@ -127,7 +133,8 @@ export class RunningService {
 
   #remember(plan: PlannedService): void {
     const { name, port, found } = plan;
-    this.#ports.remembered.add({ name, port, home: found?.home ?? '', owner: ownerOf(plan) ?? '' });
+    const worked = [...this.#worked].sort();
+    this.#ports.remembered.add({ name, port, home: found?.home ?? '', owner: ownerOf(plan) ?? '', worked });
   }
 
   /** Closes its connection. */
@@ -254,6 +261,7 @@ export class RunningService {
         return lastFound();
       },
       now: () => this.#ports.clock.monotonic(),
+      worked: this.#worked,
       kept: <T>(create: () => T) => cached(this.#kept, create, create) as T,
       retryCommand: `sudo touch -c ${shellWord(directory)}`,
       warn: (problem) => this.#warnOfPart(problem),

@@ -51,7 +51,9 @@ export async function withRunsIn<Server extends Found>(
       runsIn: await describe(text, listContainers),
     });
   return servers.map((server) => {
-    const possible = places.filter((one) => one.servers.some(({ port }) => port === server.port));
+    const possible = places.filter((one) =>
+      one.servers.some(({ port, home }) => port === server.port && home === server.home),
+    );
     const [place, other] = possible.length > 1 ? possible.filter(mayHave(root, server.port)) : possible;
     return { ...server, runsIn: other === undefined ? (place?.runsIn ?? {}) : {} };
   });

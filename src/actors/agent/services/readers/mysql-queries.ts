@@ -95,9 +95,17 @@ export async function beginReading(client: MysqlClient, access: Access): Promise
     const accounts = await rowsOf('the limits of accounts', ACCOUNTS);
     readings++;
     const freeBytes = await freeBytesOf(access, settings.find((row) => row['variable_name'] === 'datadir')?.['value']);
-    access
-      .kept(createTroubles)
-      .add(page, { status, variables, sessions, rowWaits, accounts, freeBytes, isOutOfFiles, at });
+    access.kept(createTroubles).add(page, {
+      status,
+      variables,
+      sessions,
+      rowWaits,
+      accounts,
+      freeBytes,
+      isOutOfFiles,
+      worked: access.worked,
+      at,
+    });
     return page.text;
   };
 }

@@ -107,10 +107,22 @@ export const mysql: Reader = {
       const socket = (options.socket === undefined ? USUAL_SOCKETS : [options.socket]).find(
         (path) => paths.includes(path) && uidOfFile(root + path) === process.uid,
       );
-      const listener = listenersOf(process, listeners).find((one) => one.port === port);
+      // The agent may see only the user of a listener, and that user may run a second server.
+      const own = / --skip[-_]networking(?:=(?:1|on|true))?(?: |$)/i.test(process.title)
+        ? []
+        : listenersOf(process, listeners);
+      const listener = own.find((one) => one.port === port);
       const address = socket ?? (listener && addressOf(listener));
       if (address === undefined || !Number.isInteger(port) || port < 1 || port > 65_535) return [];
-      return [{ port, address, owner: userName(process.uid), ...(socket && { home: socket }) }];
+      return [
+        {
+          port,
+          address,
+          owner: userName(process.uid),
+          lacksPort: listener === undefined,
+          ...(socket && { home: socket }),
+        },
+      ];
     });
   },
   open(access) {

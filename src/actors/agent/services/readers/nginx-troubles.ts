@@ -62,8 +62,6 @@ export function addWorkers(page: Page, status: Status, access: Access): void {
   page.add('nginx_worker_crashes_total', access.kept(countCrashes)(master, workers));
 }
 
-const createSeen = () => new Set<string>();
-
 /** Only one that the agent has seen listening counts. The others belong to unused sites, or a firewall forwards their ports. */
 export function addUpstreams(page: Page, access: Access): void {
   const { root = '', upstreams = [] } = access.found.master ?? {};
@@ -71,10 +69,11 @@ export function addUpstreams(page: Page, access: Access): void {
   const hasSockets = upstreams.some(({ places }) => places.some((place) => typeof place === 'string'));
   const sockets = hasSockets ? parseSocketPaths(readText(`${root}/proc/net/unix`)).map(withoutVar) : [];
   const open = new Set([...readListeners(root).map(({ port }) => port), ...sockets]);
-  const seen = access.kept(createSeen);
+  const { worked } = access;
+  for (const name of worked) if (!upstreams.some((upstream) => upstream.name === name)) worked.delete(name);
   for (const { name, places } of upstreams)
-    if (places.some((place) => open.has(place))) seen.add(name);
-    else if (seen.has(name)) page.add('nginx_upstream_down', 1, { upstream: name });
+    if (places.some((place) => open.has(place))) worked.add(name);
+    else if (worked.has(name)) page.add('nginx_upstream_down', 1, { upstream: name });
 }
 
 function full(access: Access, cause: string): Full {

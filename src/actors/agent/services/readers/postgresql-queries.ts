@@ -16,7 +16,7 @@ export interface Query {
   /** The first version that needs another query. */
   readonly before?: number;
   /** Creates a function that makes the rows of the page from those of this reading and of earlier ones. */
-  readonly follow?: () => (rows: readonly Row[], now: Millis) => readonly Row[];
+  readonly follow?: (worked: Set<string>) => (rows: readonly Row[], now: Millis) => readonly Row[];
   /** True if the query reads many files, so that its answer is used several times. */
   readonly isCostly?: boolean;
   /** A column of its only row that is NULL while the server cannot tell. It then keeps its last value. */

@@ -42,12 +42,12 @@ const READ_ONLY = `SELECT NULL AS datname, 'it has become a standby without a pr
       AND c ~* '^default_transaction_read_only=(on|t|y|1)')
     FROM pg_database d WHERE NOT datistemplate AND NOT pg_is_in_recovery()`;
 
-/** What has been read-only since the agent started is meant to be so. */
-function onlyOnceWritable(): (rows: readonly Row[]) => Row[] {
-  let writable = new Set<unknown>();
+/** What the agent has never seen writable is meant to be read-only. */
+function onlyOnceWritable(writable: Set<string>): (rows: readonly Row[]) => Row[] {
   return (rows) => {
-    const known = rows.filter((row) => row['is_read_only'] === false || writable.has(row['cause']));
-    writable = new Set(known.map((row) => row['cause']));
+    const known = rows.filter((row) => row['is_read_only'] === false || writable.has(String(row['cause'])));
+    writable.clear();
+    for (const row of known) writable.add(String(row['cause']));
     return known.flatMap(({ is_read_only: isReadOnly, ...row }) => (isReadOnly ? { ...row, writes: 1 } : []));
   };
 }

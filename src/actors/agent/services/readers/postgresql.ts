@@ -174,7 +174,9 @@ export const postgresql: Reader = {
     paths.sort((a, b) => Number(a.startsWith('/tmp/')) - Number(b.startsWith('/tmp/')));
     const bySocket = paths.flatMap((address): Located[] => {
       const uid = uidOfFile(`${root}${address}.lock`) ?? -1;
-      return users.has(uid) ? [{ port: Number(SOCKET.exec(address)?.[1]), address, owner: userName(uid) }] : [];
+      const port = Number(SOCKET.exec(address)?.[1]);
+      const lacksPort = !listeners.some((one) => one.port === port && one.uid === uid);
+      return users.has(uid) ? [{ port, address, owner: userName(uid), home: address, lacksPort }] : [];
     });
     const servers = processes.filter(({ title }) => !title.startsWith('postgres: '));
     // If all servers of a user have a socket, the usual port may be that of PgBouncer.
@@ -205,7 +207,8 @@ export const postgresql: Reader = {
         const rows = withEarlierValue(await client.unsafe(query.sql), known?.rows, query.holds);
         if (query.isCostly || query.holds)
           kept.set(query, { rows, until: readings + (query.isCostly ? costlyEveryReadings : 0) });
-        return query.follow === undefined ? rows : cached(followers, query, query.follow)(rows, access.now());
+        const { follow } = query;
+        return follow === undefined ? rows : cached(followers, query, () => follow(access.worked))(rows, access.now());
       } catch (error) {
         // A query that is too slow or forbidden costs only its own series. Each try is a line in the server's log.
         if (!(error instanceof Error && 'code' in error && /^(?:57014|42...|58P01)$/.test(String(error.code))))

@@ -78,7 +78,7 @@ export const redis: Reader = {
     processes.flatMap((process): Located[] => {
       const [title, owner] = [process.title, userName(process.uid)];
       const socket = /^\S+ unixsocket:(\/\S+)/.exec(title)?.[1];
-      if (socket !== undefined) return [{ port: 0, address: socket, owner }];
+      if (socket !== undefined) return [{ port: 0, address: socket, owner, home: socket, lacksPort: true }];
       const port = Number((/^\S+ \S*:(\d+)(?: |$)/.exec(title) ?? / --port (\d+)/.exec(title))?.[1] ?? ports[0]);
       const listener = listenersOf(process, listeners).find((one) => one.port === port);
       return listener === undefined ? [] : [{ port, address: addressOf(listener), owner }];
