@@ -32,6 +32,7 @@ function watch(runtime: Runtime, socket: string) {
     boot: '',
     warn: () => {},
     findEngine: async (one) => (one === runtime ? askEngine(socket, machine.directory) : null),
+    startOf: () => 'on demand',
     fileOf: () => ({ load: () => '', save: () => {} }),
   });
   test.after(watcher.stop);

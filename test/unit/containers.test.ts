@@ -2,6 +2,7 @@
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type ContainerWatcher, watchEngines } from '../../src/actors/agent/containers/containers.ts';
+import type { EngineStart } from '../../src/actors/agent/containers/engine.ts';
 import '../../src/actors/agent/containers/watch-engine.ts';
 import { parseContainer } from '../../src/core/containers/docker-api.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
@@ -14,7 +15,13 @@ const COMPOSE = { 'com.docker.compose.project': 'shop', 'com.docker.compose.serv
 function createHost() {
   const clock = createVirtualClock({ startMs: 1_700_000_000_000 });
   const docker = createMemoryEngine(clock);
-  const state = { saved: '', boot: 'first', hasEngine: true, warnings: [] as string[] };
+  const state = {
+    saved: '',
+    boot: 'first',
+    hasEngine: true,
+    start: 'at boot' as EngineStart,
+    warnings: [] as string[],
+  };
   /** Every problem and every name that any sample has had. */
   const told = new Set<string>();
   const named = new Set<string>();
@@ -50,7 +57,11 @@ function createHost() {
       boot: state.boot,
       warn: (message) => void state.warnings.push(message),
       findEngine: async (runtime) => (runtime === 'docker' && state.hasEngine ? docker.engine : null),
-      fileOf: () => ({ load: () => state.saved, save: (_, text) => void (state.saved = text) }),
+      startOf: () => state.start,
+      fileOf: (runtime) => ({
+        load: () => (runtime === 'docker' ? state.saved : ''),
+        save: (_, text) => void (state.saved = text),
+      }),
     });
     await watcher.listContainers();
   }
@@ -377,6 +388,51 @@ test('an engine that hangs is told, and the problems of its containers stay', as
     'watching the containers of docker: no answer within 4 s',
     'watching the containers of docker works again',
   ]);
+});
+
+for (const how of ['crashed', 'stopped', 'missing'] as const)
+  test(`an engine that is ${how} after a reboot is down`, async () => {
+    const { pass, world, series, state, stopAgent, startAgent } = await watchedHost();
+    stopAgent();
+    state.boot = 'second';
+    if (how === 'missing') state.hasEngine = false;
+    else world.status = how;
+    await startAgent();
+    await pass(60);
+    assert.equal(series('engine.ok'), how === 'crashed' ? ['docker 0'] : []);
+    await pass(70);
+    assert.equal(series('engine.ok'), ['docker 0']);
+    state.hasEngine = true;
+    world.status = 'running';
+    await pass(10);
+    assert.equal(series('engine.ok'), ['docker 1']);
+  });
+
+for (const start of ['on demand', 'never'] as const)
+  test(`an engine that starts ${start} may stay down after a reboot`, async () => {
+    const { pass, series, state, stopAgent, startAgent } = await watchedHost();
+    stopAgent();
+    Object.assign(state, { boot: 'second', hasEngine: false, start });
+    await startAgent();
+    await pass(600);
+    assert.equal(series('engine.ok', 0), []);
+  });
+
+test('a container stays failed while its engine is stopped, until that is disabled or removed', async () => {
+  const { run, pass, problems, world, series, state, stopAgent, startAgent } = await watchedHost();
+  run('web').exit(3);
+  await pass(2);
+  world.status = 'stopped';
+  await pass(600);
+  assert.equal(problems(), ['web failed exit code 3']);
+  stopAgent();
+  state.hasEngine = false;
+  await startAgent();
+  await pass(600);
+  assert.equal([problems(), series('engine.ok')], [['web failed exit code 3'], ['docker 1']]);
+  state.start = 'never';
+  await pass(310);
+  assert.equal(problems(), []);
 });
 
 test('thousands of short-lived containers get few series and take little room, and a crash among them is told', async () => {

@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { askEngine } from '../../src/actors/transports/containers/docker-engine.ts';
-import { findEngine } from '../../src/actors/transports/containers/find-engine.ts';
+import { findEngine, startOf } from '../../src/actors/transports/containers/find-engine.ts';
 import { askRelay, serveRelay } from '../../src/actors/transports/containers/relay.ts';
 import { socketHttp } from '../../src/actors/transports/containers/socket-http.ts';
 import { describeContainer, SECRET } from '../support/memory-engine.ts';
@@ -44,7 +44,7 @@ async function startEngine() {
 async function startRelay(hasLines: boolean) {
   const { root, socket, asked } = await startEngine();
   servers.push(await serveRelay(askEngine(socket, root), `${root}/relay.sock`, hasLines));
-  return { relay: askRelay(`${root}/relay.sock`), http: socketHttp(`${root}/relay.sock`), asked };
+  return { relay: askRelay(`${root}/relay.sock`, socket), http: socketHttp(`${root}/relay.sock`), asked };
 }
 
 test.after.each(() => {
@@ -111,6 +111,40 @@ test('an engine is found at its usual socket or that of its variable, and only o
   mkdirSync(`${other}/run/podman`, { recursive: true });
   for (const path of ['docker.sock', 'podman/podman.sock']) symlinkSync(socket, `${other}/run/${path}`);
   assert.equal(await found(other), [false, true]);
+});
+
+test('a missing relay is a failure while its engine has a socket', async () => {
+  const { root, socket } = await startEngine();
+  const relay = askRelay(`${root}/relay.sock`, socket);
+  assert.match(await relay.status(signal).catch(String), 'its relay does not run');
+  rmSync(socket);
+  assert.is(await relay.status(signal), 'stopped');
+});
+
+test('the relay outlives connections that it cannot accept', async () => {
+  await startRelay(false);
+  for (const _ of [1, 2]) assert.ok(servers.at(-1)?.emit('error', new Error('accept EMFILE')));
+});
+
+test('the files of systemd tell whether an engine is enabled, disabled, masked or removed', () => {
+  const root = tempDirectory('host');
+  const etc = `${root}/etc/systemd/system`;
+  const lib = `${root}/lib/systemd/system`;
+  const start = () => startOf('docker', root, {});
+  for (const path of [`${root}/run/systemd/system`, lib]) mkdirSync(path, { recursive: true });
+  for (const unit of ['docker.service', 'docker.socket']) writeFileSync(`${lib}/${unit}`, '[Unit]');
+  assert.is(start(), 'never');
+  for (const [target, unit, expected] of [
+    ['sockets', 'docker.socket', 'on demand'],
+    ['multi-user', 'docker.service', 'at boot'],
+  ]) {
+    mkdirSync(`${etc}/${target}.target.wants`, { recursive: true });
+    symlinkSync(`/lib/systemd/system/${unit}`, `${etc}/${target}.target.wants/${unit}`);
+    assert.is(start(), expected);
+  }
+  symlinkSync('/dev/null', `${etc}/docker.service`);
+  rmSync(`${lib}/docker.socket`);
+  assert.is(start(), 'never');
 });
 
 test.run();

@@ -2,7 +2,7 @@
 import { type ContainerPorts, type ContainerWatcher, watchEngines } from '../../actors/agent/containers/containers.ts';
 import { counterFileAt } from '../../actors/agent/host/counter-file.ts';
 import { readWord } from '../../actors/agent/host/files.ts';
-import { findEngine } from '../../actors/transports/containers/find-engine.ts';
+import { findEngine, startOf } from '../../actors/transports/containers/find-engine.ts';
 import type { Flag } from './flags.ts';
 
 export const containersFlag: Flag = {
@@ -25,5 +25,6 @@ export const startContainers = ({ clock, warn, root = '', directory, mayWrite }:
     warn,
     boot: readWord(`${root}/proc/sys/kernel/random/boot_id`),
     findEngine: (runtime) => findEngine(runtime, root, process.env),
+    startOf: (runtime) => startOf(runtime, root, process.env),
     fileOf: (runtime) => counterFileAt(`${directory}/containers-${runtime}`, { mayWrite }),
   });

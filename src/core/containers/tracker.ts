@@ -28,6 +28,8 @@ export interface Judged {
 export interface Tracker {
   /** Up to this time, all events were heard; 0 before the first list of this boot. */
   heardMs(): Millis;
+  /** True after the first list, also if that was before a reboot. */
+  hasAnswered(): boolean;
   hear(event: ContainerEvent): void;
   /** Marks the containers that run: `interrupted` when the engine has ended the events, and `lost` when it has crashed. */
   interrupt(how: 'interrupted' | 'lost'): void;
@@ -162,6 +164,7 @@ export function createTracker(text: string, boot: string): Tracker {
 
   return {
     heardMs: () => heardMs,
+    hasAnswered: () => firstMs > 0,
     hear(event) {
       const one = follow(event.id);
       if (one !== undefined) hear(one.history, event);

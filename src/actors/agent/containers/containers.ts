@@ -1,4 +1,4 @@
-// Watches the containers of Docker and Podman. Only this file is loaded until the host has an engine.
+// Watches the containers of Docker and Podman. Little else is loaded until the host has an engine.
 import { type Runtime, RUNTIMES } from '../../../core/containers/container.ts';
 import { describeError } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
@@ -8,12 +8,14 @@ import type { ListContainers } from '../host/container-names.ts';
 import type { CounterFile } from '../host/counter-file.ts';
 import { createProblemLog, LASTING_MS } from '../problem-log.ts';
 import type { Watcher } from '../watcher.ts';
-import type { Engine } from './engine.ts';
+import { type Engine, type EngineStart, FILE_FORMAT } from './engine.ts';
+import { lateEngine } from './late-engine.ts';
 import type { EngineWatcher } from './watch-engine.ts';
 
 export interface ContainerPorts {
   /** Resolves to null if the host has no such engine. Rejects if the agent may not ask it. */
   readonly findEngine: (runtime: Runtime) => Promise<Engine | null>;
+  readonly startOf: (runtime: Runtime) => EngineStart;
   readonly fileOf: (runtime: Runtime) => CounterFile;
   /** The id of this boot of the host. */
   readonly boot: string;
@@ -29,12 +31,14 @@ export function watchEngines(ports: ContainerPorts): ContainerWatcher {
   const watchers: EngineWatcher[] = [];
   // The relay of an installed agent starts a moment after its engine.
   const missing = new Map(RUNTIMES.map((one) => [one, createProblemLog(`looking for ${one}`, ports, LASTING_MS)]));
+  const known = RUNTIMES.filter((runtime) => ports.fileOf(runtime).load(FILE_FORMAT) !== '');
   let isStopped = false;
 
   async function lookForEngines(): Promise<void> {
     for (const [runtime, report] of missing) {
       try {
-        const engine = await ports.findEngine(runtime);
+        const find = () => ports.findEngine(runtime);
+        const engine = known.includes(runtime) ? lateEngine(find) : await find();
         report('');
         if (engine === null) continue;
         const { watchEngine } = await import('./watch-engine.ts');

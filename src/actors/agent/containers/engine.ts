@@ -3,6 +3,12 @@ import type { Container, ContainerEvent, Listed } from '../../../core/containers
 import type { Millis } from '../../../core/ids.ts';
 import type { Line } from '../../../core/log-lines/lines.ts';
 
+/** When the host starts an engine. `never` means that it is disabled or removed, and `on demand` also that this is not known. */
+export type EngineStart = 'at boot' | 'on demand' | 'never';
+
+/** It stands in the place of the boot's id, because the file of an engine outlives a reboot. */
+export const FILE_FORMAT = 'containers 1';
+
 /** Each question rejects if the engine does not answer it. */
 export interface Engine {
   /** `stopped` also stands for an engine on its way down or up. Ask nothing else unless it is `running`. */

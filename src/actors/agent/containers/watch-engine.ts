@@ -1,7 +1,7 @@
 // Reports the containers of one engine as series, and saves what it knows for the next run of the agent.
 //
 // Invariant: while the engine does not answer, the states of its containers are unknown and have no series. Their problems stay, so that no
-// alert ends for lack of news.
+// alert ends for lack of news. They end only with an engine that is stopped, and disabled or removed.
 import { type Container, lastingName, type Runtime } from '../../../core/containers/container.ts';
 import { createTracker, type Judged } from '../../../core/containers/tracker.ts';
 import type { Millis } from '../../../core/ids.ts';
@@ -13,12 +13,13 @@ import type { CounterFile } from '../host/counter-file.ts';
 import { createProblemLog } from '../problem-log.ts';
 import type { SampleBuilder } from '../sample-builder.ts';
 import type { FailingThing, Watcher } from '../watcher.ts';
-import type { Engine } from './engine.ts';
+import { type Engine, type EngineStart, FILE_FORMAT } from './engine.ts';
 import { type EngineStatus, followEngine } from './follow-engine.ts';
 
 export interface EnginePorts {
   readonly runtime: Runtime;
   readonly engine: Engine;
+  readonly startOf: (runtime: Runtime) => EngineStart;
   readonly file: CounterFile;
   /** The id of this boot of the host. */
   readonly boot: string;
@@ -33,9 +34,9 @@ export interface EngineWatcher extends Required<Watcher> {
 type Labels = Readonly<Record<string, string>>;
 type Series = Parameters<SampleBuilder['add']>;
 
-/** It stands in the place of the boot's id, because the file outlives a reboot. */
-const FILE_FORMAT = 'containers 1';
-/** A problem that is over is reported as 0 for this time, so that its alert ends with a value. So long, a stopped engine may return. */
+/** After a reboot, an engine may wait this long for the network and the disks. */
+const BOOT_MS: Millis = 2 * 60_000;
+/** A problem that is over is reported as 0 for this time, so that its alert ends with a value. So long, a disabled engine may return. */
 const OVER_MS: Millis = 5 * 60_000;
 const SAVE_EVERY_MS: Millis = 60_000;
 const { containersMax } = limits.agent;
@@ -77,7 +78,8 @@ export function watchEngine(ports: EnginePorts): EngineWatcher {
   /** By their labels. */
   const problems = new Map<string, { readonly labels: Labels; readonly at: Millis }>();
   let status: EngineStatus = 'unknown';
-  let activeAt = clock.monotonic();
+  const begunAt = clock.monotonic();
+  let activeAt = begunAt;
   let saved = { problems: '', at: Number.NEGATIVE_INFINITY };
   let series: Series[] = [];
   let things: FailingThing[] = [];
@@ -92,7 +94,8 @@ export function watchEngine(ports: EnginePorts): EngineWatcher {
 
   function update(problem: string): void {
     const now = clock.monotonic();
-    if (status !== 'stopped') activeAt = now;
+    const start = status === 'stopped' ? ports.startOf(runtime) : null;
+    if (start !== 'never') activeAt = now;
     const judged =
       now - activeAt > OVER_MS ? [] : tracker.judge(status === 'running' ? clock.now() : tracker.heardMs());
     const troubled = judged.filter((one) => one.problem !== null);
@@ -101,9 +104,11 @@ export function watchEngine(ports: EnginePorts): EngineWatcher {
     // The order stays, so that a change of one container moves few series.
     shown.sort((a, b) => a.createdMs - b.createdMs);
     series = [...problemSeries(troubled.slice(0, problemsMax), now), ...shown.flatMap((one) => made.get(one) ?? [])];
+    const isLate = start === 'at boot' && tracker.heardMs() === 0;
+    const isOk = status !== 'failing' && !isLate;
     // A socket that has never answered is a leftover.
-    if (status !== 'unknown' && tracker.heardMs() > 0)
-      series.push(['container.engine.ok', { 'container.runtime': runtime }, Number(status !== 'failing'), true]);
+    if (status !== 'unknown' && tracker.hasAnswered() && (!isLate || now - begunAt >= BOOT_MS))
+      series.push(['container.engine.ok', { 'container.runtime': runtime }, Number(isOk), true]);
     things = troubled.map(({ container: { id, name }, problem: own }) => ({
       name: OF_CONTAINER + lastingName(name),
       failure: JSON.stringify(own),
@@ -111,7 +116,8 @@ export function watchEngine(ports: EnginePorts): EngineWatcher {
       readLines: (signal) => engine.lastLines(id, signal),
     }));
     const surplus = `${troubled.length} have a problem, but only ${problemsMax} raise alerts`;
-    report(problem || (troubled.length > problemsMax ? surplus : ''));
+    const late = isLate && now - begunAt >= BOOT_MS ? 'it is enabled, but has not answered since the boot' : '';
+    report(problem || late || (troubled.length > problemsMax ? surplus : ''));
     const summary = JSON.stringify([shown.length, things]);
     if (status === 'running' && (summary !== saved.problems || now - saved.at >= SAVE_EVERY_MS)) {
       saved = { problems: summary, at: now };

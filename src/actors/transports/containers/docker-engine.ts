@@ -35,7 +35,7 @@ export function askEngine(socket: string, root: string): Engine {
   });
   /** The present run of the engine. */
   let run = runOf('', '', 0);
-  let isPodman = false;
+  let isPodman = socket.endsWith('/podman.sock');
   const { get, follow } = socketHttp(socket, () => {
     run.hungUpAt = performance.now();
   });

@@ -5,7 +5,7 @@
 // Invariants
 //   1. No text of a request reaches the engine, but a number, and the id of a container that the engine has named to the relay.
 //   2. An answer has only the fields of core/containers/container.ts. It has log lines only if they are allowed.
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, rmSync, statSync } from 'node:fs';
 import type { Server, ServerResponse } from 'node:http';
 import type { Container, ContainerEvent, Listed } from '../../../core/containers/container.ts';
 import { describeError, unavailable } from '../../../core/errors.ts';
@@ -62,11 +62,21 @@ export async function serveRelay(engine: Engine, socket: string, hasLines: boole
   });
   server.maxConnections = CONNECTIONS_MAX;
   rmSync(socket, { force: true });
-  await new Promise<void>((resolve, reject) => server.once('error', reject).listen(socket, resolve));
+  // The listener stays, because a connection that cannot be accepted is an error, too.
+  await new Promise<void>((resolve, reject) => server.on('error', reject).listen(socket, resolve));
   return server;
 }
 
-export function askRelay(socket: string): Engine {
+/** Only root may look into Podman's directory. A relay outlives its engine, so in doubt the engine is there. */
+function mayExist(path: string): boolean {
+  try {
+    return statSync(path, { throwIfNoEntry: false }) !== undefined;
+  } catch {
+    return true;
+  }
+}
+
+export function askRelay(socket: string, engineSocket: string): Engine {
   const { get, follow } = socketHttp(socket);
 
   async function ask<T>(path: string, signal: AbortSignal): Promise<T> {
@@ -76,8 +86,12 @@ export function askRelay(socket: string): Engine {
   }
 
   return {
-    // systemd removes the socket when somebody stops the relay.
-    status: async (signal) => (existsSync(socket) ? ask('/status', signal) : 'stopped'),
+    async status(signal) {
+      if (existsSync(socket)) return ask('/status', signal);
+      // systemd removes the socket when the relay ends.
+      if (mayExist(engineSocket)) throw unavailable(`its relay does not run: ${socket} is missing`);
+      return 'stopped';
+    },
     list: (signal) => ask<Listed[]>('/list', signal),
     inspect: (id, signal) => ask<Container | null>(`/inspect/${id}`, signal),
     lastLines: (id, signal) => ask<Line[]>(`/lines/${id}`, signal),
