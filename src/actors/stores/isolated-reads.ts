@@ -67,6 +67,8 @@ function startShell(ended: () => void): Run {
     waiting.clear();
   };
   shell.on('error', end).on('exit', end).unref();
+  // Without a free file, the child has no pipes.
+  if (shell.pid === undefined) return () => Promise.reject(new Error('the shell cannot start'));
   for (const pipe of [shell.stdin, shell.stdout]) (pipe as Socket).on('error', () => {}).unref();
   createInterface({ input: shell.stdout }).on('line', (line) => {
     const [number = '', ...words] = line.split(' ');

@@ -94,7 +94,7 @@ function packAgain(home: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const tar = spawn('tar', args, { stdio: ['ignore', 'ignore', 'pipe'] });
     let errorOutput = '';
-    tar.stderr.on('data', (chunk: Buffer) => {
+    tar.stderr?.on('data', (chunk: Buffer) => {
       errorOutput += chunk.toString('utf8');
     });
     tar.once('error', reject);

@@ -189,7 +189,7 @@ export async function startHttpServer({
   }
 
   await new Promise<void>((resolve, reject) => {
-    server.once('error', (error) => reject(cannotListen(address, 'http', error)));
+    server.on('error', (error) => reject(cannotListen(address, 'http', error)));
     server.listen(port, host, resolve);
   });
   return {

@@ -88,6 +88,11 @@ export function createJournalctl(): Journalctl {
   return async (args, signal) => run([...(await scope(signal)), ...args], signal);
 }
 
+export function createQuickJournalctl(): (args: readonly string[]) => Promise<string> {
+  const run = createJournalctl();
+  return (args) => run(args, AbortSignal.timeout(limits.systemd.quickLookMs));
+}
+
 /** Returns a function that passes on each new line until the signal is aborted. It rejects if `journalctl` ends by itself. */
 export function createJournalFollower() {
   const env = environment();
@@ -96,16 +101,19 @@ export function createJournalFollower() {
     const flags = [...(await scope(signal)), '--follow', '--lines=0', ...args];
     const child = spawn('journalctl', flags, { env, signal, killSignal: 'SIGKILL', stdio: ['ignore', 'pipe', 'pipe'] });
     let said = '';
-    child.stderr.on(
-      'data',
-      (piece: Buffer) => (said = (said + piece.toString()).slice(-limits.logLines.lineLengthMax)),
-    );
-    createInterface({ input: child.stdout, signal }).on('line', take);
+    // Without a free file, the child has no pipes.
+    if (child.pid !== undefined) {
+      child.stderr.on(
+        'data',
+        (piece: Buffer) => (said = (said + piece.toString()).slice(-limits.logLines.lineLengthMax)),
+      );
+      createInterface({ input: child.stdout, signal }).on('line', take);
+    }
     const code = await new Promise((resolve) => {
-      child.once('error', (error: NodeJS.ErrnoException) => resolve(error.code));
+      child.on('error', (error: NodeJS.ErrnoException) => resolve(error.code));
       child.once('close', (status, killedBy) => resolve(status ?? killedBy));
     });
-    child.stdout.destroy();
+    child.stdout?.destroy();
     if (!signal.aborted) throw unavailable(problemOf(code, said) ?? 'journalctl has ended');
   };
 }
