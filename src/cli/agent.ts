@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
-import { counterFileAt } from '../actors/agent/host/counter-file.ts';
+import { type CounterFile, counterFileAt } from '../actors/agent/host/counter-file.ts';
 import { checkHostRoot } from '../actors/agent/host/host-root.ts';
 import type { LastWordsPorts } from '../actors/agent/last-words.ts';
 import { createProcCollector } from '../actors/agent/proc-collector.ts';
@@ -134,6 +134,7 @@ async function runAgent(values: Values): Promise<number> {
     const queue = queueIn(`${directory}/queue`, warn, ownDisk);
     const mayWrite = () => !ownDisk.isWaiting();
     const containers = hasContainers ? startContainers({ clock, warn, root: host.root, directory, mayWrite }) : null;
+    const errorsFile = counterFileAt(`${directory}/unit-errors`, { mayWrite });
     const naming = containers && { listContainers: containers.listContainers };
     const found = services.start({ hostId, clock, warn, intervalMs: scrapeMs, ...naming });
     return createAgent({
@@ -150,7 +151,8 @@ async function runAgent(values: Values): Promise<number> {
         ...host,
         hostNames: [values.text('host-id'), hostname()],
         isClockSynchronized,
-        watchers: [containers, journal?.watchErrors(ports, host.root)].flatMap((one) => one ?? []),
+        watchers: [containers, journal?.watchErrors(ports, errorsFile, host.root)].flatMap((one) => one ?? []),
+        journalctl: journal?.journalctl,
         hasPrograms,
         counterFile: counterFileAt(`${directory}/counters`, { mayWrite, warn }),
       }),
@@ -241,11 +243,14 @@ async function loadChecks() {
 async function loadJournal() {
   const { startLastWords } = await import('../actors/agent/last-words.ts');
   const { watchErrors } = await import('../actors/agent/units/watch-errors.ts');
-  const { createJournalctl, createJournalFollower } = await import('../actors/transports/journalctl.ts');
+  const { createJournalctl, createJournalFollower, createQuickJournalctl } = await import(
+    '../actors/transports/journalctl.ts'
+  );
   return {
     start: (ports: Omit<LastWordsPorts, 'journalctl'>) => startLastWords({ ...ports, journalctl: createJournalctl() }),
-    watchErrors: (ports: Pick<LastWordsPorts, 'clock' | 'warn'>, root = '') =>
-      watchErrors({ ...ports, root, createFollower: createJournalFollower }),
+    journalctl: createQuickJournalctl(),
+    watchErrors: (ports: Pick<LastWordsPorts, 'clock' | 'warn'>, file: CounterFile, root = '') =>
+      watchErrors({ ...ports, root, file, createFollower: createJournalFollower }),
   };
 }
 

@@ -2,6 +2,7 @@
 import { mkdirSync, rmSync, symlinkSync, utimesSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { type CounterFile, counterFileAt } from '../../src/actors/agent/host/counter-file.ts';
 import { watchErrors } from '../../src/actors/agent/units/watch-errors.ts';
 import { watchUnits } from '../../src/actors/agent/units/watch-units.ts';
 import type { Watcher } from '../../src/actors/agent/watcher.ts';
@@ -40,8 +41,15 @@ const then =
   (second) =>
     second < at ? first(second) : next(second - at);
 
+interface More {
+  readonly errorsAt?: (second: number) => number;
+  readonly file?: CounterFile;
+  /** What the journal says about failures. */
+  readonly journal?: string;
+}
+
 /** Returns each change of a series as `SECOND NAME…=VALUE`, the last values, and the number of questions to systemd. */
-async function watch(lives: Record<string, Life>, seconds: number, errorsAt?: (second: number) => number) {
+async function watch(lives: Record<string, Life>, seconds: number, { errorsAt, file, journal }: More = {}) {
   const root = tempDirectory('units');
   const directory = `${root}/run/systemd/units`;
   let second = 0;
@@ -76,9 +84,10 @@ async function watch(lives: Record<string, Life>, seconds: number, errorsAt?: (s
   }
   const watcher: Watcher =
     errorsAt === undefined
-      ? watchUnits(root, systemctl)
+      ? watchUnits(root, systemctl, journal === undefined ? undefined : async () => journal)
       : watchErrors({
           root,
+          file: file ?? counterFileAt(`${root}/errors`),
           clock: { monotonic: () => second * 1000 },
           warn: assert.unreachable,
           createFollower: () => (_, take) => new Promise(() => takers.push(take)),
@@ -147,6 +156,30 @@ const HARMLESS: Record<string, Life> = {
 for (const [name, life] of Object.entries(HARMLESS))
   test(`quiet: ${name}`, async () => assert.equal((await ofApp(life)).changes, []));
 
+const ALWAYS = { Restart: 'always' };
+const GOOD = { ...ALWAYS, Result: 'success' };
+const FAILURE = '{"UNIT":"app.service"}';
+const ofWorker = async (life: Life, more: More = {}) => (await watch({ 'app.service': life }, 1_500, more)).changes;
+
+test('a worker that ends with 0 after a minute is quiet, and ends the loop of its broken release', async () => {
+  for (const life of [loop(60, 0, GOOD), loop(60, 3, GOOD), loop(90, 20, GOOD)]) {
+    assert.equal(await ofWorker(life), []);
+    assert.equal(await ofWorker(life, { journal: '{"UNIT":"other.service"}' }), []);
+  }
+  const repaired: Life = (second) => (second < 120 ? loop(0, 2, ALWAYS) : loop(60, 0, GOOD))(second);
+  assert.equal(await ofWorker(repaired), [`${RESTARTING}=1`, `${RESTARTING}=0`]);
+});
+
+test('a crash every three minutes is a loop, if the policy, the wait or the journal shows that it is one', async () => {
+  assert.equal(await ofWorker(loop(180, 0, { Restart: 'on-failure' })), [`${RESTARTING}=1`]);
+  assert.equal(await ofWorker(loop(180, 10, ALWAYS)), [`${RESTARTING}=1`]);
+  assert.equal(await ofWorker(loop(180, 0, ALWAYS), { journal: FAILURE }), [`${RESTARTING}=1`]);
+  assert.equal(await ofWorker(loop(180, 0, ALWAYS)), []);
+});
+
+test('two crashes after long runs are no loop', async () =>
+  assert.equal(await ofWorker((second) => loop(250, 10, ALWAYS)(Math.min(second, 600))), []));
+
 test('a login prompt may restart', async () =>
   assert.equal((await watch({ 'getty@tty1.service': loop(20, 0) }, 200)).changes, []));
 
@@ -204,13 +237,23 @@ test('systemd is asked twice a minute on a calm host, and seldom even if units c
 
 const ERRORS = 'problem app.service errors';
 const withErrors = (errorsAt: (second: number) => number, life: Life = () => RUNS) =>
-  watch({ 'app.service': life }, 900, errorsAt);
+  watch({ 'app.service': life }, 900, { errorsAt });
 
 test('a surge of errors is told soon, and lasts as long as they do', async () => {
   const { changes, times, values } = await withErrors((second) => (second > 100 && second <= 700 ? 2 : 0));
   assert.equal(changes, [`${ERRORS}=1`, `${ERRORS}=0`]);
   assert.equal(times, [130, 760]);
   assert.is(values.get('log.errors app.service'), 1200);
+});
+
+test('a surge outlasts a restart of the agent, and so does what is usual', async () => {
+  const file = counterFileAt(`${tempDirectory('agent')}/errors`);
+  const run = async (errorsAt: (second: number) => number) =>
+    (await watch({ 'app.service': () => RUNS }, 300, { errorsAt, file })).changes;
+  assert.equal(await run(() => 2), []);
+  assert.equal(await run(() => 20), [`${ERRORS}=1`]);
+  assert.equal(await run(() => 20), [`${ERRORS}=1`]);
+  assert.equal(await run(() => 2), [`${ERRORS}=1`, `${ERRORS}=0`]);
 });
 
 test('a unit that always logs errors is quiet until it logs far more', async () => {

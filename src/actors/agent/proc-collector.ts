@@ -32,7 +32,7 @@ import { watchTemperatures } from './host/temperatures.ts';
 import { createProblemLog } from './problem-log.ts';
 import { watchPrograms } from './programs/programs.ts';
 import { createSampleBuilder, NO_LABELS } from './sample-builder.ts';
-import { type Systemctl, watchUnits } from './units/watch-units.ts';
+import { type Journalctl, type Systemctl, watchUnits } from './units/watch-units.ts';
 import type { Watcher } from './watcher.ts';
 
 export interface ProcCollectorPorts extends HealthPorts {
@@ -51,6 +51,7 @@ export interface ProcCollectorPorts extends HealthPorts {
   /** Kubernetes adds one of them to the names of static pods. */
   readonly hostNames?: readonly string[];
   readonly systemctl?: Systemctl;
+  readonly journalctl?: Journalctl | undefined;
   /** The things that run on this host. */
   readonly watchers?: readonly Watcher[];
 }
@@ -91,7 +92,7 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
   const programs = ports.hasPrograms === false ? null : watchPrograms({ root, names, counters, warn });
   const addKernelActivity = watchKernelActivity(root, counters, builder);
   const addHealth = watchHealth(root, ports, builder);
-  const units = ports.systemctl && watchUnits(root, ports.systemctl);
+  const units = ports.systemctl && watchUnits(root, ports.systemctl, ports.journalctl);
   const all = [units, watchKernelLimits(root), programs?.limits, ...watchers];
   let cpuBefore: CpuReadings | null = null;
 

@@ -11,8 +11,10 @@ export const systemd = {
   unitsMax: 300,
   /** A unit restarts in a loop if so many runs have ended within `loopWithinMs`, and the first was at least `loopLastsMs` ago. */
   loopEnds: 3,
-  loopWithinMs: 5 * 60_000,
+  loopWithinMs: 10 * 60_000,
   loopLastsMs: 15_000,
+  /** An end that comes this long after the one before counts only if it is known to be a failure. */
+  plannedRunMs: 60_000,
   /** The loop is over when a run has lasted this long, and twice as long as the last ones. */
   calmMs: 60_000,
   /** A unit is stuck if it starts or stops for this long. By default, systemd gives up after 90 s. */

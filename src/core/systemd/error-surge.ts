@@ -5,6 +5,8 @@ import { limits } from '../limits.ts';
 
 const { errorsMin, errorsFactor, surgeSlots, learningSlots, usualSlots } = limits.systemd;
 
+export type SavedSurge = readonly [usual: number, isOn: boolean];
+
 export class ErrorSurge {
   /** The errors in a slot. */
   #usual = 0;
@@ -16,6 +18,19 @@ export class ErrorSurge {
   /** @param wasQuiet true if the unit was seen to run without errors. Otherwise its first errors show what is usual. */
   constructor(wasQuiet: boolean) {
     this.#slotsToLearn = wasQuiet ? 0 : learningSlots;
+  }
+
+  /** Continues where `saved` has left off. */
+  static restore([usual, isOn]: SavedSurge): ErrorSurge {
+    const surge = new ErrorSurge(true);
+    surge.#usual = Number(usual) || 0;
+    surge.isOn = isOn;
+    return surge;
+  }
+
+  /** Null while it learns. The figure is rounded, so that it seldom changes. */
+  get saved(): SavedSurge | null {
+    return this.#slotsToLearn > 0 ? null : [Math.round(this.#usual), this.isOn];
   }
 
   /** @param isStarting true if the unit has just been started. */

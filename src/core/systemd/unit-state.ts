@@ -18,7 +18,9 @@ export interface UnitState extends ListedUnit {
   readonly run: string;
   /** The automatic restarts since somebody last started it. */
   readonly restarts: number;
-  /** True if its last run has ended with an error, a signal or a timeout. */
+  /** True if systemd restarts it only after a failure. */
+  readonly restartsOnFailure: boolean;
+  /** True if its last run has ended with an error, a signal or a timeout. The next start resets it. */
   readonly hasFailed: boolean;
   /** True if its program has ended with the status that Java and shells use after SIGTERM. */
   readonly isTerminated: boolean;
@@ -39,6 +41,7 @@ export const PROPERTIES = [
   'Job',
   'InvocationID',
   'NRestarts',
+  'Restart',
   'Result',
   'ExecMainStatus',
   'RequiredBy',
@@ -70,6 +73,7 @@ export function parseUnitStates(output: string): UnitState[] {
       hasJob: /^[1-9]/.test(text('Job')),
       run: text('InvocationID'),
       restarts: Number(text('NRestarts')) || 0,
+      restartsOnFailure: /^on-(?!success)/.test(text('Restart')),
       hasFailed: text('Result') !== 'success',
       isTerminated: text('Result') === 'exit-code' && text('ExecMainStatus') === AFTER_SIGTERM,
       neededBy: names ?? [],

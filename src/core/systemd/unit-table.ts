@@ -41,8 +41,11 @@ export class UnitTable {
     return Array.from(this.#histories, ([name, { restarts }]) => [name, restarts]);
   }
 
-  /** @param listed all units that have failed, start or stop. @param units the states of some units, among them all that are followed. */
-  observe(listed: readonly ListedUnit[], units: readonly UnitState[], now: Millis): void {
+  /**
+   * @param listed all units that have failed, start or stop. @param units the states of some units, among them all that are followed.
+   * @param crashed the units of which the journal has a failure since the last look.
+   */
+  observe(listed: readonly ListedUnit[], units: readonly UnitState[], now: Millis, crashed: readonly string[]): void {
     const byName = new Map(units.map((unit) => [unit.name, unit]));
     const isTerminated = (name: string) => byName.get(name)?.isTerminated === true;
     const isRetried = (name: string) =>
@@ -52,7 +55,7 @@ export class UnitTable {
     this.terminated = this.failed.filter(isTerminated);
     for (const unit of units)
       if (unit.name.endsWith('.service'))
-        cached(this.#histories, unit.name, () => new UnitHistory()).observe(unit, now);
+        cached(this.#histories, unit.name, () => new UnitHistory()).observe(unit, now, crashed.includes(unit.name));
     for (const [name, { isOfInterest }] of this.#histories)
       if (!isOfInterest || !byName.has(name)) this.#histories.delete(name);
     this.#findBlocked(byName);

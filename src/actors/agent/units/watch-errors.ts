@@ -6,8 +6,9 @@ import { describeError } from '../../../core/errors.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { lastingUnit } from '../../../core/programs/units.ts';
-import { ErrorSurge } from '../../../core/systemd/error-surge.ts';
+import { ErrorSurge, type SavedSurge } from '../../../core/systemd/error-surge.ts';
 import type { Clock } from '../../../streams/clock.ts';
+import type { CounterFile } from '../host/counter-file.ts';
 import { notableSeries } from '../notable-series.ts';
 import { createProblemLog } from '../problem-log.ts';
 import { labelSets } from '../sample-builder.ts';
@@ -25,12 +26,16 @@ export interface ErrorPorts {
   readonly root: string;
   readonly clock: Pick<Clock, 'monotonic'>;
   readonly warn: (message: string) => void;
+  /** Keeps what is usual, so that the next agent does not learn it from a flood. */
+  readonly file: CounterFile;
   /** Called once for each search. */
   readonly createFollower: () => FollowJournal;
 }
 
 const { slotMs, slotErrorsMax, startMs, errorUnitsMax, errorsKeptMs } = limits.systemd;
 const RETRY_MS = 60_000;
+/** It stands in the place of the boot's id, because the file outlives a reboot. */
+const FILE_FORMAT = 'errors 1';
 
 /** In PCRE's syntax. A word in lower case counts only where loggers put the level, because requests and names have it, too. */
 const ERROR_WORDS = [
@@ -116,9 +121,23 @@ function readRunning(root: string, before: ReadonlyMap<string, Running>, now: Mi
   );
 }
 
+/** A damaged text counts as none. */
+function restore(text: string, now: Millis): Map<string, Counted> {
+  try {
+    const saved = Object.entries(JSON.parse(text) as Record<string, SavedSurge>).slice(0, errorUnitsMax);
+    return new Map(saved.map(([name, one]) => [name, { surge: ErrorSurge.restore(one), total: 0, lastErrorAt: now }]));
+  } catch {
+    return new Map();
+  }
+}
+
+const textOf = (units: ReadonlyMap<string, Counted>): string =>
+  JSON.stringify(Object.fromEntries(Array.from(units, ([name, { surge }]) => [name, surge.saved ?? undefined])));
+
 export function watchErrors(ports: ErrorPorts): Watcher {
-  const { root } = ports;
-  const units = new Map<string, Counted>();
+  const { root, file } = ports;
+  const units = restore(file.load(FILE_FORMAT), ports.clock.monotonic());
+  let saved = textOf(units);
   const surges = notableSeries('systemd.unit.problem', 1);
   let inSlot = new Map<string, number>();
   let slotAt = Number.NEGATIVE_INFINITY;
@@ -156,6 +175,9 @@ export function watchErrors(ports: ErrorPorts): Watcher {
       now,
       surging.map(([name]) => ({ labels: withProblem(name, 'errors'), value: 1 })),
     );
+    const text = textOf(units);
+    if (text !== saved) file.save(FILE_FORMAT, text);
+    saved = text;
     inSlot = new Map();
     slotAt = now;
   }

@@ -14,10 +14,14 @@ import { lastChangeOfRuns, runningServices, runOf } from './runs.ts';
 
 /** Resolves to the output; to null if the host has no systemd, or it does not answer. */
 export type Systemctl = (args: readonly string[]) => Promise<string | null>;
+/** Rejects if there is no answer within seconds. */
+export type Journalctl = (args: readonly string[]) => Promise<string>;
 
 const { lookMs, quickLookMs, quickLooks, busyLookMs, unitsMax } = limits.systemd;
 const LIST = ['list-units', '--state=failed,activating,deactivating', '--plain', '--full', '--no-legend', '--no-pager'];
 const SHOW = ['show', `--property=${PROPERTIES.join()}`, '--no-pager', '--'];
+/** The id of systemd's message "Failed with result". */
+const FAILURES = ['--output=json', '--output-fields=UNIT', '_PID=1', 'MESSAGE_ID=d9b373ed55a64feb8242e02dbe79a49c'];
 
 const named = labelSets('systemd.unit.name');
 const inState = labelSets('systemd.unit.active_state', 'systemd.unit.name');
@@ -63,7 +67,15 @@ function followRuns(root: string): () => string[] {
   };
 }
 
-export function watchUnits(root: string, systemctl: Systemctl): Watcher {
+/** Returns the units that have failed within this time. systemd forgets the result of a run when it starts the next one. */
+async function failuresIn(journalctl: Journalctl, withinMs: Millis): Promise<string[]> {
+  const since = `--since=-${Math.ceil(withinMs / 1000)}s`;
+  const output = await journalctl([since, ...FAILURES]).catch(() => '');
+  return Array.from(output.matchAll(/"UNIT" *: *"([^"]+)"/g), ([, name = '']) => name.replaceAll('\\\\', '\\'));
+}
+
+/** @param journalctl is there with --journal. */
+export function watchUnits(root: string, systemctl: Systemctl, journalctl?: Journalctl): Watcher {
   const table = new UnitTable();
   const isDue = paceLooks(root);
   const newRuns = followRuns(root);
@@ -79,10 +91,10 @@ export function watchUnits(root: string, systemctl: Systemctl): Watcher {
     return output === null ? null : parseUnitStates(output);
   }
 
-  async function readDetails(listed: readonly ListedUnit[]) {
+  async function readDetails(listed: readonly ListedUnit[], begun: readonly string[]) {
     // A device that is mounted but unknown to udev is `activating` for ever.
     const unsettled = listed.filter(({ name, state }) => state === 'failed' || name.endsWith('.service'));
-    const units = await show([...table.followed, ...newRuns(), ...unsettled.map(({ name }) => name)]);
+    const units = await show([...table.followed, ...begun, ...unsettled.map(({ name }) => name)]);
     if (units === null) return null;
     const needing = units.flatMap(({ state, neededBy }) => (state === 'failed' ? neededBy : []));
     const more = await show(
@@ -95,9 +107,12 @@ export function watchUnits(root: string, systemctl: Systemctl): Watcher {
     const output = await systemctl(LIST);
     if (output === null) return;
     const listed = parseUnitList(output);
-    const units = await readDetails(listed);
+    const begun = newRuns();
+    const units = await readDetails(listed, begun);
     if (units === null) return;
-    table.observe(listed, units, now);
+    const isUnclear = units.some((unit) => begun.includes(unit.name) && unit.restarts > 0 && !unit.restartsOnFailure);
+    const sinceMs = Math.min(KEPT_MS, now - answeredAt + quickLookMs);
+    table.observe(listed, units, now, journalctl && isUnclear ? await failuresIn(journalctl, sinceMs) : []);
     failed.update(
       now,
       table.failed.map((name) => ({ labels: inState('failed', name), value: 1 })),
