@@ -88,6 +88,19 @@ test('an alert that loses its metric does not end as if all were well', async ()
   assert.match(ends.join(), /The queue is long.* \(no data: queue is no longer reported\)/);
 });
 
+test('a metric is not taken for a sign of trouble because the first scrapes of its source have failed', async () => {
+  const { add, load, blind } = await watching();
+  const api = add('api', 'shop', {}, { everyMs: 15_000 });
+  api.state = 'fails';
+  await load('Queue', { expr: 'queue > 100' });
+  await blind(2 * MINUTE);
+  api.state = 'works';
+  api.page['queue'] = 500;
+  await blind(2 * MINUTE);
+  delete api.page['queue'];
+  assert.equal(await blind(2 * MINUTE), ['rule-blind Queue firing']);
+});
+
 test('metrics that exist only while something is wrong come and go quietly', async () => {
   const { add, load, put, blind } = await watching();
   const api = add('api', 'shop', { version: 1, failed_backups: 2 }, { everyMs: 5_000 });

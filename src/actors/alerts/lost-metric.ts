@@ -1,7 +1,7 @@
 // Follows one metric that users' rules need, and finds out whether it is gone while its sources report.
 //
 // Invariant: the answers follow from the samples of the last hour, so a new leader gives the same ones within that time.
-import { type Origin, originOf, type Past } from '../../core/alerts/blindness/by-design.ts';
+import { type Origin, originBy, type Past } from '../../core/alerts/blindness/by-design.ts';
 import type { Need } from '../../core/alerts/blindness/needs.ts';
 import { GAP_INTERVALS, rhythmOf, type Track, witnessOf } from '../../core/alerts/coverage.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
@@ -41,6 +41,21 @@ const NEVER = Number.POSITIVE_INFINITY;
 const instancesOf = (sources: readonly Source[]): string[] => sources.map(({ labels }) => labels['instance'] ?? '');
 const lastOf = (tracks: readonly Track[]): Millis => Math.max(...tracks.map(({ times }) => times.at(-1) ?? 0));
 
+async function originOf(ports: LostMetricPorts, { labels, times }: Track, scope: Scope): Promise<Origin> {
+  // A step has its newest sample, so the first one may be up to a step earlier.
+  const endMs = (times[0] ?? 0) - pastStepMs;
+  if (endMs <= scope.endMs - scope.spanMs) return 'unknown';
+  const source = { labels, intervalMaxMs: NEVER };
+  const states = createSourceStates(ports, [source], (instances) => ({
+    ...scope,
+    instances,
+    endMs,
+    spanMs: pastStepMs,
+  }));
+  const witnesses = await states.witnessesOf(labels);
+  return originBy(witnesses === 'gone' ? [] : witnesses);
+}
+
 /** Null if the sources have had no sample of it. */
 async function absenceOf(ports: LostMetricPorts, series: Grouped, sources: readonly Source[]): Promise<Absence | null> {
   const endMs = Math.floor(ports.clock.now());
@@ -56,12 +71,8 @@ async function absenceOf(ports: LostMetricPorts, series: Grouped, sources: reado
   });
   const rhythms = (some: readonly Track[]) => some.flatMap((track) => rhythmOf(track) ?? []);
   const [rhythmMs = NEVER] = [...rhythms(closeUp), ...rhythms(tracks)];
-  const states = createSourceStates(ports, sources, () => scope);
   const origins = new Set<Origin>();
-  for (const track of tracks) {
-    const witnesses = await states.witnessesOf(track.labels);
-    origins.add(originOf(track, witnesses === 'gone' ? [] : witnesses, endMs - pastMs));
-  }
+  for (const track of tracks) origins.add(await originOf(ports, track, scope));
   const origin = (['with its source', 'unknown'] as const).find((one) => origins.has(one)) ?? 'later';
   const graceMs = tracks.every(({ isEnded }) => isEnded) ? 0 : GAP_INTERVALS * rhythmMs;
   return { sources, lastMs, graceMs, past: { origin, ...(await valueRangeOf(ports, series, scope)) } };

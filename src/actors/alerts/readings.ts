@@ -19,7 +19,7 @@ import { createPrometheusReading } from './prometheus-reading.ts';
 import { promqlValues, type RuleQueries } from './promql-values.ts';
 import { createDetailLog, isReadBySeries, screenedSamples, seriesSamples, subjectSeries } from './rule-samples.ts';
 import { lastPoint, type SeriesByHost, seriesByHost, withoutExempt, withRelated } from './series-values.ts';
-import { createServicePresence } from './service-presence.ts';
+import { createMetricPresence } from './metric-presence.ts';
 
 export interface Reading {
   /** The value of each subject. A subject is what an alert is about: a host, a broker, a receiver, a set of labels, or `cluster`. */
@@ -61,11 +61,16 @@ export interface ReadingsPorts extends BuiltInPorts {
 
 const { rowsLateMs } = limits.alerts;
 
+const isDeletedFrom = (list: HostList, { brokers }: ReadingsPorts['state'], subject: string): boolean =>
+  isOwnHost(subject)
+    ? ![...brokers.keys()].some((id) => id === shownName(subject))
+    : list.isComplete() && !list.hosts().has(subject);
+
 export function createReadings(ports: ReadingsPorts): Readings {
   const { pool, clock, state } = ports;
   const list = createHostList(ports);
   const report = createDetailLog(ports);
-  const lacksService = createServicePresence(pool, clock);
+  const presence = createMetricPresence(pool, clock);
   const prometheusReading = createPrometheusReading(ports.promql, clock, ports.externalLabels);
 
   /** @param hasValue false if the rows have no value for the subject. */
@@ -100,11 +105,7 @@ export function createReadings(ports: ReadingsPorts): Readings {
     return until;
   }
 
-  const isDeleted = (subject: string): boolean =>
-    isOwnHost(subject)
-      ? ![...state.brokers.keys()].some((id) => id === shownName(subject))
-      : list.isComplete() && !list.hosts().has(subject);
-
+  const isDeleted = (subject: string): boolean => isDeletedFrom(list, state, subject);
   const builtInReading = createBuiltInReading(ports, list, isDeleted);
 
   async function queryReading(rule: Rule): Promise<Reading> {
@@ -177,11 +178,14 @@ export function createReadings(ports: ReadingsPorts): Readings {
   return {
     list,
     hosts: list.hosts,
-    refresh: list.refresh,
+    refresh() {
+      presence.refresh();
+      return list.refresh();
+    },
     async read(rule, alerted = new Set()) {
       if (isBuiltInMetric(rule.metric)) return builtInReading(rule.metric, rule, alerted);
       if (rule.prometheus !== null) return prometheusReading(rule, rule.prometheus);
-      if (alerted.size === 0 && (await lacksService(rule))) return { values: new Map(), isGone: () => false };
+      if (alerted.size === 0 && (await presence.lacks(rule))) return { values: new Map(), isGone: () => false };
       return rule.promql === '' ? sampleReading(rule, alerted) : queryReading(rule);
     },
   };

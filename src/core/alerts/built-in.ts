@@ -364,6 +364,7 @@ export const withFormerMetric = (rule: Rule): Rule =>
 export const restOf = ({ name, forMs }: Rule): Millis =>
   SERVICE_RULES.has(name) ||
   THING_RULES.has(name) ||
+  name === 'remote-write-failing' ||
   (Object.hasOwn(HOST_RULES, name) && !/^(?:cpu|memory)-high$/.test(name))
     ? Math.min(USED_UP_FROM.has(name) ? USED_UP_MS / 2 : MINUTE / 2, forMs / 4)
     : 0;

@@ -13,6 +13,8 @@ import { isBuiltInMetric } from './built-in.ts';
 import { concernOf } from './concern.ts';
 import { watchesOffline } from './stand-ins.ts';
 import type { Rule } from './rule.ts';
+import { SERVICE_RULES } from './service-rules.ts';
+import { THING_RULES } from './things/all.ts';
 
 /** The times of a host, by the brokers' clock. */
 export interface HostTimes {
@@ -23,9 +25,13 @@ export interface HostTimes {
 
 const { searchMinMs, searchMaxMs, k, changesMax, lengthMax } = limits.alerts.explanations;
 
+/** Other changes of the host would only distract from a cause that the agent has found. */
+const knowsCause = ({ name, message }: Rule): boolean =>
+  THING_RULES.has(name) || (SERVICE_RULES.has(name) && message.includes('{labels.cause}'));
+
 /** The samples of a host say nothing about its clock, or about the agents that use its name. */
 export const isExplainable = ({ host }: Alert, rule: Rule): boolean =>
-  host !== '' && !isOwnHost(host) && (watchesOffline(rule) || !isBuiltInMetric(rule.metric));
+  host !== '' && !isOwnHost(host) && !knowsCause(rule) && (watchesOffline(rule) || !isBuiltInMetric(rule.metric));
 
 /** The range does not depend on the time of the call, so a new leader asks the same. */
 export function questionAbout(alert: Alert, rule: Rule, times: HostTimes | undefined): ExplainRequest {

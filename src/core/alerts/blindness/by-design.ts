@@ -1,5 +1,4 @@
 // Guesses from the last hour of a metric whether it is meant to come and go. No protocol says so.
-import type { Millis } from '../../ids.ts';
 import type { Track } from '../coverage.ts';
 import type { Need } from './needs.ts';
 
@@ -15,14 +14,9 @@ export interface Past {
 const COUNTER = /_(?:total|count|sum|bucket)$/;
 const TROUBLE = /err|fail|exception|panic|timeout|drop|reject|refus|retr/i;
 
-/** @param witnesses show when the source of the track has reported. @param fromMs the start of the time that the tracks cover. */
-export function originOf({ times, stepMs }: Track, witnesses: readonly Track[], fromMs: Millis): Origin {
-  const firstMs = times[0] ?? fromMs;
-  // The first step has the newest sample before it. One earlier report may be a scrape that has failed.
-  const earlier = (witness: Track) => witness.times.filter((time) => time >= fromMs && time < firstMs).length;
-  if (witnesses.some((witness) => earlier(witness) > Number(witness.failedMs > fromMs))) return 'later';
-  return firstMs > fromMs + stepMs ? 'with its source' : 'unknown';
-}
+/** @param witnesses show when the source had reported before the metric's first sample. */
+export const originBy = (witnesses: readonly Track[]): Origin =>
+  witnesses.some(({ times, failedMs }) => failedMs < Math.max(...times)) ? 'later' : 'with its source';
 
 export function isAbsentByDesign({ metric, breaches }: Need, { origin, lowest, highest }: Past): boolean {
   // It has a way to say that all is well, and need not vanish for that.

@@ -88,8 +88,13 @@ export function prospectsOf(outlook: Outlook): Prospect[] {
   }
   const fired = [...active.values()].filter(({ firedMs }) => firedMs > 0);
   const identityOf = ({ rule, host, ties }: Timed): string => `${rule} ${host} ${ties?.things.join()}`;
-  const real = new Set(fired.map(identityOf));
-  return prospects.filter((prospect) => !real.has(identityOf(prospect)));
+  const real = new Map(fired.map((alert) => [identityOf(alert), alert]));
+  return prospects.flatMap((prospect) => {
+    const alert = real.get(identityOf(prospect));
+    if (alert === undefined) return prospect;
+    // An alert that waits for its parent is in no tree yet. A message must still name it, but nobody waits for it.
+    return alert.ties?.awaits ? { ...prospect, workedMs: Number.POSITIVE_INFINITY } : [];
+  });
 }
 
 export interface Prospects {
