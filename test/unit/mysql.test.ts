@@ -34,22 +34,24 @@ test('a replica of MySQL 8.4 has the older names', () => {
   assert.match(page.text, /^#.*\nmysql_slave_status_slave_io_running\{master_host="a",.*channel_name="c".*\} 0\n$/);
 });
 
-type Change = Partial<Pick<Reading, 'sessions' | 'rowWaits'>> & { readonly status?: Record<string, number> };
+type Change = Partial<Pick<Reading, 'sessions' | 'rowWaits' | 'variables' | 'worked'>> & {
+  readonly status?: Record<string, number>;
+};
 
 /** Returns the line of a metric after each reading. They are 15 seconds apart. */
 function follow(metric: string, changes: readonly Change[]): string[] {
   const troubles = new MysqlTroubles();
-  return changes.map(({ status, sessions = [], rowWaits = [] }, index) => {
+  return changes.map(({ status, sessions = [], rowWaits = [], variables = new Map(), worked = new Set() }, index) => {
     const page = new Page();
     troubles.add(page, {
       status: new Map(Object.entries({ uptime: 100 + 15 * index, ...status })),
-      variables: new Map(),
+      variables,
       sessions,
       rowWaits,
       accounts: [],
       freeBytes: Number.NaN,
       isOutOfFiles: false,
-      worked: new Set(),
+      worked,
       at: 15_000 * index,
     });
     return new RegExp(`^${metric}(?:\\{cause="(.*)"\\})? (.*)`, 'm').exec(page.text)?.slice(1).join(' ').trim() ?? '';
@@ -88,6 +90,15 @@ test('MariaDB refuses logins at a limit, and not for a wrong password or a check
 test('a restart counts even if the server has run for longer than at the last reading', () => {
   const changes = [500, 3, 8, 23].map((uptime) => ({ status: { uptime } }));
   assert.equal(follow('mysql_restarts_total', changes), ['0', '1', '2', '2']);
+});
+
+test('a server that an earlier agent has seen writable refuses writes, and one that never was does not', () => {
+  const worked = new Set<string>();
+  const newAgentSees = (flag: number) =>
+    follow('mysql_refusing_writes', [
+      { worked, variables: new Map(Object.entries({ read_only: 0, tx_read_only: flag })) },
+    ]);
+  assert.equal([1, 0, 1].flatMap(newAgentSees), ['', '', 'tx_read_only is on 1']);
 });
 
 const SALT = 'abcdefghijklmnopqrst';

@@ -8,6 +8,7 @@ import * as assert from 'uvu/assert';
 import { KNOWN_SERVICES } from '../../src/actors/agent/services/known-services.ts';
 import type { PlannedService } from '../../src/actors/agent/services/plan.ts';
 import type { HttpAccess } from '../../src/actors/agent/services/reader.ts';
+import { TROUBLE_QUERIES } from '../../src/actors/agent/services/readers/postgresql-troubles.ts';
 import { rememberedIn } from '../../src/actors/agent/services/remembered.ts';
 import { RunningService } from '../../src/actors/agent/services/running-service.ts';
 import { readerOf } from '../../src/actors/agent/services/scan-host.ts';
@@ -810,6 +811,18 @@ test('an upstream that does not return after a reboot is down, until the file of
   rmSync(`${host.directory}/nginx-80`);
   await host.pass(20);
   assert.not.match(await host.scrape(80), 'nginx_upstream_down');
+});
+
+test('a database that an earlier agent has seen writable refuses writes, whatever its name', () => {
+  const directory = tempDirectory('remembered');
+  const query = TROUBLE_QUERIES.find(({ sql }) => sql.includes('is_read_only'));
+  function newAgentSees(isReadOnly: boolean): number | undefined {
+    const worked = new Set(rememberedIn(directory).list()[0]?.worked);
+    const rows = query?.follow?.(worked)([{ cause: 'the database größe\n100%', is_read_only: isReadOnly }], 0);
+    rememberedIn(directory).add({ name: 'postgresql', port: 5432, home: '', owner: '', worked: [...worked] });
+    return rows?.length;
+  }
+  assert.equal([true, false, true, true].map(newAgentSees), [0, 0, 1, 1]);
 });
 
 test.run();
