@@ -15,7 +15,7 @@ export function OnCall(props: { data: AlertsData; isAlways: boolean }) {
       <section class="card on-call" aria-label="On call">
         <h2>On call</h2>
         <ul>
-          <For each={timed()} fallback={<li class="muted">No receiver has hours or shifts.</li>}>
+          <For each={timed()} fallback={<li class="muted">No receiver has hours or shifts of its own.</li>}>
             {(receiver) => (
               <li>
                 <span class="pill" data-tone={receiver.duty?.now ? 'ok' : ''}>
