@@ -6,13 +6,14 @@ import * as assert from 'uvu/assert';
 import { planReceivers } from '../../src/cli/alerts/alertmanager-file.ts';
 import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
 import { readRuleFiles } from '../../src/cli/alerts/rule-files.ts';
-import { parseRouteTree } from '../../src/core/alerts/alertmanager/route-tree.ts';
+import { parseRouteTree, routeTreeKind } from '../../src/core/alerts/alertmanager/route-tree.ts';
 import { createRouted } from '../../src/core/alerts/alertmanager/routed.ts';
 import { contains, parseTimeInterval } from '../../src/core/alerts/alertmanager/time-intervals.ts';
 import { receiverKind } from '../../src/core/alerts/kinds.ts';
 import { type Payload, payloadOf } from '../../src/core/alerts/messages/payloads.ts';
 import { ABOUT_CLUSTER, type NotifiedAlert } from '../../src/core/alerts/notification.ts';
 import { parseReceiver } from '../../src/core/alerts/receiver.ts';
+import type { DocumentKind, Fields } from '../../src/core/control/document-kind.ts';
 import { tempDirectory } from '../support/temp.ts';
 
 const test = suite('alertmanager.yml');
@@ -95,6 +96,30 @@ receivers:
     ],
   );
   assert.not.match(JSON.stringify(receivers.map((one) => receiverKind.shown(one))), /p%40ss|007|abc/);
+});
+
+test('answers hide the secrets in settings and templates, and saving an answer keeps them', () => {
+  const { alertmanager } = read(`${ROUTE}receivers:
+- name: ops
+  email_configs: [{ to: a@b, from: a@b, smarthost: 'mail:25', headers: { X-Api-Key: hunter2, Subject: Look } }]
+  pagerduty_configs: [{ routing_key: key, details: { api_token: hunter2 }, links: [{ href: 'https://a/hunter2' }] }]
+  slack_configs:
+  - api_url: https://slack/
+    text: 'Look at <https://u:hunter2@a/?x={{ .Status }}&key=hunter2|this>'
+    actions: [{ type: button, text: Look, url: 'https://a/?token=hunter2' }]
+`);
+  const tree = { route: { receiver: 'ops' }, templates: ['{{ define "a" }}https://a/?token=hunter2{{ end }}'] };
+  function check<Value>(kind: DocumentKind<Value>, before: Value): void {
+    const answer = JSON.parse(JSON.stringify(kind.shown(before))) as Fields;
+    assert.not.match(JSON.stringify(answer), 'hunter2');
+    const saved = kind.parse('alertmanager', kind.secrets?.restore(answer, before, true) ?? {}, { now: 0 });
+    assert.equal(JSON.stringify(saved).match(/hunter2/g), JSON.stringify(before).match(/hunter2/g));
+    const withUrl = 'url' in answer ? { ...answer, url: 'https://new/', secret: '' } : answer;
+    assert.throws(() => kind.secrets?.restore(withUrl, undefined, false), /write it in full/);
+  }
+  assert.is(alertmanager?.integrations.length, 3);
+  for (const { body } of alertmanager?.integrations ?? []) check(receiverKind, parseReceiver(body));
+  check(routeTreeKind, parseRouteTree(tree));
 });
 
 test('an integration keeps its name, replaces no other receiver, and stays if its secret cannot be read', () => {

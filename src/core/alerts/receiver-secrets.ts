@@ -1,11 +1,13 @@
 // Answers hide the secrets of a receiver, so a change need not repeat them.
 import { type Fields, HIDDEN, refuseChangedHidden, type Secrets } from '../control/document-kind.ts';
 import { invalidArgument } from '../errors.ts';
+import { hideSettings, restoreSettings } from './alertmanager/hidden-settings.ts';
 import { isRotation, maskedUrl, type Receiver } from './receiver.ts';
 import { isUrl } from '../url.ts';
 
 export const shownReceiver = ({ kind, url, secret, ca, former: _, routed: __, proxy, ...open }: Receiver) => ({
   ...{ kind, url: maskedUrl(url), ...open },
+  ...(open.alertmanager && { alertmanager: hideSettings(open.alertmanager, 'alertmanager') }),
   ...(secret !== '' && { secret: HIDDEN }),
   ...(ca !== undefined && { ca: HIDDEN }),
   ...(proxy !== undefined && { proxy: maskedUrl(proxy) }),
@@ -31,6 +33,15 @@ function withStored(written: Fields, before: Receiver, isEdit: boolean): Fields 
   };
 }
 
+/** Like the secret, those in the settings go only to the same server. */
+function withSettings(whole: Fields, before: Receiver | undefined): Fields {
+  const { url, alertmanager } = whole;
+  if (alertmanager === undefined) return whole;
+  const isSameServer = typeof url === 'string' && isUrl(url) && maskedUrl(url) === maskedUrl(before?.url ?? '');
+  const stored = isSameServer ? before?.alertmanager : undefined;
+  return { ...whole, alertmanager: restoreSettings(alertmanager, stored, 'alertmanager') };
+}
+
 /** Only the parameters that the kind needs, because others get a warning. */
 function standInQuery({ url, kind, secret }: Fields): string {
   if (String(url).startsWith('smtp')) return '?from=a@b&to=a@b';
@@ -45,7 +56,7 @@ export const receiverSecrets: Secrets<Receiver> = {
     const changed = (['url', 'proxy', 'secret', 'ca'] as const).filter((field) => whole[field] !== before?.[field]);
     for (const field of changed) refuseChangedHidden(field, whole[field]);
     const hidden = changed.find((field) => String(whole[field]).includes(HIDDEN));
-    if (hidden === undefined) return whole;
+    if (hidden === undefined) return withSettings(whole, before);
     throw invalidArgument(
       hidden,
       `${hidden} has ${HIDDEN} in place of a secret, but no such ${hidden} is stored: write it in full`,

@@ -26,6 +26,7 @@ import {
   textsIn,
   within,
 } from './fields.ts';
+import { hideSettings, restoreSettings } from './hidden-settings.ts';
 import { contains, parseTimeInterval, type TimeInterval } from './time-intervals.ts';
 
 /** The fields that a route takes from its parent. */
@@ -176,6 +177,9 @@ export function parseRouteTree(written: unknown): RouteTree {
   return { written: json, root: within('route', () => parseRoot(json['route'], intervals)), templates };
 }
 
+const withTemplates = (written: Json, change: (texts: unknown) => unknown): Json =>
+  written['templates'] === undefined ? written : { ...written, templates: change(written['templates']) };
+
 export const routeTreeKind = documentKind({
   name: 'route-tree',
   plural: 'routes',
@@ -191,7 +195,13 @@ export const routeTreeKind = documentKind({
   },
   stored: ({ written }: RouteTree) => written,
   formats: () => [{ feature: 'release-0.4', field: 'route', what: 'a tree of routes' }],
-  shown: ({ written }) => written as Json & { readonly route: Json },
+  shown: ({ written }) =>
+    withTemplates(written, (texts) => hideSettings(texts, 'templates')) as Json & { readonly route: Json },
+  secrets: {
+    restore: (written, before) =>
+      withTemplates(written, (texts) => restoreSettings(texts, before?.written['templates'], 'templates')),
+    standIn: (written) => written,
+  },
   audit: { saved: () => "saved Alertmanager's routes", deleted: () => "deleted Alertmanager's routes" },
 });
 
