@@ -170,6 +170,54 @@ test('the source of an inhibition goes only where the routes send it', async () 
   assert.equal(await told(90), ['ops: +Info']);
 });
 
+const BY_USER = { source: ['alertname="Up"'], target: ['alertname="Crit"'] };
+
+for (const [kind, fields] of [
+  ['muted', { mute_time_intervals: ['always'] }],
+  ['slow', { group_wait: '1h' }],
+] as const)
+  test(`a cause on a ${kind} route hides no alert of another route, except by inhibit_rules`, async () => {
+    const { fire, told, ask, alerts } = await brokerWith({
+      route: { receiver: 'ops', ...TIMES, routes: [{ match: { alertname: 'Up' }, ...fields }] },
+      time_intervals: [{ name: 'always', time_intervals: [{ weekdays: ['sunday:saturday'] }] }],
+      inhibit_rules: [{ source_match: { alertname: 'Up' }, target_match: { alertname: 'Info' } }],
+      receivers: [hook('ops')],
+    });
+    await ask(alerts().inhibitions.put('own', BY_USER));
+    await Promise.all([fire('Up'), fire('Crit'), fire('Info')]);
+    assert.equal(await told(120), ['ops: +Crit']);
+  });
+
+test('every integration names what is held back, whatever its templates say, but not what inhibit_rules hold', async () => {
+  const text = 'Look!';
+  const { fire, messages, ask, alerts } = await brokerWith({
+    route: { receiver: 'ops', ...TIMES },
+    inhibit_rules: [{ source_match: { alertname: 'Up' }, target_match: { alertname: 'Inhibited' } }],
+    receivers: [
+      {
+        ...hook('ops'),
+        slack_configs: [{ api_url: 'http://slack/', text }, { api_url: 'http://plain/' }],
+        discord_configs: [{ webhook_url: 'http://discord/', message: text.repeat(1_000) }],
+        msteams_configs: [{ webhook_url: 'http://teams/', text }],
+        msteamsv2_configs: [{ webhook_url: 'http://teams2/', text }],
+        telegram_configs: [{ bot_token: 'token', chat_id: 1, message: text, parse_mode: 'MarkdownV2' }],
+        pagerduty_configs: [{ routing_key: 'key', details: { firing: text } }],
+        email_configs: [{ to: 'a@b', from: 'a@b', smarthost: 'mail:25', text, html: text }],
+      },
+    ],
+  });
+  await ask(alerts().inhibitions.put('own', BY_USER));
+  await Promise.all([fire('Up'), fire('Inhibited')]);
+  const first = await messages(30_000);
+  assert.is(first.length, 9);
+  assert.not.match(JSON.stringify(first), /olds.back|Inhibited/);
+  await fire('Crit');
+  const updates = await messages(130_000);
+  assert.is(updates.length, 9);
+  for (const { body, mail } of updates)
+    for (const part of mail ? [body, mail.html] : [body]) assert.match(part, /Holds back 1 alert: [^"]*Crit/);
+});
+
 test('for inhibit_rules, a rule of Prometheus without a severity has none', async () => {
   const { fire, told } = await brokerWith({
     route: { receiver: 'ops', ...TIMES },

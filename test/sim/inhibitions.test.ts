@@ -44,7 +44,7 @@ async function started(receivers: Readonly<Record<string, object>> = { ops: {} }
   await cluster.advance(3_000);
 
   /** @throws Error with the message of a refusal. */
-  async function call<Answer>(path: string, method?: 'PUT' | 'DELETE', body?: object): Promise<Answer> {
+  async function call<Answer>(path: string, method?: 'PUT' | 'POST' | 'DELETE', body?: object): Promise<Answer> {
     const asked = cluster.fetchJson(`http-${BROKER}:1`, `/api/v1/${path}`, method && { method, body });
     const answer = await answerOf(cluster, path, asked);
     if (answer.status === 200) return answer.body as Answer;
@@ -111,6 +111,12 @@ async function started(receivers: Readonly<Record<string, object>> = { ops: {} }
       told = [];
       return some.sort();
     },
+    /** The wall time in UTC after so many minutes, as rotations write it. */
+    timeIn: (minutes: number) => new Date(clock.now() + 60_000 * minutes).toISOString().slice(0, 16),
+    async acknowledge(name: string) {
+      const { id } = (await call<Json<'AlertList'>>('alerts')).alerts.find(({ rule }) => rule === name) ?? {};
+      await call('alerts/acknowledge', 'POST', { id });
+    },
     async restart() {
       cluster.crash(BROKER);
       cluster.start(BROKER);
@@ -173,6 +179,59 @@ test('a silenced cause hides only what its message has named', async () => {
   await put('silences/s', { rules: ['cause'], for: '1h' });
   await fire('later');
   assert.equal(await news(15), ['ops: later/cluster']);
+});
+
+const UPLINK = row('alertname="uplink"', 'alertname!="uplink"');
+const OF_DB = { match: { labels: { team: 'db' } } };
+
+test('after a handover, an acknowledged cause hides no new alert', async () => {
+  const { put, fire, news, timeIn, acknowledge } = await started({ ana: {}, ben: {} });
+  await put('alerts/receivers/pager', {
+    rotation: { receivers: ['ana', 'ben'], start: timeIn(2 - 24 * 60), shift: '1d' },
+  });
+  await put('alerts/inhibitions/uplink', UPLINK);
+  await fire('uplink');
+  assert.equal(await news(15), ['ana: uplink/cluster']);
+  await acknowledge('uplink');
+  assert.equal(await news(120), []);
+  await fire('db');
+  assert.equal(await news(90), ['ben: db/cluster']);
+});
+
+for (const handling of ['acknowledged', 'silenced', 'ended'])
+  test(`a cause that is ${handling} neither cancels nor delays the escalation of another team`, async () => {
+    const { put, fire, news, acknowledge } = await started({ ops: {}, db: { ...OF_DB, after: '2m' } });
+    await put('alerts/inhibitions/uplink', UPLINK);
+    await Promise.all([fire('uplink'), fire('db', { team: 'db' })]);
+    assert.equal(await news(60), ['ops: uplink/cluster [db/cluster]']);
+    if (handling === 'acknowledged') await acknowledge('uplink');
+    else if (handling === 'silenced') await put('silences/s', { rules: ['uplink'], for: '1h' });
+    else await fire('uplink', {}, false);
+    assert.not.match((await news(55)).join(), /db: /);
+    assert.equal(await news(25), ['db: db/cluster']);
+  });
+
+test('a cause reaches a receiver when the held alert would, and not if that is acknowledged', async () => {
+  const web = { match: { labels: { team: 'web' } }, after: '2m' };
+  const { put, fire, news, acknowledge } = await started({ db: { ...OF_DB, after: '2m' }, web });
+  await put('alerts/inhibitions/uplink', UPLINK);
+  await fire('uplink');
+  await news(130);
+  await Promise.all([fire('db', { team: 'db' }), fire('web', { team: 'web' })]);
+  assert.equal(await news(110), []);
+  await acknowledge('web');
+  assert.equal(await news(30), ['db: uplink/cluster [db/cluster]']);
+});
+
+test('a held alert that ends outside the hours of its receiver is told when they begin', async () => {
+  const { put, fire, news, timeIn } = await started({ ops: { match: { labels: { alertname: 'uplink' } } } });
+  const during = [{ days: ['mon-sun'], from: timeIn(3).slice(11), to: timeIn(60).slice(11), zone: 'UTC' }];
+  await put('alerts/receivers/db', { url: 'https://db/', ...OF_DB, during });
+  await put('alerts/inhibitions/uplink', UPLINK);
+  await Promise.all([fire('uplink'), fire('db', { team: 'db' })]);
+  assert.equal(await news(30), ['ops: uplink/cluster [db/cluster]']);
+  await fire('db', { team: 'db' }, false);
+  assert.equal(await news(180), ['db: over db/cluster']);
 });
 
 test('a check belongs to the host in its URL: a silence of the host covers it, and so does its alert', async () => {
@@ -275,6 +334,33 @@ for (const [severity, unitFor, expected] of [
     const ended = await news(12);
     values[PG_UP] = 1;
     assert.equal([...ended, ...(await news(100))], [`ops: over ${expected.split(' ')[1]}`]);
+  });
+
+test('the acknowledgement of an outage also covers the alerts about its other parts', async () => {
+  const { host, news, acknowledge } = await started({ ops: {}, boss: { after: '3m' } });
+  const values = { [PG_UP]: 1, [UNIT]: 0 };
+  host('db', values, [POSTGRESQL]);
+  await news(40);
+  Object.assign(values, { [PG_UP]: 0, [UNIT]: 1 });
+  const [, cause = ''] = /^ops: ([\w-]+)/.exec((await news(90)).join()) ?? [];
+  await acknowledge(cause);
+  assert.equal(await news(240), []);
+});
+
+for (const isHeldByUser of [false, true])
+  test(`a full server does not hide that its unit fails${isHeldByUser ? ', also under a common cause' : ''}`, async () => {
+    const { put, fire, host, news } = await started();
+    const redis = (metric: string) => `redis_${metric}{job=redis,port=6379}`;
+    const values = { [UNIT]: 0, [redis('up')]: 1, [redis('connected_clients')]: 99, [redis('config_maxclients')]: 100 };
+    await put('alerts/rules/redis-connections-full', { for: '0s' });
+    await put('alerts/rules/unit-failed', { for: '0s', severity: 'warning' });
+    host('db', values, [{ name: 'redis', port: 6379, state: 'read', unit: 'pg.service' }]);
+    const first = await news(40);
+    const own = row('alertname="uplink"', 'alertname=~"redis-connections-full|unit-failed"');
+    if (isHeldByUser) await Promise.all([put('alerts/inhibitions/uplink', own), fire('uplink')]);
+    assert.match([...first, ...(await news(40))].join(), /redis-connections-full/);
+    values[UNIT] = 1;
+    assert.match((await news(90)).join(), /unit-failed/);
   });
 
 const failed = (container: string) => `container.problem{container.name=${container},container.problem=failed}`;

@@ -261,4 +261,20 @@ test('short shifts leave no gap and never go back while the clocks are set', () 
   );
 });
 
+test('pending alerts that hold nothing are not compared with every firing one', () => {
+  const some = (severity: string, state: string) =>
+    Array.from({ length: 15_000 }, (_, at) => alertFromProto({ rule: severity, subject: `s${at}`, severity, state }));
+  const warnings = some('warning', 'firing');
+  const { heldBy } = createDispatch({
+    alerts: createAlertLog([...some('critical', 'pending'), ...warnings]),
+    inhibitions: new Map([['row', { source: ['severity="critical"'], target: ['severity="warning"'], equal: ['x'] }]]),
+    rules: new Map(),
+    receivers: new Map(),
+    silences: new Map(),
+    versionOf: () => 1,
+    now: START,
+  });
+  assert.not.ok(warnings.some(heldBy));
+});
+
 test.run();

@@ -114,7 +114,7 @@ function createOutageAlarms(
 function createDispatching(ports: AlertsPorts, documents: AlertDocuments, stores: AlertStores, list: HostList) {
   const { control, clock } = ports;
   const surroundings = createSurroundings({ ...ports, list, term: () => control.raft.status.term });
-  const tierOf = (of: Dispatch) => (control.features.has('release-0.4') ? surroundings(of) : undefined);
+  const alertTiesOf = (of: Dispatch) => (control.features.has('release-0.4') ? surroundings(of) : undefined);
   const labelsOf = (id: string) => (list.hosts().has(id) ? labelsOfHost(list.hosts().get(id)) : undefined);
   const dispatch = (): Dispatch =>
     createDispatch({
@@ -123,13 +123,13 @@ function createDispatching(ports: AlertsPorts, documents: AlertDocuments, stores
       receivers: documents.receivers(),
       silences: documents.silences(),
       inhibitions: stores.inhibitions.all(),
-      foresee: (of, causes) => tierOf(of)?.prospectsUnder(causes) ?? [],
+      foresee: (of, causes) => alertTiesOf(of)?.prospectsUnder(causes) ?? [],
       versionOf: stores.receivers.versionOf,
       now: clock.now(),
     });
   function router(): Router {
     const current = dispatch();
-    return createRouter(current, { labelsOf, hasJobs: control.features.has('jobs'), tier: tierOf(current) });
+    return createRouter(current, { labelsOf, hasJobs: control.features.has('jobs'), alertTies: alertTiesOf(current) });
   }
   return { dispatch, router };
 }

@@ -60,7 +60,9 @@ function whyNotTold(dispatch: Dispatch, alert: AgreedAlert, name: string): strin
   const receiver = receivers.get(name) ?? {};
   const rule = rules.get(alert.rule);
   if (duty.waysOf(alert, name).length > 0)
-    return obstacleOf(dispatch, alert) || 'it gets another alert in its place, or goes off duty before its after';
+    return (
+      obstacleOf(dispatch, alert) || 'it gets another alert in its place, or goes off duty before its escalation is due'
+    );
   if (rosters.onlyMembers.has(name) && !rule?.to.includes(name)) return 'it has no shift for this alert';
   if (!routeOf(receiver).matches(alert)) return 'its match does not fit';
   if (!isSentTo(rule, name) && !('fallback' in receiver)) return 'the rule names other receivers';

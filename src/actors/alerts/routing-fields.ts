@@ -4,7 +4,7 @@ import type { Dispatch } from '../../core/alerts/dispatch.ts';
 import { NO_TIES } from '../../core/alerts/inhibitions/ties.ts';
 import type { Labels, Selectable } from '../../core/alerts/selection.ts';
 import { sameLabels } from '../../core/names.ts';
-import type { Tier } from './surroundings.ts';
+import type { AlertTies } from './surroundings.ts';
 
 type Watched = Omit<Selectable, 'hostLabels'> & Pick<Alert, 'beganMs' | 'firedMs'>;
 type RoutingFields = Pick<Alert, 'to' | 'hostLabels' | 'seriesLabels' | 'raisedMs' | 'waitsUntilMs' | 'ties'>;
@@ -21,12 +21,12 @@ export interface RouterPorts {
   /** True once the cluster has the format `jobs`. */
   readonly hasJobs?: boolean;
   /** Missing without the format `release-0.4`. */
-  readonly tier?: Pick<Tier, 'tiesOf' | 'awaitedBy'> | undefined;
+  readonly alertTies?: Pick<AlertTies, 'tiesOf' | 'awaitedBy'> | undefined;
 }
 
-export function createRouter(dispatch: Dispatch, { labelsOf, hasJobs, tier }: RouterPorts): Router {
+export function createRouter(dispatch: Dispatch, { labelsOf, hasJobs, alertTies }: RouterPorts): Router {
   function withHost(alert: Watched, before: AgreedAlert | undefined) {
-    const ties = tier?.tiesOf(alert, before) ?? before?.ties ?? NO_TIES;
+    const ties = alertTies?.tiesOf(alert, before) ?? before?.ties ?? NO_TIES;
     const isSameHost = ties.host === (before?.ties?.host ?? '');
     return {
       ...alert,
@@ -46,19 +46,21 @@ export function createRouter(dispatch: Dispatch, { labelsOf, hasJobs, tier }: Ro
       const waitsUntilMs = hasJobs ? dispatch.waitsUntil({ ...alert, waitsUntilMs: same?.waitsUntilMs ?? 0 }) : 0;
       const isSent = state === 'firing' && dispatch.heldBy(alert) === undefined;
       const mayWait = isSent && deliveries.length === 0 && (!same?.firedMs || Boolean(same.ties?.awaits));
-      const awaits = (mayWait && tier?.awaitedBy(alert)) || '';
+      const awaits = (mayWait && alertTies?.awaitedBy(alert)) || '';
       const isTied = alert.ties !== NO_TIES || awaits !== '';
       const fields = { hostLabels, seriesLabels, waitsUntilMs, ...(isTied && { ties: { ...alert.ties, awaits } }) };
       if (state === 'recovering') return { ...fields, to, raisedMs: raisedBefore };
+      const isRaised = state === 'firing' && !dispatch.isPartOfCause(alert);
       // Nobody can acknowledge an alert of which nobody was told. So its time for `after` begins anew.
-      const raisedMs = isSent ? raisedBefore || dispatch.now : notified.length > 0 ? raisedBefore : 0;
+      const raisedMs = isRaised ? raisedBefore || dispatch.now : notified.length > 0 ? raisedBefore : 0;
       const receivers =
         state === 'firing'
           ? dispatch.receiversOf({ ...alert, ...fields, raisedMs, acknowledged, notified, deliveries })
           : [];
-      const isUnheard = isSent && receivers.length + notified.length === 0 && acknowledged === null;
+      const isUnheard = state === 'firing' && receivers.length + notified.length === 0 && acknowledged === null;
       const next = isUnheard && dispatch.standIns.of(alert).length === 0 ? dispatch.duty.nextFor(alert) : undefined;
-      return { ...fields, to: next?.receivers ?? receivers, raisedMs };
+      const waiting = next?.receivers.filter((name) => isSent || dispatch.isOwed({ ...alert, notified }, name));
+      return { ...fields, to: waiting ?? receivers, raisedMs };
     },
   };
 }

@@ -24,7 +24,7 @@ export interface SurroundingsPorts {
 }
 
 /** Holds for one dispatch. */
-export interface Tier {
+export interface AlertTies {
   tiesOf(alert: Omit<Selectable, 'hostLabels'>, before: AgreedAlert | undefined): Ties;
   /** The value of `awaits` for an alert that is about to be sent. */
   awaitedBy(alert: Timed): string;
@@ -34,10 +34,10 @@ export interface Tier {
 /** In `awaits`, while the list of hosts lacks some that might be the cause. */
 const THE_HOSTS = 'the list of hosts';
 
-export function createSurroundings(ports: SurroundingsPorts): (dispatch: Dispatch) => Tier {
+export function createSurroundings(ports: SurroundingsPorts): (dispatch: Dispatch) => AlertTies {
   const { list, clock } = ports;
   const finders = new WeakMap<object, FindHost>();
-  const tiers = new WeakMap<Dispatch, Tier>();
+  const byDispatch = new WeakMap<Dispatch, AlertTies>();
   let led = { term: -1, sinceAt: 0 };
 
   function ledMs(): Millis {
@@ -45,7 +45,7 @@ export function createSurroundings(ports: SurroundingsPorts): (dispatch: Dispatc
     return clock.monotonic() - led.sinceAt;
   }
 
-  function tierOf(dispatch: Dispatch): Tier {
+  function alertTiesOf(dispatch: Dispatch): AlertTies {
     const { rules, alerts, now, table } = dispatch;
     const hosts = list.hosts();
     const forMs = ledMs();
@@ -78,5 +78,5 @@ export function createSurroundings(ports: SurroundingsPorts): (dispatch: Dispatc
     };
   }
 
-  return (dispatch) => cached(tiers, dispatch, tierOf);
+  return (dispatch) => cached(byDispatch, dispatch, alertTiesOf);
 }

@@ -7,7 +7,7 @@
 //   1. An acknowledgement stops escalations and reminders. It does not stop the first message to a receiver without `after`, nor the end.
 //   2. A receiver that knows of an alert is told of its end, whatever has changed meanwhile.
 //   3. Alertmanager holds back and repeats by its own rules. So it gets the alerts of offline hosts, and no reminders.
-//   4. Each firing alert with a receiver is soon sent, silenced, or named in a sent message (inhibitions/audience.ts). The exception is a
+//   4. Each receiver for which an alert is due soon gets it, or a message that names it (inhibitions/audience.ts). The exception is a
 //      built-in alert for which a user's alert stands in (stand-ins.ts).
 //   5. An alert of Prometheus's rules ends when its host dies, because its series do. Only Alertmanager hears of that before the host is back.
 import type { Millis } from '../ids.ts';
@@ -15,7 +15,7 @@ import { limits } from '../limits.ts';
 import { type AgreedAlert, alertKey, awaitingEnd, type Delivery } from './alert-log.ts';
 import { formerTargetOf } from './former-keys.ts';
 import { createHeldEnds, type HeldEnds } from './held-ends.ts';
-import { createAudience } from './inhibitions/audience.ts';
+import { type Audience, createAudience, isPartOfRoot } from './inhibitions/audience.ts';
 import { createInhibitor, type Inhibitor, type InhibitorState } from './inhibitions/inhibitor.ts';
 import type { Naming } from './inhibitions/naming.ts';
 import { createDuty, type Duty, type Handled } from './on-call/duty.ts';
@@ -44,12 +44,15 @@ export interface Dispatch
   extends DispatchState,
     Omit<HeldEnds, 'isEndHeld'>,
     Pick<StandIns, 'waitsUntil'>,
+    Pick<Audience, 'isOwed'>,
     Pick<Inhibitor, 'table'> {
   readonly standIns: Pick<StandIns, 'of'>;
   readonly duty: Duty;
   isSilenced(alert: Selectable): boolean;
   /** The alert because of which this one is not sent. */
   heldBy(alert: Timed): AgreedAlert | undefined;
+  /** True if it is held back as a part of its cause's outage. Then it has no time for `after` of its own. */
+  isPartOfCause(alert: Timed): boolean;
   /** What a message about the alert tells this receiver of those that it holds back. */
   namingOf(alert: AgreedAlert, name: string): Naming;
   /** The receivers that must know of a firing alert now. */
@@ -73,23 +76,26 @@ export function createDispatch(state: DispatchState): Dispatch {
   const { isAboutOffline, offlineAlertOf, isEndHeld } = createHeldEnds(alerts, rules, now);
   const duty = createDuty(receivers, (rule) => rules.get(rule), now);
   const fits = (alert: Selectable, name: string): boolean => duty.waysOf(alert, name).length > 0;
-  const audience = createAudience({ inhibitor, receivers, fits, isSilenced, now });
+  const audience = createAudience({ inhibitor, rules, receivers, fits, isDue, isSilenced, now });
 
-  function isChosen(alert: Routable, name: string, receiver: Receiver): boolean {
+  function isDue(alert: Routable, name: string): boolean {
+    const { afterMs } = duty.timingOf(alert, name) ?? routeOf(receivers.get(name) ?? {});
+    const raisedMs = alert.raisedMs || (isPartOfCause(inhibitor, alert) ? alert.firedMs : now);
+    const isTime = afterMs === 0 || (alert.acknowledged === null && now >= raisedMs + afterMs);
+    return isTime && !duty.isTakenBefore(alert, name);
+  }
+
+  /** @param counts tests the alert, or the held one for which the receiver would get it. */
+  function isChosen(alert: Routable, name: string, receiver: Receiver, counts = (_: Routable) => true): boolean {
     if (audience.givesWay(alert, name)) return false;
-    if (receiver.kind === 'alertmanager') return fits(alert, name);
-    return inhibitor.holdOf(alert) === undefined && (fits(alert, name) || audience.speaksFor(alert, name));
+    const isOwn = fits(alert, name) && counts(alert);
+    if (receiver.kind === 'alertmanager') return isOwn;
+    if (inhibitor.holdOf(alert) !== undefined) return isOwn && audience.isLeftOut(alert, name);
+    return isOwn || audience.speaksFor(alert, name, counts);
   }
 
-  /** The record of a wait is a round behind the alert for which it waits. */
-  const isAwaiting = ({ ties }: AgreedAlert): boolean =>
-    Boolean(ties?.awaits) && !alerts.active.get(ties?.awaits ?? '')?.firedMs;
-
-  function mustKnow(alert: Routable, name: string, receiver: Receiver): boolean {
-    const { afterMs } = duty.timingOf(alert, name) ?? routeOf(receiver);
-    const isTime = afterMs === 0 || (alert.acknowledged === null && now >= (alert.raisedMs || now) + afterMs);
-    return isTime && isChosen(alert, name, receiver) && !duty.isTakenBefore(alert, name);
-  }
+  const mustKnow = (alert: Routable, name: string, receiver: Receiver): boolean =>
+    isChosen(alert, name, receiver, (each) => isDue(each, name));
 
   /** @param share the part of `repeat` that must have passed for a reminder. */
   function occasionOf(alert: AgreedAlert, name: string, receiver: Receiver, share: number): Due['occasion'] | null {
@@ -102,7 +108,8 @@ export function createDispatch(state: DispatchState): Dispatch {
       return kind === 'pagerduty' && atMs < alert.acknowledged.atMs ? 'acknowledged' : null;
     const isRepeated = repeatMs > 0 && now - atMs >= share * repeatMs;
     if (knows && (kind === 'alertmanager' || !(isRepeated || duty.isBackSince(alert, name, atMs)))) return null;
-    if (alert.state !== 'firing' || isSilenced(alert) || (kind !== 'alertmanager' && isAwaiting(alert))) return null;
+    if (alert.state !== 'firing' || isSilenced(alert) || (kind !== 'alertmanager' && isAwaiting(state, alert)))
+      return null;
     // A further series has failed, or the receiver has changed. An acknowledgement was not about that one.
     if (!knows && alert.deliveries.some((each) => each.receiver === name))
       return isChosen(alert, name, receiver) && !duty.isTakenBefore(alert, name) ? 'fired' : null;
@@ -129,6 +136,8 @@ export function createDispatch(state: DispatchState): Dispatch {
     offlineAlertOf,
     waitsUntil: inhibitor.standIns.waitsUntil,
     heldBy: (alert) => inhibitor.holdOf(alert)?.cause,
+    isPartOfCause: (alert) => isPartOfCause(inhibitor, alert),
+    isOwed: audience.isOwed,
     namingOf: (alert, name) =>
       audience.namingOf(alert, deliveryOf(alert, name), (causes) => state.foresee?.(dispatch, causes) ?? []),
     receiversOf: (alert) => [...receivers].flatMap(([name, receiver]) => (mustKnow(alert, name, receiver) ? name : [])),
@@ -157,6 +166,15 @@ export function createDispatch(state: DispatchState): Dispatch {
     knownTo: (name) => knownTo(state, name),
   };
   return dispatch;
+}
+
+/** The record of a wait is a round behind the alert for which it waits. */
+const isAwaiting = ({ alerts }: DispatchState, { ties }: AgreedAlert): boolean =>
+  Boolean(ties?.awaits) && !alerts.active.get(ties?.awaits ?? '')?.firedMs;
+
+function isPartOfCause({ holdOf }: Inhibitor, alert: Timed): boolean {
+  const hold = holdOf(alert);
+  return hold !== undefined && isPartOfRoot(alert, hold);
 }
 
 function knownTo({ alerts, now }: DispatchState, name: string): Due[] {

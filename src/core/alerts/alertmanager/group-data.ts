@@ -3,6 +3,7 @@ import type { Millis } from '../../ids.ts';
 import { mapOf, type Struct, type Value } from '../../templates/values.ts';
 import { isFromPrometheus } from '../alert-log.ts';
 import { linkOf, managerAnnotations } from '../messages/facts.ts';
+import { heldDetail } from '../messages/held.ts';
 import type { NotifiedAlert } from '../notification.ts';
 import type { Receiver } from '../receiver.ts';
 import type { Labels } from '../selection.ts';
@@ -39,7 +40,8 @@ function groupAlert(receiver: Receiver, alert: NotifiedAlert): GroupAlert {
   const { firedMs, endedMs } = alert;
   const labels = cleaned(managerLabels({ ...alert, severityLabel: alert.severity }));
   // A template that lists the annotations would show those that vedette adds.
-  const annotations = isFromPrometheus(alert) && !alert.logLines ? alert.annotations : managerAnnotations(alert);
+  const isAsWritten = isFromPrometheus(alert) && !alert.logLines;
+  const annotations = isAsWritten ? { ...heldDetail(alert), ...alert.annotations } : managerAnnotations(alert);
   return {
     status: endedMs === null ? 'firing' : 'resolved',
     labels,

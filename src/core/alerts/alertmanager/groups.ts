@@ -91,7 +91,9 @@ const lastSentMs = (members: readonly Member[]): Millis =>
     0,
   );
 
-function flushOf({ key, labels, route, members }: Group, sendsResolved: boolean, now: Millis): Flush | null {
+function flushOf({ key, labels, route, members }: Group, served: Served, dispatch: Dispatch): Flush | null {
+  const { now } = dispatch;
+  const sendsResolved = served.integration.send_resolved;
   const { groupWaitMs, groupIntervalMs, repeatMs } = route;
   const lastMs = lastSentMs(members);
   const having = (state: Member['state']): Member[] => members.filter((member) => member.state === state);
@@ -120,7 +122,9 @@ function flushOf({ key, labels, route, members }: Group, sendsResolved: boolean,
   const mayKnow = ({ alert }: Member): boolean => lastMs > 0 || alert.sinceMs > beganAt + groupWaitMs + LATE_MS;
   const hasNews =
     now >= repeatAt ||
-    fired.some(({ alert }) => !toldKeys.has(alertKey(alert))) ||
+    fired.some(
+      ({ alert }) => !toldKeys.has(alertKey(alert)) || dispatch.namingOf(alert, served.name).held.length > 0,
+    ) ||
     shown.some((member) => member.state === 'ended' && mayKnow(member));
   if (!hasNews) return quietly([...fired, ...ended]);
   return { key, labels, shown, settled: members.filter(({ state }) => state !== 'end is held'), atMs: now };
@@ -128,7 +132,5 @@ function flushOf({ key, labels, route, members }: Group, sendsResolved: boolean,
 
 /** @param due what `dispatch.dueFor` has returned for `endedSince`. */
 export function flushesFor(served: Served, dispatch: Dispatch, due: readonly Due[], endedSince: Millis): Flush[] {
-  return [...groupsOf(served, dispatch, due, endedSince)].flatMap(
-    (group) => flushOf(group, served.integration.send_resolved, dispatch.now) ?? [],
-  );
+  return [...groupsOf(served, dispatch, due, endedSince)].flatMap((group) => flushOf(group, served, dispatch) ?? []);
 }

@@ -2,7 +2,8 @@
 import type { Millis } from '../../ids.ts';
 import { isObject } from '../../is-object.ts';
 import { toUrl } from '../../url.ts';
-import { clip, html, oneLine } from '../messages/markup.ts';
+import { heldLines } from '../messages/held.ts';
+import { card, clip, html, markdown, oneLine, slack as slackMarkup } from '../messages/markup.ts';
 import type { Payload } from '../messages/payloads.ts';
 import type { NotifiedAlert } from '../notification.ts';
 import { type Receiver, routingKeyOf } from '../receiver.ts';
@@ -20,12 +21,15 @@ interface Message {
   readonly groupKey: string;
   /** The message that vedette would write for this service. */
   readonly ownText: string;
+  /** The lines about the alerts that are held back; '' for none. */
+  readonly held: string;
 }
 
 const TITLE_LENGTH_MAX = 1_024;
 const DISCORD_LENGTHS = { title: 256, description: 4_096, content: 2_000 };
 const DISCORD_COLORS = { firing: 0x992d22, resolved: 0x2ecc71 };
 const TELEGRAM_LENGTH_MAX = 4_096;
+const HELD_LENGTH_MAX = 800;
 
 const withoutEmpty = (fields: Json): Json =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== '' && value !== undefined));
@@ -37,7 +41,29 @@ function withFailure(fill: Filler, text: string, escape = (plain: string) => pla
   return fill.failure() === '' ? text : `${text}\n\n(${escape(oneLine(fill.failure()))})`.trimStart();
 }
 
-function slack({ settings, fill }: Message): Json {
+/** The lines about held alerts that a text lacks. Those alerts count as told, so no template may leave them out. */
+function heldAfter(text: string, { held, ownText }: Message, escape = (plain: string) => plain): string {
+  const isSaid = held === '' || text.includes(held) || (ownText !== '' && text.includes(ownText));
+  return isSaid ? '' : `\n\n${escape(held)}`;
+}
+
+const withHeld = (text: string, message: Message, escape?: (plain: string) => string): string =>
+  `${text}${heldAfter(text, message, escape)}`;
+
+const TELEGRAM_ESCAPES: Readonly<Record<string, (plain: string) => string>> = {
+  HTML: html.escape,
+  Markdown: (plain) => plain.replace(/[_*`[]/g, '\\$&'),
+  MarkdownV2: (plain) => plain.replace(/[\\_*[\]()~`>#+=|{}.!-]/g, '\\$&'),
+};
+
+/** Cuts the text, and not the lines about held alerts. */
+function clipWithHeld(text: string, length: number, message: Message, escape?: (plain: string) => string): string {
+  const held = heldAfter(clip(text, length), message, escape);
+  return clip(`${clip(text, Math.max(1, length - held.length))}${held}`, length);
+}
+
+function slack(message: Message): Json {
+  const { settings, fill } = message;
   const usual = (field: string): string => fill.text(field, calling(`slack.default.${field.replace('_', '')}`));
   const short = settings['short_fields'] ?? false;
   const outer = {
@@ -59,16 +85,22 @@ function slack({ settings, fill }: Message): Json {
     actions: fill.nested('actions'),
     mrkdwn_in: settings['mrkdwn_in'] ?? ['fallback', 'pretext', 'text'],
   };
-  const text = withFailure(fill, usual('text'), html.escape);
+  const text = withFailure(fill, withHeld(usual('text'), message, slackMarkup.escape), html.escape);
   return withoutEmpty({ ...outer, attachments: [{ ...withoutEmpty(attachment), text }] });
 }
 
-function discord({ fill, isFiring }: Message): Json {
+function discord(message: Message): Json {
+  const { fill, isFiring } = message;
   const usual = (field: string): string => fill.text(field, calling(`discord.default.${field}`));
   const outer = withoutEmpty({ username: fill.text('username'), avatar_url: fill.text('avatar_url') });
   const content = clip(usual('content'), DISCORD_LENGTHS.content);
   const title = clip(usual('title'), DISCORD_LENGTHS.title);
-  const description = clip(withFailure(fill, usual('message')), DISCORD_LENGTHS.description);
+  const description = clipWithHeld(
+    withFailure(fill, usual('message')),
+    DISCORD_LENGTHS.description,
+    message,
+    markdown.escape,
+  );
   return {
     ...outer,
     content,
@@ -76,24 +108,26 @@ function discord({ fill, isFiring }: Message): Json {
   };
 }
 
-function msteams({ fill, isFiring }: Message): Json {
+function msteams(message: Message): Json {
+  const { fill, isFiring } = message;
   const usual = (field: string): string => fill.text(field, calling(`msteams.default.${field}`));
   return {
     '@context': 'http://schema.org/extensions',
     type: 'MessageCard',
     title: usual('title'),
     summary: usual('summary'),
-    text: withFailure(fill, usual('text')),
+    text: withFailure(fill, withHeld(usual('text'), message, markdown.escape)),
     themeColor: isFiring ? '8C1A1A' : '2DC72D',
   };
 }
 
-function msteamsv2({ fill, isFiring }: Message): Json {
+function msteamsv2(message: Message): Json {
+  const { fill, isFiring } = message;
   const usual = (field: string): string => fill.text(field, calling(`msteamsv2.default.${field}`));
   const heading = { weight: 'Bolder', size: 'Medium', style: 'heading', color: isFiring ? 'Attention' : 'Good' };
   const body = [
     { type: 'TextBlock', text: usual('title'), wrap: true, ...heading },
-    { type: 'TextBlock', text: withFailure(fill, usual('text')), wrap: true },
+    { type: 'TextBlock', text: withFailure(fill, withHeld(usual('text'), message, card.escape)), wrap: true },
   ];
   const content = {
     $schema: 'http://adaptivecards.io/schemas/adaptive-card.json',
@@ -104,16 +138,19 @@ function msteamsv2({ fill, isFiring }: Message): Json {
   return { type: 'message', attachments: [{ contentType: 'application/vnd.microsoft.card.adaptive', content }] };
 }
 
-function telegram({ receiver, settings, fill, ownText }: Message): Json {
+function telegram(message: Message): Json {
+  const { receiver, settings, fill, ownText } = message;
   const mode = 'parse_mode' in settings ? textIn(settings, 'parse_mode') : 'HTML';
   const filled = fill.text('message', calling('telegram.default.message'), mode === 'HTML');
   // vedette's own text is HTML.
   const isHtml = mode === 'HTML' || filled === ownText;
-  const text = isHtml ? withFailure(fill, filled, html.escape) : filled;
+  const text = isHtml
+    ? withFailure(fill, withHeld(filled, message, html.escape), html.escape)
+    : clipWithHeld(filled, TELEGRAM_LENGTH_MAX, message, TELEGRAM_ESCAPES[mode]);
   return withoutEmpty({
     ...Object.fromEntries(toUrl(receiver.url).searchParams),
     // A cut could leave a tag open.
-    text: text.length <= TELEGRAM_LENGTH_MAX ? text : isHtml ? ownText : clip(text, TELEGRAM_LENGTH_MAX),
+    text: text.length <= TELEGRAM_LENGTH_MAX ? text : ownText,
     parse_mode: isHtml ? 'HTML' : mode,
     message_thread_id: settings['message_thread_id'] || undefined,
     disable_notification: settings['disable_notifications'] || undefined,
@@ -129,7 +166,7 @@ const DETAILS = {
 };
 
 /** The transport replaces the key of the group with its hash. */
-function pagerduty({ receiver, settings, fill, isFiring, groupKey }: Message): Json {
+function pagerduty({ receiver, settings, fill, isFiring, groupKey, held }: Message): Json {
   const action = isFiring ? 'trigger' : 'resolve';
   const summary = clip(fill.text('description', calling('pagerduty.default.description')), TITLE_LENGTH_MAX);
   const client = fill.text('client', calling('pagerduty.default.client'));
@@ -146,7 +183,7 @@ function pagerduty({ receiver, settings, fill, isFiring, groupKey }: Message): J
   const details = {
     ...Object.fromEntries(Object.entries(DETAILS).map(([name, source]) => [name, fill.of('details', source)])),
     ...(fill.nested('details') as Json | undefined),
-    ...withoutEmpty({ template_error: fill.failure() }),
+    ...withoutEmpty({ holds_back: held, template_error: fill.failure() }),
   };
   const key = routingKeyOf(receiver);
   if (settings['events_api_v1'])
@@ -155,7 +192,8 @@ function pagerduty({ receiver, settings, fill, isFiring, groupKey }: Message): J
   return { routing_key: key, dedup_key: groupKey, event_action: action, ...sender, links, images, payload };
 }
 
-function email({ receiver, settings, fill, ownText }: Message): Payload {
+function email(message: Message): Payload {
+  const { receiver, settings, fill, ownText } = message;
   const url = toUrl(receiver.url);
   for (const name of ['from', 'to']) {
     const written = url.searchParams.get(name) ?? '';
@@ -169,9 +207,9 @@ function email({ receiver, settings, fill, ownText }: Message): Payload {
   const subject = given.find(isSubject)?.[1] || fill.text('subject', calling('email.default.subject'));
   const text = fill.text('text');
   const page = fill.text('html', calling('email.default.html'), true);
-  const body = withFailure(fill, text || ownText);
+  const body = withFailure(fill, withHeld(text || ownText, message));
   const mail = {
-    html: page === '' ? '' : withFailure(fill, page, html.escape),
+    html: page === '' ? '' : withFailure(fill, withHeld(page, message, html.escape), html.escape),
     headers: Object.fromEntries(given.filter((header) => !isSubject(header))),
     requiresTls: settings['require_tls'] !== false,
   };
@@ -203,7 +241,9 @@ export function integrationPayload({ receiver, settings, alerts, ownText, isPlai
   if (type === 'webhook') return { url: receiver.url, subject: '', body: JSON.stringify(webhookJson(data)) };
   const templates = receiver.routed?.tree.templates;
   const fill = createFiller({ settings, data: templateData(data, ownText), templates, isPlain, nowMs });
-  const message = { receiver, settings, fill, isFiring: data.status === 'firing', groupKey: data.groupKey, ownText };
+  const held = heldLines(alerts, HELD_LENGTH_MAX).join('\n');
+  const isFiring = data.status === 'firing';
+  const message = { receiver, settings, fill, isFiring, groupKey: data.groupKey, ownText, held };
   if (type === 'email') return email(message);
   const [address = ''] = type === 'telegram' ? receiver.url.split('?') : [receiver.url];
   return { url: address, subject: '', body: JSON.stringify(BODIES[type](message)) };

@@ -2,11 +2,13 @@
 //
 // Invariant: the tree sees the labels that an Alertmanager would get from vedette, so nothing changes when that is switched off.
 import { cached } from '../../cached.ts';
+import type { Millis } from '../../ids.ts';
+import { limits } from '../../limits.ts';
 import { isFromPrometheus } from '../alert-log.ts';
 import { sentLabels } from '../notification.ts';
 import type { Labels, Selectable } from '../selection.ts';
 import { cleaned, labelsText, managerLabels } from './labels.ts';
-import { allRoutes, type RouteTree, routesFor, type TreeRoute } from './route-tree.ts';
+import { allRoutes, isMuted, type RouteTree, routesFor, type TreeRoute } from './route-tree.ts';
 
 export interface Routed {
   readonly tree: RouteTree;
@@ -61,6 +63,16 @@ export function routesTo(routed: Routed, receiver: string, alert: Selectable): r
   const isTo = (route: TreeRoute): boolean => route.receiver === receiver;
   const own = routed.routesOf(alert).filter(isTo);
   return own.length > 0 ? own : [allRoutes(routed.tree.root).find(isTo) ?? routed.tree.root];
+}
+
+/** True if a message about the cause leaves for this receiver about as soon as one about the alert would. */
+export function keepsUp(routed: Routed, receiver: string, cause: Selectable, alert: Selectable, now: Millis): boolean {
+  // Only the deliveries on the first route record what they have named.
+  const [route = routed.tree.root] = routesTo(routed, receiver, cause);
+  const isAsFast = (own: TreeRoute): boolean =>
+    Math.max(route.groupWaitMs - own.groupWaitMs, route.groupIntervalMs - own.groupIntervalMs) <=
+    limits.alerts.inhibitions.updateMs;
+  return !isMuted(route, now) && routesTo(routed, receiver, alert).every(isAsFast);
 }
 
 /** The alerts of a group share a message. */

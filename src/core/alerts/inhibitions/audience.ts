@@ -6,24 +6,33 @@
 //   2. Its message names them. If one fires later that no message has named, the cause is sent again after a while.
 //   3. A receiver that does not choose the cause learns only of its own alerts.
 //   4. What `inhibit_rules` hold back gives the integrations of that file no message, as in Alertmanager.
+//   5. A receiver gets a held alert itself if no message of the cause has named it there, and none is going to: the cause is acknowledged,
+//      silenced, or on a route that is muted or slow.
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
 import type { AgreedAlert, Delivery } from '../alert-log.ts';
+import { isMuted } from '../alertmanager/route-tree.ts';
+import { keepsUp, routesTo } from '../alertmanager/routed.ts';
 import type { Routing } from '../routing.ts';
+import type { Rule } from '../rule.ts';
 import type { Selectable } from '../selection.ts';
 import { rankOf } from '../severity.ts';
 import type { Timed } from '../stand-ins.ts';
 import { isSameOutage } from './built-in.ts';
-import type { Inhibitor } from './inhibitor.ts';
-import { isNamed, type Naming, namingOf } from './naming.ts';
+import type { Hold, Inhibitor } from './inhibitor.ts';
+import { type Naming, namingOf } from './naming.ts';
 
 type Told = Timed & Pick<AgreedAlert, 'notified'>;
 
 export interface Audience {
   /** True if the receiver gets a user's alert in place of this one, or may be about to. */
   givesWay(alert: Told, name: string): boolean;
-  /** True if the cause holds back an alert that the receiver would have got. */
-  speaksFor(cause: Timed, name: string): boolean;
+  /** True if the alert is held back, and the receiver must get it all the same if it chooses it (invariant 5). */
+  isLeftOut(alert: Told, name: string): boolean;
+  /** True if the alert is held back, and the receiver has yet to learn of it. */
+  isOwed(alert: Told, name: string): boolean;
+  /** True if the cause holds back an alert that the receiver would have got, and that passes the test. */
+  speaksFor(cause: Timed, name: string, test: (alert: AgreedAlert) => boolean): boolean;
   /** @param last the last message about the cause to a receiver. */
   needsUpdate(cause: AgreedAlert, last: Delivery): boolean;
   namingOf(cause: AgreedAlert, last: Delivery, foresee: (causes: readonly Timed[]) => Timed[]): Naming;
@@ -31,40 +40,96 @@ export interface Audience {
 
 export interface AudienceState {
   readonly inhibitor: Inhibitor;
-  readonly receivers: ReadonlyMap<string, Pick<Routing, 'alertmanager'>>;
+  readonly rules: ReadonlyMap<string, Rule>;
+  readonly receivers: ReadonlyMap<string, Pick<Routing, 'alertmanager' | 'routed'>>;
   /** True if the receiver chooses the alert. */
   readonly fits: (alert: Selectable, name: string) => boolean;
+  /** True if the receiver's `after` and its shift let it get the alert now. */
+  readonly isDue: (alert: AgreedAlert, name: string) => boolean;
   readonly isSilenced: (alert: Selectable) => boolean;
   readonly now: Millis;
 }
 
 const { updateMs } = limits.alerts.inhibitions;
 
-export function createAudience({ inhibitor, receivers, fits, isSilenced, now }: AudienceState): Audience {
-  const { standIns, holdOf, heldUnder, replacedBy } = inhibitor;
-  const hasReceiver = (alert: Selectable): boolean => [...receivers.keys()].some((name) => fits(alert, name));
-  const isLoud = (alert: AgreedAlert): boolean => alert.state === 'firing' && !isSilenced(alert);
+/** True if a built-in row holds the alert under one about the same host. The two are one outage, with one acknowledgement. */
+export function isPartOfRoot({ host, ties }: Timed, { row, root }: Hold): boolean {
+  return 'shown' in row && root.host !== '' && (host || ties?.host) === root.host;
+}
+
+/** Answers invariant 5. */
+function createReach({ inhibitor, receivers, fits, isDue, now }: AudienceState) {
+  const { standIns, holdOf, isNamed } = inhibitor;
 
   const givesWay = (alert: Told, name: string): boolean =>
     !alert.notified.includes(name) && standIns.givesWay(alert, name, (other) => fits(other, name));
 
   /** Another row may have taken the alert first, so this asks the file's rows themselves. */
-  const isInhibitedFor = (alert: AgreedAlert, name: string): boolean =>
+  const isInhibitedFor = (alert: Timed, name: string): boolean =>
     receivers.get(name)?.alertmanager !== undefined && inhibitor.isInhibitedByFile(alert);
 
-  const wouldGet = (alert: AgreedAlert, name: string): boolean =>
-    !alert.notified.includes(name) &&
-    !isInhibitedFor(alert, name) &&
-    isLoud(alert) &&
-    fits(alert, name) &&
-    !givesWay(alert, name);
+  function isOpen(alert: Selectable, name: string): boolean {
+    if (!fits(alert, name)) return false;
+    const { routed, alertmanager } = receivers.get(name) ?? {};
+    return !routed || !alertmanager || routesTo(routed, alertmanager.receiver, alert).some((one) => !isMuted(one, now));
+  }
 
-  function isSpared(alert: AgreedAlert): boolean {
+  const hasReceiver = (alert: Selectable): boolean => [...receivers.keys()].some((name) => isOpen(alert, name));
+
+  function isSpared(alert: Timed): boolean {
     const hold = holdOf(alert);
     return (
       hold?.row.isOwnHost === true && rankOf(alert.severity) > rankOf(hold.cause.severity) && hasReceiver(hold.root)
     );
   }
+
+  function isOwed(alert: Told, name: string): boolean {
+    const hold = holdOf(alert);
+    if (hold === undefined || isInhibitedFor(alert, name) || isSpared(alert)) return false;
+    const hasNamed = (sender: AgreedAlert): boolean =>
+      sender.deliveries.some((delivery) => delivery.receiver === name && isNamed(alert, sender, delivery));
+    return ![hold.root, ...standIns.of(hold.root)].some(hasNamed);
+  }
+
+  /** True if the receiver gets a message about the sender that names the alert. */
+  function reaches(sender: AgreedAlert, alert: Timed, name: string): boolean {
+    const { routed, alertmanager } = receivers.get(name) ?? {};
+    if (routed && alertmanager && !keepsUp(routed, alertmanager.receiver, sender, alert, now)) return false;
+    if (sender.acknowledged === null || sender.notified.includes(name)) return true;
+    return fits(sender, name) && isDue(sender, name);
+  }
+
+  function isLeftOut(alert: Told, name: string): boolean {
+    const hold = holdOf(alert);
+    if (hold === undefined) return false;
+    const { root, row } = hold;
+    // The wait for such a root is short. An offline host gives no news for a reminder.
+    if (root.state === 'pending' || root.state === 'ended') return false;
+    if (row.isOwnHost && alert.notified.includes(name)) return false;
+    const isTakenWithRoot =
+      isPartOfRoot(alert, hold) && alert.beganMs <= (root.acknowledged?.atMs ?? 0) && fits(root, name);
+    if (isTakenWithRoot && root.deliveries.some((delivery) => isNamed(alert, root, delivery))) return false;
+    const senders = givesWay(root, name) ? standIns.of(root).filter((other) => fits(other, name)) : [root];
+    const isComing = senders.length === 0 || senders.some((sender) => reaches(sender, alert, name));
+    return (!isComing || inhibitor.isMute(root)) && isOwed(alert, name);
+  }
+
+  return { givesWay, isInhibitedFor, isOpen, hasReceiver, isSpared, isOwed, isLeftOut, reaches };
+}
+
+export function createAudience(state: AudienceState): Audience {
+  const { inhibitor, rules, fits, isSilenced, now } = state;
+  const { holdOf, heldUnder, replacedBy, isNamed } = inhibitor;
+  const { givesWay, isInhibitedFor, isOpen, hasReceiver, isSpared, isOwed, isLeftOut, reaches } = createReach(state);
+  const isLoud = (alert: AgreedAlert): boolean => alert.state === 'firing' && !isSilenced(alert);
+
+  const wouldGet = (alert: AgreedAlert, name: string): boolean =>
+    !alert.notified.includes(name) &&
+    !isInhibitedFor(alert, name) &&
+    isLoud(alert) &&
+    isOpen(alert, name) &&
+    !givesWay(alert, name) &&
+    !isLeftOut(alert, name);
 
   /** The alerts that this receiver does not get because of the cause. A stand-in takes over the tree of the alert that it replaces. */
   function hiddenBy(cause: AgreedAlert, name: string): AgreedAlert[] {
@@ -80,7 +145,16 @@ export function createAudience({ inhibitor, receivers, fits, isSilenced, now }: 
 
   return {
     givesWay,
-    speaksFor: (cause, name) => heldUnder(cause).some((alert) => wouldGet(alert, name) && !isSpared(alert)),
+    isLeftOut,
+    isOwed,
+    speaksFor: (cause, name, test) =>
+      heldUnder(cause).some(
+        (alert) =>
+          wouldGet(alert, name) &&
+          !isSpared(alert) &&
+          test(alert) &&
+          reaches(holdOf(alert)?.root ?? alert, alert, name),
+      ),
     needsUpdate(cause, last) {
       const { receiver: name } = last;
       const hidesSome = heldUnder(cause).length + replacedBy(cause).length > 0;
@@ -108,7 +182,11 @@ export function createAudience({ inhibitor, receivers, fits, isSilenced, now }: 
       const held = hidden.filter((alert) => isHeld(alert) && isShown(alert));
       const mayHold = hidden.length + inhibitor.table(cause).source.length > 0;
       const prospects = mayHold ? foresee([cause, ...hidden]).filter((one) => isSameOutage(cause, one)) : [];
-      return namingOf(cause, held, prospects.filter(isShown), last);
+      const isSaid = (alert: Timed): boolean => !isInhibitedFor(alert, last.receiver);
+      const foreseen = prospects.filter((one) => isShown(one) && isSaid(one));
+      // What `inhibit_rules` hold back is only marked, so that it stays held when the cause is silenced.
+      const marked = held.filter((alert) => isSaid(alert) || holdOf(alert)?.row.isFromFile);
+      return { ...namingOf(cause, marked, foreseen, last, rules), held: held.filter(isSaid) };
     },
   };
 }

@@ -66,6 +66,7 @@ const byHost =
     alert.host !== '' && test(alert, rule) ? [alert.host] : [];
 const offlineHost = byHost((_, rule) => watchesOffline(rule));
 const places: Side = (alert) => thingKeysOf(alert, isPlace);
+const downPlaces: Side = (alert, rule) => (meansDown(rule) ? places(alert, rule).map((key) => `down ${key}`) : []);
 const needs: Side = ({ ties }) => ties?.needs ?? [];
 const isAboutCheck = (rule: Rule | undefined): boolean => rule?.metric.startsWith('vedette.check.') === true;
 
@@ -174,8 +175,9 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
       ['host', 'unit or container'],
       'A service is one thing with the unit or the container in which it runs.',
     ),
-    source: places,
-    target: places,
+    // Only an alert that says that the thing is down holds another one that says so.
+    source: (alert, rule) => [...places(alert, rule), ...downPlaces(alert, rule)],
+    target: (alert, rule) => (meansDown(rule) ? downPlaces : places)(alert, rule),
     // Two rules about one service see different problems, unless a row above says otherwise.
     fits: (source, target) =>
       !(SERVICE_RULES.has(source.rule) && SERVICE_RULES.has(target.rule)) &&

@@ -11,12 +11,12 @@
 import { cached } from '../../cached.ts';
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
-import { type AgreedAlert, alertKey, type AlertLog } from '../alert-log.ts';
+import { type AgreedAlert, alertKey, type AlertLog, type Delivery } from '../alert-log.ts';
 import type { Rule } from '../rule.ts';
 import { createStandIns, type StandIns, type Timed } from '../stand-ins.ts';
 import { type Row, settlingMs } from './built-in.ts';
 import type { Inhibition } from './inhibition.ts';
-import { isNamed } from './naming.ts';
+import { namedTest } from './naming.ts';
 import { Index, type Table, tableOf } from './table.ts';
 
 export interface Hold {
@@ -36,6 +36,10 @@ export interface Inhibitor {
   isInhibitedByFile(alert: Timed): boolean;
   /** The alerts for which this one stands in. */
   replacedBy(alert: Timed): readonly AgreedAlert[];
+  /** True if a root sends no more messages (invariant 2). */
+  isMute(root: AgreedAlert): boolean;
+  /** True if this message about the cause has named the alert. */
+  isNamed(alert: Timed, cause: Timed, delivery: Delivery): boolean;
 }
 
 export interface InhibitorState {
@@ -113,15 +117,30 @@ function growTrees(table: Table, all: readonly AgreedAlert[], judge: Judge): Map
   return holds;
 }
 
+const holdsWhilePending = (row: Row): boolean => row.isOwnHost ?? row.replaces ?? false;
+const pendingKeys = new WeakMap<ReturnType<Table>, ReturnType<Table>>();
+
+/** A pending alert is a source only in the rows in which it counts. Otherwise each target would look at all of them in vain. */
+const withoutIdleSources =
+  (table: Table): Table =>
+  (alert) =>
+    'state' in alert && alert.state === 'pending'
+      ? cached(pendingKeys, table(alert), (keys) => ({
+          ...keys,
+          source: keys.source.filter(({ row }) => holdsWhilePending(row)),
+        }))
+      : table(alert);
+
 export function createInhibitor(state: InhibitorState, isSilenced: (alert: Timed) => boolean): Inhibitor {
   const { alerts, rules, now } = state;
-  const table = tableOf(state.inhibitions ?? NO_INHIBITIONS, rules);
+  const wholeTable = tableOf(state.inhibitions ?? NO_INHIBITIONS, rules);
+  const table = withoutIdleSources(wholeTable);
+  const isNamed = namedTest(rules);
   const ageOf = ({ sinceMs }: AgreedAlert): Millis => Math.abs(now - sinceMs);
   const all = [...alerts.active.values(), ...alerts.past.filter((alert) => ageOf(alert) < graceMaxMs)];
   const sources = new Index(table, 'source', all);
 
   function counts(source: AgreedAlert, target: Timed, row: Row): boolean {
-    if (source.state === 'pending') return row.isOwnHost ?? row.replaces ?? false;
     if (source.state !== 'ended') return true;
     // A problem that begins well after the end of the source is a new one.
     if (!row.replaces && target.beganMs > source.sinceMs + lagMs) return false;
@@ -147,16 +166,16 @@ export function createInhibitor(state: InhibitorState, isSilenced: (alert: Timed
   const standIns = createStandIns(replacing, mayStandIn, rules, now);
 
   /** The alerts whose messages speak for a root that sends no more; null if it does. */
-  const lastVoices = new Map<AgreedAlert, readonly AgreedAlert[] | null>();
-  function voicesIfMute(root: AgreedAlert): readonly AgreedAlert[] | null {
-    const voices = [root, ...replacing(root)];
+  const sendersByRoot = new Map<AgreedAlert, readonly AgreedAlert[] | null>();
+  function lastSenders(root: AgreedAlert): readonly AgreedAlert[] | null {
+    const senders = [root, ...replacing(root)];
     const isRecovering = root.state === 'recovering' && ageOf(root) >= recoveringMs;
-    return isRecovering || voices.some(isSilenced) || standIns.isReplacedForGood(root) ? voices : null;
+    return isRecovering || senders.some(isSilenced) || standIns.isReplacedForGood(root) ? senders : null;
   }
 
   function mayHide(root: AgreedAlert, alert: Timed): boolean {
-    const voices = cached(lastVoices, root, voicesIfMute);
-    return voices?.some((voice) => voice.deliveries.some((delivery) => isNamed(alert, voice, delivery))) ?? true;
+    const senders = cached(sendersByRoot, root, lastSenders);
+    return senders?.some((sender) => sender.deliveries.some((delivery) => isNamed(alert, sender, delivery))) ?? true;
   }
 
   const involved = all.filter((alert) => table(alert).source.length > 0 || sources.mayMeet(alert, false));
@@ -169,8 +188,10 @@ export function createInhibitor(state: InhibitorState, isSilenced: (alert: Timed
     for (const other of replacing(alert)) cached(replaced, alertKey(other), () => []).push(alert);
 
   return {
-    table,
+    table: wholeTable,
     standIns,
+    isNamed,
+    isMute: (root) => cached(sendersByRoot, root, lastSenders) !== null,
     holdOf(alert) {
       const recorded = alerts.active.get(alertKey(alert));
       if (recorded?.beganMs === alert.beganMs) return holds.get(recorded);

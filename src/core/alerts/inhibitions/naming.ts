@@ -5,9 +5,10 @@ import { cached } from '../../cached.ts';
 import { hash32 } from '../../hash.ts';
 import { limits } from '../../limits.ts';
 import { type AgreedAlert, alertKey, type Delivery } from '../alert-log.ts';
+import type { Rule } from '../rule.ts';
 import type { Timed } from '../stand-ins.ts';
 import { isSameOutage } from './built-in.ts';
-import { thingKeysOf } from './ties.ts';
+import { meansDown, thingKeysOf } from './ties.ts';
 
 export interface Naming {
   readonly held: readonly AgreedAlert[];
@@ -19,13 +20,20 @@ export interface Naming {
 
 const markSets = new WeakMap<readonly number[], ReadonlySet<number>>();
 
+type Rules = ReadonlyMap<string, Rule>;
+
+/** A message that only warns of a thing has not said that it is down. So the two have different marks. */
+const warnedKeysOf = (alert: Timed): string[] => thingKeysOf(alert).map((key) => `warned ${key}`);
+
 /** A message of release 0.3.0 counts as naming all, so that an upgrade sends nothing. */
-export function isNamed(alert: Timed, cause: Timed, { named }: Delivery): boolean {
-  if (named === undefined) return true;
-  const marks = cached(markSets, named, () => new Set(named));
-  const keys = [alertKey(alert), ...(isSameOutage(cause, alert) ? thingKeysOf(alert) : [])];
-  return keys.some((key) => marks.has(hash32(key)));
-}
+export const namedTest =
+  (rules: Rules) =>
+  (alert: Timed, cause: Timed, { named }: Delivery): boolean => {
+    if (named === undefined) return true;
+    const marks = cached(markSets, named, () => new Set(named));
+    const things = [...thingKeysOf(alert), ...(meansDown(rules.get(alert.rule)) ? [] : warnedKeysOf(alert))];
+    return [alertKey(alert), ...(isSameOutage(cause, alert) ? things : [])].some((key) => marks.has(hash32(key)));
+  };
 
 const thingsInText = ({ ties, text }: AgreedAlert): string[] =>
   ties?.things.filter((thing) => text.includes(thing.slice(thing.indexOf(' ') + 1))) ?? [];
@@ -36,13 +44,15 @@ export function namingOf(
   held: readonly AgreedAlert[],
   prospects: readonly Timed[],
   before: Delivery,
+  rules: Rules,
 ): Naming {
   const places = [cause, ...held].flatMap(
     ({ ties }) => ties?.things.filter((thing) => /^(?:unit|container) /.test(thing)) ?? [],
   );
   const said = new Set([cause, ...held].flatMap(thingsInText));
   const things = new Set([...places, ...prospects.flatMap(({ ties }) => ties?.things[0] ?? [])]);
-  const keys = [...held.map(alertKey), ...[cause, ...held, ...prospects].flatMap((alert) => thingKeysOf(alert))];
+  const keysOf = (alert: Timed) => (meansDown(rules.get(alert.rule)) ? thingKeysOf(alert) : warnedKeysOf(alert));
+  const keys = [...held.map(alertKey), ...[cause, ...held, ...prospects].flatMap(keysOf)];
   // An alert that comes and goes is named once.
   const marks = new Set([...keys.map((key) => hash32(key)), ...(before.named ?? [])]);
   return {
