@@ -59,6 +59,13 @@ export interface ProcCollectorPorts extends HealthPorts {
 const SAVE_EVERY_MS = 60_000;
 
 /** @throws VedetteError FAILED_PRECONDITION if there is no /proc/stat. */
+function watchUptime(): Watcher {
+  let startedAt: number | undefined;
+  return {
+    addTo: (builder, now) => builder.add('vedette.agent.uptime', NO_LABELS, (now - (startedAt ??= now)) / 1000),
+  };
+}
+
 export function createProcCollector(ports: ProcCollectorPorts): Collector {
   const { clock, listContainers = async () => [], warn, counterFile, reads = isolatedReads(), root = '' } = ports;
   const { isHostRoot = false, hostNames = [], watchers = [] } = ports;
@@ -93,7 +100,7 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
   const addKernelActivity = watchKernelActivity(root, counters, builder);
   const addHealth = watchHealth(root, ports, builder);
   const units = ports.systemctl && watchUnits(root, ports.systemctl, ports.journalctl);
-  const all = [units, watchKernelLimits(root), programs?.limits, ...watchers];
+  const all = [units, watchKernelLimits(root), programs?.limits, watchUptime(), ...watchers];
   let cpuBefore: CpuReadings | null = null;
 
   function readStat(): KernelStat | null {

@@ -12,6 +12,7 @@ import type { vedette } from '../../core/proto.ts';
 import { each, type Work } from '../../core/work.ts';
 import { runWork } from '../../streams/run-work.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
+import { needsWatching, withNewAgents, withReasons } from './agent-knowledge.ts';
 import { type BuiltInPorts, createBuiltInReading } from './built-in-reading.ts';
 import { createHostList, type HostList } from './host-list.ts';
 import type { ExternalLabels } from './external-labels.ts';
@@ -65,6 +66,17 @@ const isDeletedFrom = (list: HostList, { brokers }: ReadingsPorts['state'], subj
   isOwnHost(subject)
     ? ![...brokers.keys()].some((id) => id === shownName(subject))
     : list.isComplete() && !list.hosts().has(subject);
+
+const rangeUntil = ({ windowMs, aheadMs }: Rule, now: Millis) => ({
+  startMs: now - windowMs,
+  endMs: now,
+  stepMs: aheadMs === 0 ? 0 : Math.ceil(windowMs / TREND_STEPS),
+});
+
+const valuesFor =
+  ({ windowMs, aheadMs }: Rule) =>
+  (entry: vedette.v1.IAggregateSeries): number | null =>
+    aheadMs === 0 ? lastPoint(entry) : valueAhead(entry.timestampsMs ?? [], entry.values ?? [], windowMs, aheadMs);
 
 export function createReadings(ports: ReadingsPorts): Readings {
   const { pool, clock, state } = ports;
@@ -123,14 +135,11 @@ export function createReadings(ports: ReadingsPorts): Readings {
   }
 
   async function sampleReading(rule: Rule, alerted: ReadonlySet<string>): Promise<Reading> {
-    const { windowMs, aheadMs } = rule;
     const now = clock.now();
-    const stepMs = aheadMs === 0 ? 0 : Math.ceil(windowMs / TREND_STEPS);
-    const range = { startMs: now - windowMs, endMs: now, stepMs };
+    const range = rangeUntil(rule, now);
     const values = new Map<string, number>();
     const withSamples = new Set<string>();
-    const valueOf = (entry: vedette.v1.IAggregateSeries): number | null =>
-      aheadMs === 0 ? lastPoint(entry) : valueAhead(entry.timestampsMs ?? [], entry.values ?? [], windowMs, aheadMs);
+    const valueOf = valuesFor(rule);
     const isSuspect = (entry: vedette.v1.IAggregateSeries): boolean =>
       alerted.has(subjectSeries(rule, entry).subject) || levelOf(rule, valueOf(entry) ?? rule.recover) !== 'normal';
     const { series, complete } = await screenedSamples(pool, rule, range, isSuspect);
@@ -186,7 +195,9 @@ export function createReadings(ports: ReadingsPorts): Readings {
       if (isBuiltInMetric(rule.metric)) return builtInReading(rule.metric, rule, alerted);
       if (rule.prometheus !== null) return prometheusReading(rule, rule.prometheus);
       if (alerted.size === 0 && (await presence.lacks(rule))) return { values: new Map(), isGone: () => false };
-      return rule.promql === '' ? sampleReading(rule, alerted) : queryReading(rule);
+      const reading = await (rule.promql === '' ? sampleReading(rule, alerted) : queryReading(rule));
+      if (alerted.size === 0 || !needsWatching(rule)) return withReasons(reading, rule, list.hosts());
+      return withNewAgents(reading, rule, [...alerted], pool, clock.now());
     },
   };
 }

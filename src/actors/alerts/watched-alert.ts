@@ -6,6 +6,7 @@ import { createFailingSeries, type FailingSeries } from '../../core/alerts/faili
 import type { Finding, SeriesValue } from '../../core/alerts/findings.ts';
 import { levelOf } from '../../core/alerts/level.ts';
 import { DEFAULT_SEVERITY, type Rule } from '../../core/alerts/rule.ts';
+import { hasReason } from '../../core/alerts/text.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import { joinLabels, type Labels, SEPARATOR } from '../../core/labels.ts';
 import { limits } from '../../core/limits.ts';
@@ -170,7 +171,7 @@ export function updateAlert(alert: WatchedAlert, rule: Rule, finding: Finding, r
     alert.machine.send({ type: 'gone', at });
   const mode = !hasFired(alert) ? 'quiet' : phaseOfAlert(alert) === 'silenced' ? 'held' : 'told';
   const isWhole = finding.subject === finding.owner;
-  const toldOf = hasFired(alert) && rule.message.includes('{reason}') ? alert.failing.marks().join() : null;
+  const toldOf = hasFired(alert) && hasReason(rule) ? alert.failing.marks().join() : null;
   const failing = isWhole ? alert.failing.update(rule, finding.series, at, mode) : finding.series;
   const reason = reading.reasons?.get(finding.subject) ?? '';
   const described = levelOf(rule, finding.value) === 'breached' ? describe(rule, finding, failing, reason) : null;

@@ -56,6 +56,9 @@ export function asServiceRule(rule: Pick<Rule, 'name' | 'metric' | 'promql'> | u
   return own.includes(rule?.promql || rule?.metric) ? found : undefined;
 }
 
+/** True for the built-in rules such as `redis-down`. */
+export const isServiceDown = (rule: Rule): boolean => asServiceRule(rule)?.up === rule.metric;
+
 /**
  * Gives a built-in rule the query of this release, or that of 0.3.0 while a broker of it may lead. A user's change, such as another
  * threshold, is stored with all other fields, so this also applies to stored rules.

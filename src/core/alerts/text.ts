@@ -12,7 +12,7 @@ import type { AgreedAlert } from './alert-log.ts';
 import type { SeriesValue } from './findings.ts';
 import { levelOf } from './level.ts';
 import type { Rule } from './rule.ts';
-import { asServiceRule, isUnsaid } from './service-rules.ts';
+import { asServiceRule, isServiceDown, isUnsaid } from './service-rules.ts';
 
 /** The Collector has some of the agent's metrics with these labels. */
 const IN_COLLECTOR: ReadonlyMap<string, string> = new Map([
@@ -97,7 +97,9 @@ export function alertText(
   const known = template.replaceAll(/:? \{labels\.([^{}]*)\}/g, (whole, label: string) =>
     valueOf(label) && !isUnsaid(rule, label, valueOf(label)) ? whole : '',
   );
-  const text = known.replaceAll(PLACEHOLDER, (whole, placeholder: string) => {
+  // Brokers of 0.3.0 know no reason for a service, so the stored message has no placeholder for it.
+  const explained = reason !== '' && isServiceDown(rule) ? known.replace(/ is down$/, ' {reason}') : known;
+  const text = explained.replaceAll(PLACEHOLDER, (whole, placeholder: string) => {
     const label = LABEL.exec(placeholder)?.[1];
     return label === undefined ? (values[placeholder] ?? whole) : (valueOf(label) ?? '');
   });
@@ -111,6 +113,8 @@ export function alertText(
   return `${text.replace(/broker (?=broker)/i, '')}${inParentheses(details.join('; '))}`;
 }
 
+export const hasReason = (rule: Rule): boolean => rule.message.includes('{reason}') || isServiceDown(rule);
+
 /** The text of an alert that is over. If a value ended it, the text is made again with that value. */
 export function endText(rule: Rule, { subject, host, value, text, labels }: AgreedAlert): string {
   if (levelOf(rule, value) === 'breached')
@@ -118,7 +122,7 @@ export function endText(rule: Rule, { subject, host, value, text, labels }: Agre
     return rule.promql === '' ? `${text} (it is no longer watched)` : text;
   // The text cannot be made again from what is recorded.
   const lacksLabels = Object.keys(labels).length === 0 && rule.message.includes('{labels.');
-  if (lacksLabels || rule.prometheus !== null || /\{(?:reason\}|related\.)/.test(rule.message)) return text;
+  if (lacksLabels || rule.prometheus !== null || hasReason(rule) || rule.message.includes('{related.')) return text;
   return alertText(rule, host || subject, value, { labels });
 }
 

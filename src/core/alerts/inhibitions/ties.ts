@@ -71,7 +71,11 @@ function checkTies(name: string, before: Ties, { checkOf, findHost, isComplete }
 }
 
 /** The series of an exporter have its own job and port. They are taken to be about the host's only server of that kind. */
-function serviceOf(alert: Tied, rule: Rule, services: readonly HostService[]): HostService | undefined {
+export function serviceOf(
+  alert: Pick<Tied, 'labels'>,
+  rule: Rule,
+  services: readonly HostService[],
+): HostService | undefined {
   const { job, port } = alert.labels;
   const isOfService = asServiceRule(rule) !== undefined;
   const ofKind = services.filter(({ name }) => (isOfService ? rule.name.startsWith(`${name}-`) : name === job));
