@@ -23,6 +23,11 @@ steps:
   - at: 1s
     fault: metric
     target: "agent:host-1"
+    metric: "systemd.unit.problem{systemd.unit.name=mail.service,systemd.unit.problem=crashed}"
+    value: 1
+  - at: 1s
+    fault: metric
+    target: "agent:host-1"
     metric: "systemd.unit.problem{systemd.unit.name=api.service,systemd.unit.problem=errors}"
     value: 1
   - at: 1s
@@ -113,6 +118,7 @@ steps:
 expect:
   - { alert-once: unit-restarting }
   - { alert-once: unit-stuck }
+  - { alert-once: unit-crashed }
   - { alert-once: unit-logs-errors }
   - { alert-once: unit-not-started }
   - { alert-once: unit-memory-full }
@@ -129,6 +135,7 @@ expect:
   - only-alerts:
       - unit-restarting
       - unit-stuck
+      - unit-crashed
       - unit-logs-errors
       - unit-not-started
       - unit-memory-full

@@ -147,11 +147,11 @@ export const hostMetrics = {
    * (`failed`).
    */
   'systemd.unit.state': flag,
-  /** 1 if such a unit has ended with status 143, as Java does after `systemctl stop`. Label: `systemd.unit.name`. */
+  /** 1 if such a unit has answered `systemctl stop` with an error, or has ended with status 143, as Java does. Label: `systemd.unit.name`. */
   'systemd.unit.terminated': flag,
   /**
    * 1 while a unit has a problem, and then 0 for ten minutes. Labels: `systemd.unit.name`, `systemd.unit.problem` (`restarting` `stuck`
-   * `errors` `blocked` `retried`), and with `blocked`, `systemd.unit.dependency`.
+   * `crashed` `errors` `blocked` `retried`), and with `blocked`, `systemd.unit.dependency`.
    */
   'systemd.unit.problem': flag,
   /** The automatic restarts of a unit that has had some lately. Label: `systemd.unit.name`. */
@@ -215,6 +215,8 @@ export const hostMetrics = {
   'process.cpu.usage': gauge('{cpu}', 3),
   /** The memory of the same programs. Labels as for `process.cpu.usage`. */
   'process.memory.usage': gauge('By', 0),
+  /** The time since the agent started. */
+  'vedette.agent.uptime': gauge('s', 0),
   /** Series that the agent leaves out of its rows. Its log says why. */
   'vedette.agent.series.omitted': gauge('{series}', 0),
   /** 1 while the agent drops samples of a page, and for five minutes after a queue has lost some. Label: `reason`. It exists only around a loss. */

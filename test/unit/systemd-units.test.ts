@@ -203,6 +203,27 @@ test('status 143 marks a failure as a stop', async () => {
   assert.equal(changes, ['state failed app.service=1', 'terminated app.service=1']);
 });
 
+test('so does an error that follows the request to stop, unless the service may have announced that stop itself', async () => {
+  const isStop = async (more: Properties) => {
+    const times = { InactiveExitTimestampMonotonic: 1, ActiveEnterTimestampMonotonic: 2 };
+    const stop = { ActiveExitTimestampMonotonic: 8, ExecMainExitTimestampMonotonic: 9, Type: 'simple' };
+    return (await ofApp(() => ({ ...FAILED, ...times, ...stop, ...more }), 10)).changes.length === 2;
+  };
+  assert.ok(await isStop({}));
+  assert.not.ok(await isStop({ ExecMainExitTimestampMonotonic: 7 }), 'a crash');
+  assert.not.ok(await isStop({ InactiveExitTimestampMonotonic: 8 }), 'a restart that fails');
+  assert.not.ok(await isStop({ Result: 'watchdog' }));
+  assert.not.ok(await isStop({ Type: 'notify' }));
+});
+
+test('a unit that has crashed and waits long for its restart is told at once, and as nothing else', async () => {
+  const { changes, times } = await ofApp(loop(0, 600, { RestartUSec: '10min' }), 1_500);
+  assert.equal(changes, ['problem app.service crashed=1']);
+  assert.ok((times[0] ?? 0) - 50 <= 10);
+  assert.equal((await ofApp(loop(2, 600, { RestartUSec: '10min', Result: 'success' }))).changes, []);
+  assert.equal((await ofApp(loop(0, 60, { RestartUSec: '1min' }))).changes, [`${RESTARTING}=1`]);
+});
+
 test('a service stays blocked after its dependency is repaired, unless somebody had stopped it', async () => {
   const enabled = { ...STOPPED, UnitFileState: 'enabled' };
   const failed = { ...FAILED, RequiredBy: 'app.service old.service job.service', InactiveExitTimestampMonotonic: 9e9 };

@@ -1,4 +1,4 @@
-// Follows one service from look to look, and tells whether it restarts in a loop, or hangs while it starts or stops.
+// Follows one service from look to look, and tells whether it restarts in a loop, has crashed and waits long for its restart, or hangs while it starts or stops.
 //
 // Invariants
 //   1. Only systemd's own restarts count. `systemctl restart` sets their number to 0, and a timer or a socket does not raise it.
@@ -41,11 +41,14 @@ export class UnitHistory {
   /** Since when it has been in this state of this run. */
   #since: Millis = 0;
   #isStuck = false;
+  /** It lasts until the unit has come up again. */
+  #isCrashed = false;
   /** Since the first look. */
   restarts = 0;
 
-  get problem(): 'restarting' | 'stuck' | null {
-    return this.#isLooping ? 'restarting' : this.#isStuck ? 'stuck' : null;
+  get problem(): 'restarting' | 'crashed' | 'stuck' | null {
+    if (this.#isLooping) return 'restarting';
+    return this.#isCrashed ? 'crashed' : this.#isStuck ? 'stuck' : null;
   }
 
   /** False if nothing would be lost by forgetting it. */
@@ -72,7 +75,10 @@ export class UnitHistory {
     const isSameStart = unit.run === last?.run || (unit.state === 'activating' && unit.restarts > 0);
     if (unit.state !== last?.state || !isSameStart) this.#since = now;
     this.#isStuck = !this.#isLooping && isUnsettled(unit) && now - this.#since >= stuckMs;
-    if (this.#isStuck) this.#ends = [];
+    this.#isCrashed = isWaiting(unit)
+      ? unit.hasFailed && unit.restartsLate
+      : this.#isCrashed && unit.state === 'activating';
+    if (this.#isStuck || (this.#isCrashed && !this.#isLooping)) this.#ends = [];
     else for (let end = 0; end < Math.min(added, loopEnds); end++) this.#ends.push(now);
     if (this.#isLooping) this.#followLoop(unit, now, isPlanned);
     else this.#findLoop(unit, last, now, added);

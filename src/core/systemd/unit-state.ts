@@ -22,7 +22,9 @@ export interface UnitState extends ListedUnit {
   readonly restartsOnFailure: boolean;
   /** True if its last run has ended with an error, a signal or a timeout. The next start resets it. */
   readonly hasFailed: boolean;
-  /** True if its program has ended with the status that Java and shells use after SIGTERM. */
+  /** True if it waits for more than a minute before each restart. */
+  readonly restartsLate: boolean;
+  /** True if its program has answered a stop with an error, or has ended with the status that Java and shells use after SIGTERM. */
   readonly isTerminated: boolean;
   /** The units that cannot start without it. */
   readonly neededBy: readonly string[];
@@ -44,13 +46,29 @@ export const PROPERTIES = [
   'Restart',
   'Result',
   'ExecMainStatus',
+  'ExecMainExitTimestampMonotonic',
+  'RestartUSec',
   'RequiredBy',
   'BoundBy',
   'InactiveExitTimestampMonotonic',
   'InactiveEnterTimestampMonotonic',
+  'ActiveEnterTimestampMonotonic',
+  'ActiveExitTimestampMonotonic',
 ] as const;
 
 const AFTER_SIGTERM = '143';
+/** systemd writes the largest unit first: `1min 30s`. */
+const OVER_A_MINUTE = /^(?!1min$)\d+(?:min|month|[hdwy])/;
+
+type Text = (name: (typeof PROPERTIES)[number]) => string;
+
+/** A stop ends the active state before the program ends, and a crash after it. Services of other types can end that state themselves. */
+function wasAskedToStop(text: Text): boolean {
+  const time = (event: 'InactiveExit' | 'ActiveEnter' | 'ActiveExit' | 'ExecMainExit') =>
+    Number(text(`${event}TimestampMonotonic`));
+  const hasComeUp = time('InactiveExit') <= time('ActiveEnter') && time('ActiveEnter') < time('ActiveExit');
+  return /^(?:simple|exec|forking)$/.test(text('Type')) && hasComeUp && time('ActiveExit') < time('ExecMainExit');
+}
 
 /** The output of `list-units --plain --no-legend`. Some versions put a mark before the name, even with --plain. */
 export const parseUnitList = (output: string): ListedUnit[] =>
@@ -60,7 +78,7 @@ export const parseUnitList = (output: string): ListedUnit[] =>
 export function parseUnitStates(output: string): UnitState[] {
   return output.split('\n\n').flatMap((block) => {
     const values = new Map(Array.from(block.matchAll(/^(\w+)=(.*)$/gm), ([, name, value]) => [name, value]));
-    const text = (name: (typeof PROPERTIES)[number]) => values.get(name) ?? '';
+    const text: Text = (name) => values.get(name) ?? '';
     if (text('Id') === '') return [];
     // A name with a backslash is quoted as for a shell.
     const names = `${text('RequiredBy')} ${text('BoundBy')}`.replaceAll('\\\\', '\\').match(/[^\s"]+/g);
@@ -75,7 +93,9 @@ export function parseUnitStates(output: string): UnitState[] {
       restarts: Number(text('NRestarts')) || 0,
       restartsOnFailure: /^on-(?!success)/.test(text('Restart')),
       hasFailed: text('Result') !== 'success',
-      isTerminated: text('Result') === 'exit-code' && text('ExecMainStatus') === AFTER_SIGTERM,
+      restartsLate: OVER_A_MINUTE.test(text('RestartUSec')),
+      isTerminated:
+        text('Result') === 'exit-code' && (text('ExecMainStatus') === AFTER_SIGTERM || wasAskedToStop(text)),
       neededBy: names ?? [],
       startedAt: Number(text('InactiveExitTimestampMonotonic')) / 1e6 || 0,
       endedAt: Number(text('InactiveEnterTimestampMonotonic')) / 1e6 || 0,

@@ -6,7 +6,7 @@ import type { ListedUnit, UnitState } from './unit-state.ts';
 
 export interface UnitProblem {
   readonly name: string;
-  readonly problem: 'restarting' | 'stuck' | 'blocked' | 'retried';
+  readonly problem: 'restarting' | 'crashed' | 'stuck' | 'blocked' | 'retried';
   /** For `blocked`, the unit that has failed. */
   readonly dependency?: string;
 }

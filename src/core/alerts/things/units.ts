@@ -11,6 +11,12 @@ export const OF_UNITS: Readonly<Record<string, Entry>> = {
     message: `${UNIT} does not stay up: it ends again and again`,
     why: 'It does no work between its runs, and drops what it has begun. `journalctl -u` shows why it ends.',
   },
+  'unit-crashed': {
+    ...hasProblem('crashed'),
+    words: 'A systemd unit has crashed, and waits more than 1 min for its restart',
+    message: `${UNIT} has crashed, and waits for its restart`,
+    why: 'It does no work until its RestartSec has passed. `journalctl -u` shows why it has ended, and `systemctl restart` starts it now.',
+  },
   'unit-stuck': {
     ...hasProblem('systemd.unit', 'stuck'),
     words: 'A systemd unit has been starting or stopping for 2 min',
