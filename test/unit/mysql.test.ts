@@ -69,6 +69,16 @@ test('a wait lasts while clients give up and ask again, and ordinary work is non
   assert.equal(seconds(session('Waiting for table metadata lock'), {}), ['15', '']);
 });
 
+test('waits for a busy row do not add up, because its lock passes from one short transaction to the next', () => {
+  const seconds = (...ages: number[]) =>
+    follow(
+      'mysql_lock_wait_seconds',
+      ages.map((age) => ({ rowWaits: [{ count: '3', seconds: '2', oldest: `${age}` }] })),
+    ).map((line) => line.split(' ').at(-1));
+  assert.equal(seconds(2, 3, 2, 2), ['2', '2', '2', '2']);
+  assert.equal(seconds(2, 17, 32, 47), ['2', '17', '32', '47']);
+});
+
 test('MariaDB refuses logins at a limit, and not for a wrong password or a check of its port', () => {
   const refusal = (...rising: string[]) => {
     const status = (count: number) => ({

@@ -13,7 +13,7 @@ export interface Reading {
   readonly variables: Figures;
   /** The clients, grouped by `user` and `state`, with their `count` and the `seconds` of the oldest statement. */
   readonly sessions: readonly Row[];
-  /** The `count` of the transactions that wait for a row, and the `seconds` of the longest wait. */
+  /** The `count` of the transactions that wait for a row, the `seconds` of the longest wait, and those of the `oldest` one that has a lock. */
   readonly rowWaits: readonly Row[];
   /** The `most` connections of each `user` that has a limit of its own. */
   readonly accounts: readonly Row[];
@@ -96,7 +96,15 @@ export class MysqlTroubles {
     if (refusal !== undefined) page.add(REFUSING, 1, { cause: refusal });
     const obstacle = this.#obstacleToWrites(reading);
     if (obstacle !== undefined) page.add('mysql_refusing_writes', 1, { cause: obstacle });
+    this.#forgetEndedWaits(reading);
     this.#addWaits(page, reading);
+  }
+
+  /** A busy row passes from one short transaction to the next. If none is as old as the wait, those who waited then have got their turn. */
+  #forgetEndedWaits({ rowWaits: [row], at }: Reading): void {
+    if (this.#wait?.cause !== FOR_ROW || row === undefined || numberIn(row, 'count') === 0) return;
+    // Both ages have whole seconds.
+    if (1_000 * Number(row['oldest']) + 3_000 < at - this.#wait.since) this.#wait = undefined;
   }
 
   #refusal({ status, variables, isOutOfFiles, at }: Reading, shares: ReadonlyMap<string, Share>): string | undefined {

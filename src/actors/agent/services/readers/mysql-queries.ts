@@ -17,8 +17,8 @@ const SETTINGS = `SHOW GLOBAL VARIABLES WHERE Variable_name IN ('datadir', '${VA
 /** A replica's threads wait during its backup, which shows as lag. */
 const SESSIONS = `SELECT user, state, COUNT(*) AS count, MAX(time) AS seconds FROM information_schema.processlist
   WHERE id <> CONNECTION_ID() AND user NOT IN ('system user', 'unauthenticated user') AND command <> 'Daemon' GROUP BY user, state`;
-const ROW_WAITS = `SELECT COUNT(*) AS count, MAX(TIMESTAMPDIFF(SECOND, trx_wait_started, NOW())) AS seconds
-  FROM information_schema.innodb_trx WHERE trx_state = 'LOCK WAIT'`;
+const ROW_WAITS = `SELECT SUM(trx_state = 'LOCK WAIT') AS count, MAX(TIMESTAMPDIFF(SECOND, trx_wait_started, NOW())) AS seconds,
+  MAX(TIMESTAMPDIFF(SECOND, trx_started, NOW())) AS oldest FROM information_schema.innodb_trx WHERE trx_lock_structs > 0`;
 const ACCOUNTS =
   'SELECT user AS user, MAX(max_user_connections) AS most FROM mysql.user WHERE max_user_connections > 0 GROUP BY user';
 
