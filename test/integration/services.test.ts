@@ -251,8 +251,21 @@ test('PostgreSQL tells why it does not do its work, even if the agent may have o
   await host.run(`${PSQL} -c 'ALTER DATABASE template1 CONNECTION LIMIT 2'`);
   for (const name of ['one', 'two']) await host.start(name, `${PSQL} -d template1 -c 'SELECT pg_sleep(99)'`);
   await valuesBecome('pg_connections_ratio{datname="template1"}', 1);
+  await causesBecome('pg_refusing_connections');
+  await host.run(`${PSQL} -c 'CREATE ROLE daemon LOGIN'`);
+  await host.start(
+    'late',
+    `sh -c ${shellWord(`while sleep 0.2; do ${as('daemon')} psql -X -d template1 -c ''; done`)}`,
+  );
   await causesBecome('pg_refusing_connections', 'it has reached the limit of the database template1');
+  await host.stop('late');
   await endSessions();
+  await causesBecome('pg_refusing_connections');
+
+  const allow = (flag: boolean) => host.run(`${PSQL} -c 'ALTER DATABASE "a ""shop""" ALLOW_CONNECTIONS ${flag}'`);
+  await allow(false);
+  await causesBecome('pg_refusing_connections', 'the database a "shop" has been closed');
+  await allow(true);
   await causesBecome('pg_refusing_connections');
   assert.not.match(await host.run('cat /var/log/agent.log'), /left out|MaxListeners|EPIPE|ECONNRESET/);
 });

@@ -17,6 +17,7 @@ export const USED_UP_FROM: ReadonlyMap<string, number> = new Map([
   ['host-tasks-full', 0.97],
   ['local-ports-full', 0.97],
   ['kernel-table-full', 0.97],
+  ['postgresql-connections-full', 1],
 ]);
 
 /** A user who has changed `for` or the metric gets what they asked for. @param usual the built-in rule. */

@@ -32,7 +32,7 @@ export const OF_POSTGRESQL: Readonly<Record<string, ServiceEntry>> = {
     explains: ['postgresql-connections-full'],
     words: 'PostgreSQL refuses connections',
     message: `${POSTGRESQL} refuses connections: {labels.cause}`,
-    why: 'New clients get an error. pg_stat_activity shows who holds the connections. End idle ones, use a pool, or raise the limit.',
+    why: 'New clients get an error. At a limit, pg_stat_activity shows who holds the connections: end idle ones, use a pool, or raise the limit. If a database or a role is closed for good, drop it.',
   },
   'postgresql-refuses-writes': {
     ...REFUSES,

@@ -12,7 +12,7 @@ const secondsSince = (time: string): string => `extract(epoch FROM now() - ${tim
 /** A setting that this version lacks counts as empty. */
 const setting = (name: string): string => `coalesce(current_setting('${name}', true), '')`;
 
-/** A limit of 0 locks clients out on purpose, and one of 1 lets jobs take turns. */
+/** A limit of 0 locks all clients out, and one of 1 lets jobs take turns. */
 const CONNECTIONS = `WITH clients AS (SELECT datid, usesysid FROM pg_stat_activity WHERE backend_type = 'client backend')
   SELECT NULL AS datname, NULL AS rolname, NULL AS "limit", count(*)::float / (${setting('max_connections')}::int -
     ${setting('superuser_reserved_connections')}::int - ('0' || ${setting('reserved_connections')})::int) AS connections_ratio FROM clients
@@ -21,8 +21,22 @@ const CONNECTIONS = `WITH clients AS (SELECT datid, usesysid FROM pg_stat_activi
   UNION ALL SELECT NULL, rolname::text, 'the limit of the role ' || rolname, count(*)::float / rolconnlimit FROM pg_roles r JOIN clients ON usesysid = r.oid
     WHERE rolconnlimit > 1 AND NOT rolsuper AND rolname <> current_user GROUP BY rolname, rolconnlimit`;
 
-export const causeOfLimit = (limit: unknown): string =>
-  typeof limit === 'string' ? `it has reached ${limit}` : AT_MAX_CONNECTIONS;
+/** Version 14 counts the clients that a database refuses. None counts those that a role's limit refuses. */
+const DATABASE_LIMITS = `SELECT d.datname, numbackends >= datconnlimit AS is_full, sessions_fatal
+  FROM pg_database d JOIN pg_stat_database ON datid = d.oid WHERE datconnlimit > 1`;
+
+/** A pool may be as large as the limit, so only errors show that somebody suffers. */
+function onlyWithRefusals(): (rows: readonly Row[], now: Millis) => Row[] {
+  let spells = new Map<unknown, ErrorSpell>();
+  return (rows, now) => {
+    spells = new Map(rows.map(({ datname }) => [datname, cached(spells, datname, () => new ErrorSpell())]));
+    return rows.flatMap(({ datname, is_full: isFull, sessions_fatal: errors }) => {
+      const spell = spells.get(datname)?.note(Number(errors), now);
+      const cause = `it has reached the limit of the database ${String(datname)}`;
+      return isFull === true && (spell?.hasRisen || spell?.goesOn) ? { datname, cause, connections: 1 } : [];
+    });
+  };
+}
 
 const STANDBYS = setting('synchronous_standby_names');
 const LACKS_STANDBY = `${STANDBYS} <> '' AND NOT pg_is_in_recovery() AND (
@@ -32,7 +46,7 @@ const LACKS_STANDBY = `${STANDBYS} <> '' AND NOT pg_is_in_recovery() AND (
       < coalesce(substring(${STANDBYS} FROM '(?i)^\\s*(?:any|first)?\\s*(\\d+)\\s*\\(')::int, 1))`;
 
 /** A standby that has a primary is read-only by design, also after a failover. The settings of the agent's own role do not count. */
-const READ_ONLY = `SELECT NULL AS datname, 'it has become a standby without a primary' AS cause, pg_is_in_recovery() AS is_read_only
+const READ_ONLY = `SELECT NULL AS datname, 'it has become a standby without a primary' AS cause, pg_is_in_recovery() AS is_refusing
     WHERE NOT pg_is_in_recovery() OR ${setting('primary_conninfo')} || ${setting('restore_command')} = ''
       AND current_setting('primary_conninfo', true) IS NOT NULL
   UNION ALL SELECT NULL, 'it has become read-only', setting::bool FROM pg_settings
@@ -42,13 +56,27 @@ const READ_ONLY = `SELECT NULL AS datname, 'it has become a standby without a pr
       AND c ~* '^default_transaction_read_only=(on|t|y|1)')
     FROM pg_database d WHERE NOT datistemplate AND NOT pg_is_in_recovery()`;
 
-/** What the agent has never seen writable is meant to be read-only. */
-function onlyOnceWritable(writable: Set<string>): (rows: readonly Row[]) => Row[] {
+const IS_LOCKED_OUT = 'NOT rolcanlogin OR rolconnlimit = 0 OR coalesce(rolvaliduntil < now(), false)';
+
+/** A role counts only if it had a session at the reading before. Others are locked out when nobody needs them any more. */
+const CLOSED = `SELECT datname::text, NULL AS rolname, 'the database ' || datname || ' has been closed' AS cause,
+    NOT datallowconn OR datconnlimit = 0 AS is_refusing FROM pg_database WHERE NOT datistemplate
+  UNION ALL SELECT NULL, rolname::text, 'the role ' || rolname || ' may no longer log in', ${IS_LOCKED_OUT} FROM pg_roles r
+    WHERE NOT rolsuper AND (${IS_LOCKED_OUT} OR r.oid IN (SELECT usesysid FROM pg_stat_activity WHERE backend_type = 'client backend'))`;
+
+/** They are one query, because a server has one set of what has worked. */
+const REFUSALS = `SELECT 'writes' AS what, datname, NULL AS rolname, cause, is_refusing FROM (${READ_ONLY}) w
+  UNION ALL SELECT 'connections', * FROM (${CLOSED}) c`;
+
+/** What the agent has never seen working is meant to be read-only, or closed. */
+function onlyOnceWorking(worked: Set<string>): (rows: readonly Row[]) => Row[] {
   return (rows) => {
-    const known = rows.filter((row) => row['is_read_only'] === false || writable.has(String(row['cause'])));
-    writable.clear();
-    for (const row of known) writable.add(String(row['cause']));
-    return known.flatMap(({ is_read_only: isReadOnly, ...row }) => (isReadOnly ? { ...row, writes: 1 } : []));
+    const known = rows.filter((row) => row['is_refusing'] === false || worked.has(String(row['cause'])));
+    worked.clear();
+    for (const row of known) worked.add(String(row['cause']));
+    return known.flatMap(({ is_refusing: isRefusing, what, ...row }) =>
+      isRefusing ? { ...row, [String(what)]: 1 } : [],
+    );
   };
 }
 
@@ -123,7 +151,14 @@ export const TROUBLE_QUERIES: readonly Query[] = [
     sql: `SELECT 'commits wait for a synchronous standby' AS cause, 1 AS writes WHERE ${LACKS_STANDBY}`,
     labels: ['cause'],
   },
-  { prefix: 'pg_refusing', sql: READ_ONLY, labels: ['datname', 'cause'], follow: onlyOnceWritable },
+  { prefix: 'pg_refusing', sql: REFUSALS, labels: ['datname', 'rolname', 'cause'], follow: onlyOnceWorking },
+  {
+    prefix: 'pg_refusing',
+    sql: DATABASE_LIMITS,
+    labels: ['datname', 'cause'],
+    follow: onlyWithRefusals,
+    since: 140_000,
+  },
   { prefix: 'pg_lock_wait', sql: LOCK_WAITS, labels: ['datname'], follow: addingUpWaits },
   {
     prefix: 'pg_prepared_xact',

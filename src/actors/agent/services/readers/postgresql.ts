@@ -11,7 +11,7 @@ import { uidOfFile } from '../owners.ts';
 import { type Access, Busy, Full, type Located, type Reader, Refusal } from '../reader.ts';
 import { knock } from './postgresql-knock.ts';
 import { QUERIES, type Query, type Row } from './postgresql-queries.ts';
-import { AT_MAX_CONNECTIONS, causeOfLimit, CONNECTIONS_QUERY, TROUBLE_QUERIES } from './postgresql-troubles.ts';
+import { AT_MAX_CONNECTIONS, CONNECTIONS_QUERY, TROUBLE_QUERIES } from './postgresql-troubles.ts';
 
 type Sql = Postgres.Sql;
 
@@ -151,18 +151,6 @@ function addRows(page: Page, server: string, query: Omit<Query, 'sql'>, rows: re
   }
 }
 
-/** The limit of the server comes first, and hides the others. */
-function refusalsOf(connections: readonly Row[]): Row[] {
-  const reached = connections.filter((row) => Number(row['connections_ratio']) >= 1);
-  const ofServer = reached.filter((row) => row['limit'] === null);
-  return (ofServer.length > 0 ? ofServer : reached).map(({ datname, rolname, limit }) => ({
-    datname,
-    rolname,
-    cause: causeOfLimit(limit),
-    connections: 1,
-  }));
-}
-
 const withEarlierValue = (rows: readonly Row[], [earlier]: readonly Row[] = [], column?: string): readonly Row[] =>
   column === undefined ? rows : rows.map((row) => ({ ...row, [column]: row[column] ?? earlier?.[column] ?? 0 }));
 
@@ -226,13 +214,12 @@ export const postgresql: Reader = {
         version ||= await checkServer(sql, access);
         const page = new Page();
         const connections = await rowsOf(CONNECTIONS_QUERY, sql);
-        const refusals = refusalsOf(connections);
+        const isFull = connections.some((row) => row['limit'] === null && Number(row['connections_ratio']) >= 1);
         addRows(page, server, CONNECTIONS_QUERY, connections);
-        addRows(page, server, { prefix: 'pg_refusing', labels: ['datname', 'rolname', 'cause'] }, refusals);
+        if (isFull) page.add(REFUSING, 1, { server, cause: AT_MAX_CONNECTIONS });
         for (const query of [...TROUBLE_QUERIES, ...QUERIES])
           if (version >= (query.since ?? 0) && version < (query.before ?? Number.POSITIVE_INFINITY))
             addRows(page, server, query, await rowsOf(query, sql));
-        const isFull = refusals.some(({ cause }) => cause === AT_MAX_CONNECTIONS);
         const answer = isFull || readings < knocksFrom ? null : await knock(access, roleOf(access), databaseOf(access));
         if (answer === 'no process') page.add(REFUSING, 1, { server, cause: NO_PROCESS });
         // Each refusal is a line in the server's log.
