@@ -12,7 +12,7 @@ export const OF_UNITS: Readonly<Record<string, Entry>> = {
     why: 'It does no work between its runs, and drops what it has begun. `journalctl -u` shows why it ends.',
   },
   'unit-crashed': {
-    ...hasProblem('crashed'),
+    ...hasProblem('systemd.unit', 'crashed'),
     words: 'A systemd unit has crashed, and waits more than 1 min for its restart',
     message: `${UNIT} has crashed, and waits for its restart`,
     why: 'It does no work until its RestartSec has passed. `journalctl -u` shows why it has ended, and `systemctl restart` starts it now.',

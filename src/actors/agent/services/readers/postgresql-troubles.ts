@@ -74,7 +74,7 @@ function onlyOnceWorking(worked: Set<string>): (rows: readonly Row[]) => Row[] {
     const known = rows.filter((row) => row['is_refusing'] === false || worked.has(String(row['cause'])));
     worked.clear();
     for (const row of known) worked.add(String(row['cause']));
-    return known.flatMap(({ is_refusing: isRefusing, what, ...row }) =>
+    return known.flatMap<Row>(({ is_refusing: isRefusing, what, ...row }) =>
       isRefusing ? { ...row, [String(what)]: 1 } : [],
     );
   };
