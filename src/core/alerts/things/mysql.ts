@@ -96,7 +96,7 @@ export const OF_MYSQL: Readonly<Record<string, ServiceEntry>> = {
     topic: 'mysql_refusing_writes',
     words: 'MySQL takes no writes',
     message: `${MYSQL} takes no writes: {labels.cause}`,
-    why: 'Writes hang or fail. Free its disk, for example with PURGE BINARY LOGS. If it is read-only on purpose, restart the agent.',
+    why: 'Writes hang or fail. Free its disk, for example with PURGE BINARY LOGS. If it is read-only on purpose, delete its file in the folder `services` of the agent.',
   },
   'mysql-read-only': {
     ...REFUSES,

@@ -41,7 +41,7 @@ export const OF_POSTGRESQL: Readonly<Record<string, ServiceEntry>> = {
     explains: ['postgresql-queries-blocked', 'postgresql-connections-full'],
     words: 'PostgreSQL takes no writes',
     message: `${POSTGRESQL} takes no writes: {labels.cause}`,
-    why: 'Writes hang or fail. Compare synchronous_standby_names with pg_stat_replication, or look at default_transaction_read_only. If it is read-only on purpose, restart the agent.',
+    why: 'Writes hang or fail. Compare synchronous_standby_names with pg_stat_replication, or look at default_transaction_read_only. If it is read-only on purpose, delete its file in the folder `services` of the agent.',
   },
   'postgresql-queries-blocked': {
     promql: 'pg_lock_wait_seconds',
