@@ -815,10 +815,10 @@ test('an upstream that does not return after a reboot is down, until the file of
 
 test('a database that an earlier agent has seen writable refuses writes, whatever its name', () => {
   const directory = tempDirectory('remembered');
-  const query = TROUBLE_QUERIES.find(({ sql }) => sql.includes('is_read_only'));
+  const query = TROUBLE_QUERIES.find(({ sql }) => sql.includes('is_refusing'));
   function newAgentSees(isReadOnly: boolean): number | undefined {
     const worked = new Set(rememberedIn(directory).list()[0]?.worked);
-    const rows = query?.follow?.(worked)([{ cause: 'the database größe\n100%', is_read_only: isReadOnly }], 0);
+    const rows = query?.follow?.(worked)([{ cause: 'the database größe\n100%', is_refusing: isReadOnly }], 0);
     rememberedIn(directory).add({ name: 'postgresql', port: 5432, home: '', owner: '', worked: [...worked] });
     return rows?.length;
   }
