@@ -79,6 +79,22 @@ test('waits for a busy row do not add up, because its lock passes from one short
   assert.equal(seconds(2, 17, 32, 47), ['2', '17', '32', '47']);
 });
 
+test('a lock that stays is seen although most readings find nobody who waits, and short migrations are not', () => {
+  const reading = (writes: number, state = '', seconds = 0): Change => ({
+    status: { handler_write: writes, handler_update: 0, handler_delete: 0 },
+    sessions: [{ user: 'app', state, count: '1', seconds: `${seconds}` }],
+  });
+  const seconds = (...changes: Change[]) =>
+    follow('mysql_lock_wait_seconds', changes).map((line) => line.split(' ').at(-1));
+  const backup = reading(5, 'Waiting for backup lock');
+  assert.equal(seconds(backup, reading(5), backup, reading(5)), ['0', '', '30', '30']);
+  assert.equal(seconds(backup, reading(6), reading(7, 'Waiting for backup lock')), ['0', '', '0'], 'two dumps');
+  // Other tables take writes meanwhile.
+  const table = (writes: number) => reading(writes, 'Waiting for table metadata lock', 3);
+  const sometimes = [table(1), reading(2), table(3), reading(4), table(5), reading(6)];
+  assert.equal(seconds(...sometimes), ['3', '', '3', '', '63', '63']);
+});
+
 test('MariaDB refuses logins at a limit, and not for a wrong password or a check of its port', () => {
   const refusal = (...rising: string[]) => {
     const status = (count: number) => ({

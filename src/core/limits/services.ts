@@ -10,8 +10,14 @@ export const services = {
   reasonMax: 300,
   /** The characters of a remedy. A longer one is left out, because a part of a command may do harm. */
   remedyMax: 1_000,
-  /** The characters of its unit or container. A longer name is left out. */
+  /** The characters of its unit, container or mount point. A longer name is left out. */
   runsInMax: 255,
+  /** The ports of a host that are tied to their units, and those that are tied to one nginx. The higher ones are left out. */
+  portsMax: 128,
+  /** A port stays tied to its unit for this time after it was closed. */
+  closedPortMs: 15 * 60_000,
+  /** A server that has just crashed is asked again at this interval, so many times, before it counts as down. */
+  recovery: { pauseMs: 1_000, tries: 5 },
   /** An agent sends its list with the first heartbeat after a change, and again at this interval. */
   repeatMs: 20_000,
   /** The interval at which the listening ports are read, unless `--scrape-interval` is shorter. The processes are read when these change. */
@@ -49,6 +55,8 @@ export const services = {
    * the outage lasts until none has come for `pauseMs`.
    */
   errors: { beginsMs: 10_000, steadyRises: 4, steadyMs: 25_000, pauseMs: 40_000 },
+  /** A transaction of PostgreSQL that has made a query wait is remembered for this time. */
+  blockerMs: 5 * 60_000,
   mysql: {
     /** The option files that are read for one server, and the size of each. Further and larger ones are left out. */
     optionFilesMax: 100,
@@ -59,6 +67,8 @@ export const services = {
     waitBeforeMs: 15_000,
     /** A wait goes on for this time while only shorter ones are seen. */
     waitPauseMs: 20_000,
+    /** A wait that comes back so many times, each within this time, counts as one that never paused. */
+    waitReturns: { times: 2, withinMs: 65_000 },
     /** With less free space, its disk is full. InnoDB lets a file grow by this much. */
     diskFullBytes: 4 * MIB,
   },

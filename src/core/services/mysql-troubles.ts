@@ -34,19 +34,34 @@ export const NO_FILE = 'it cannot open more files';
 const WRITES = 'writes';
 const AN_ACCOUNT = 'an account has reached its limit';
 const FOR_ROW = 'they wait for a locked row';
+const FOR_BACKUP = 'they wait for the global lock of a backup';
+/** MySQL also counts the temporary tables of the agent's own queries, so only MariaDB can show that nothing is written. */
+const WRITTEN_ROWS = ['handler_write', 'handler_update', 'handler_delete'];
 
 /** The first has the most reach. A wait in GET_LOCK() is missing, because programs elect their leader with it. */
 const WAITS: readonly (readonly [state: RegExp, cause: string])[] = [
   [/^Waiting for (?:disk space|someone to free space)/i, 'they wait for space on the disk'],
   [/^Waiting for semi-sync ACK/i, 'they wait for a semi-synchronous replica'],
-  [/^Waiting for (?:global read|backup|commit) lock/i, 'they wait for the global lock of a backup'],
+  [/^Waiting for (?:global read|backup|commit) lock/i, FOR_BACKUP],
   [/^Waiting for (?:table flush|table level lock|.*metadata lock)/i, 'they wait for a locked table'],
 ];
 
-const { waitLeastMs, waitBeforeMs, waitPauseMs, diskFullBytes } = limits.services.mysql;
+const { waitLeastMs, waitBeforeMs, waitPauseMs, waitReturns, diskFullBytes } = limits.services.mysql;
 
 const figure = (figures: Figures, name: string): number => figures.get(name) ?? Number.NaN;
 const numberIn = (row: Row, column: string): number => Number(row[column] ?? 0);
+
+interface Wait {
+  readonly cause: string;
+  readonly since: Millis;
+  /** The rows that the server had written when the wait was first seen. */
+  readonly writes: number;
+  /** The end of its last pause; undefined during one. */
+  steadySince: Millis | undefined;
+  seenAt: Millis;
+  /** The number of times that it has come back after a pause. */
+  returns: number;
+}
 
 interface Share {
   readonly share: number;
@@ -76,7 +91,8 @@ export class MysqlTroubles {
   #startedAt: Millis | undefined;
   #restarts = 0;
   #refusedUser: string | undefined;
-  #wait: { readonly cause: string; readonly since: Millis; seenAt: Millis } | undefined;
+  #writes = Number.NaN;
+  #wait: Wait | undefined;
 
   add(page: Page, reading: Reading): void {
     const startedAt = reading.at - 1_000 * figure(reading.status, 'uptime');
@@ -143,7 +159,7 @@ export class MysqlTroubles {
   }
 
   /** Clients give up and ask again, so this measures for how long some query has been waiting, and not one query. */
-  #addWaits(page: Page, { sessions, rowWaits, at }: Reading): void {
+  #addWaits(page: Page, { status, sessions, rowWaits, at }: Reading): void {
     const waits = [
       ...WAITS.flatMap(([state, cause]) =>
         sessions.flatMap((row) => (state.test(row['state'] ?? '') ? { row, cause } : [])),
@@ -154,14 +170,29 @@ export class MysqlTroubles {
       'mysql_waiting_queries',
       waits.reduce((sum, { count }) => sum + count, 0),
     );
-    const long = waits.find(({ ms }) => ms >= waitLeastMs);
-    if (long !== undefined) {
-      // A statement may have worked for most of its time.
-      this.#wait ??= { cause: long.cause, since: at - Math.min(long.ms, waitBeforeMs), seenAt: at };
-      this.#wait.seenAt = at;
-    } else if (waits.length === 0 || at - (this.#wait?.seenAt ?? at) > waitPauseMs) this.#wait = undefined;
+    const writes = WRITTEN_ROWS.reduce((sum, name) => sum + figure(status, name), 0);
+    const isStill = writes === this.#writes;
+    this.#writes = writes;
+    // Short waits are ordinary work, unless nothing is written at all.
+    const long = waits.find(({ ms, cause }) => ms >= waitLeastMs || isStill || cause === FOR_BACKUP);
+    const isPause = waits.length === 0 || at - (this.#wait?.seenAt ?? at) > waitPauseMs;
+    if (at - (this.#wait?.seenAt ?? at) > waitReturns.withinMs) this.#wait = undefined;
+    if (long !== undefined) this.#noteWait(long.cause, long.ms, at);
+    else if (isPause && this.#wait !== undefined) this.#wait.steadySince = undefined;
     if (this.#wait === undefined) return;
-    const { cause, since, seenAt } = this.#wait;
-    page.add('mysql_lock_wait_seconds', Math.round((seenAt - since) / 1_000), { cause });
+    const { cause, since, steadySince, seenAt, returns } = this.#wait;
+    const from = returns >= waitReturns.times ? since : steadySince;
+    if (from !== undefined) page.add('mysql_lock_wait_seconds', Math.round((seenAt - from) / 1_000), { cause });
+  }
+
+  #noteWait(cause: string, ms: Millis, at: Millis): void {
+    // A statement may have worked for most of its time.
+    const since = at - Math.min(ms, waitBeforeMs);
+    if (this.#wait?.steadySince === undefined && this.#wait?.cause !== cause) this.#wait = undefined;
+    const wait = (this.#wait ??= { cause, since, steadySince: since, seenAt: at, returns: 0, writes: this.#writes });
+    // If nothing has been written since it began, the lock was never released.
+    if (wait.steadySince === undefined) wait.returns += wait.writes === this.#writes ? waitReturns.times : 1;
+    wait.steadySince ??= since;
+    wait.seenAt = at;
   }
 }

@@ -82,7 +82,8 @@ function onlyOnceWorking(worked: Set<string>): (rows: readonly Row[]) => Row[] {
 
 /** These waits are by design: for an advisory lock, of CREATE INDEX CONCURRENTLY for old transactions, and of VACUUM for another one. */
 const LOCK_WAITS = `SELECT datname, ${secondsSince('since')} AS seconds,
-    (SELECT min(xact_start)::text FROM pg_stat_activity b WHERE b.pid = ANY (blockers)) AS blocker
+    (SELECT min(xact_start)::text FROM pg_stat_activity b WHERE b.pid = ANY (blockers)) AS blocker,
+    (SELECT ${secondsSince('min(state_change)')} FROM pg_stat_activity b WHERE b.pid = ANY (blockers)) AS held
   FROM (SELECT *, pg_blocking_pids(pid) AS blockers FROM (
     SELECT DISTINCT ON (datname) datname, pid, coalesce((to_jsonb(l) ->> 'waitstart')::timestamptz, query_start) AS since
     FROM pg_stat_activity JOIN pg_locks l USING (pid)
@@ -96,18 +97,22 @@ interface LockWait {
   readonly seenAt: Millis;
 }
 
-/** Clients with a timeout give up and return. So the waits behind one transaction add up, and outlast a pause. */
-function addingUpWaits(): (rows: readonly Row[], now: Millis) => Row[] {
+/**
+ * Clients with a timeout give up and return, so many readings find nobody who waits. Once two have found somebody behind the same
+ * transaction, the age of its lock counts. That is at least the time since its last statement began or ended.
+ */
+export function addingUpWaits(): (rows: readonly Row[], now: Millis) => Row[] {
   const waits = new Map<unknown, LockWait>();
   return (rows, now) => {
-    for (const [datname, { seenAt }] of waits) if (now - seenAt > limits.services.errors.pauseMs) waits.delete(datname);
-    for (const { datname, blocker, seconds } of rows) {
+    for (const [datname, { seenAt }] of waits) if (now - seenAt > limits.services.blockerMs) waits.delete(datname);
+    for (const { datname, blocker, seconds, held } of rows) {
       const before = waits.get(datname);
       const goesOn = before !== undefined && blocker !== null && before.blocker === blocker;
-      const inAll = goesOn ? before.seconds + (now - before.seenAt) / 1000 : 0;
+      const inAll = goesOn ? Math.max(Number(held), before.seconds + (now - before.seenAt) / 1000) : 0;
       waits.set(datname, { blocker, seconds: Math.max(Number(seconds), inAll), seenAt: now });
     }
-    return Array.from(waits, ([datname, { seconds }]) => ({ datname, seconds: Math.round(seconds) }));
+    const recent = [...waits].filter(([, { seenAt }]) => now - seenAt <= limits.services.errors.pauseMs);
+    return recent.map(([datname, { seconds }]) => ({ datname, seconds: Math.round(seconds) }));
   };
 }
 
