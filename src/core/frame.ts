@@ -1,7 +1,7 @@
 // The samples of a host. A row has one timestamp and one value for each series.
 import type { HostJob } from './host-jobs.ts';
 import type { HostId, Millis } from './ids.ts';
-import type { HostService } from './services/host-service.ts';
+import type { HostService, PortUnits } from './services/host-service.ts';
 
 export type SeriesKind = 'gauge' | 'counter';
 
@@ -91,6 +91,7 @@ export interface HostRecord {
   /** The jobs that report for it. Their labels are not in `labels`, which only agents give. */
   readonly jobs?: readonly HostJob[];
   readonly services?: readonly HostService[];
+  readonly portUnits?: PortUnits;
   /** True if the host reports by remote write or OTLP, so that a forwarder sends its heartbeats. */
   readonly isForwarded?: boolean;
   /** The time at which the state changed last. Set when the record is applied, like the next field. */

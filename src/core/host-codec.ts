@@ -4,7 +4,7 @@ import type { AgentAddress, HostChange, HostState } from './frame.ts';
 import { jobsFromProto, jobsToProto } from './host-jobs.ts';
 import type { HostId } from './ids.ts';
 import type { vedette } from './proto.ts';
-import { servicesFromProto } from './services/host-service.ts';
+import { listFromProto } from './services/host-service.ts';
 
 const STATES: ReadonlySet<string> = new Set<HostState>([
   'unseen',
@@ -23,6 +23,7 @@ function isHostState(text: string): text is HostState {
 export function hostFromProto(change: vedette.v1.IHostChange): HostChange {
   const state = change.state ?? '';
   assert(isHostState(state), () => `${JSON.stringify(state)} is not a host state`);
+  const { services, portUnits } = listFromProto(change);
   return {
     host: (change.hostId ?? '') as HostId,
     state,
@@ -32,7 +33,8 @@ export function hostFromProto(change: vedette.v1.IHostChange): HostChange {
     clockSkewMs: change.clockSkewMs ?? 0,
     ...(change.stateKept === true ? { stateKept: true } : {}),
     ...(change.jobs?.length ? { jobs: jobsFromProto(change.jobs) } : {}),
-    ...(change.services?.length ? { services: servicesFromProto(change.services) } : {}),
+    ...(services.length > 0 ? { services } : {}),
+    ...(Object.keys(portUnits).length > 0 ? { portUnits } : {}),
     ...(change.duplicates?.length ? { duplicates: agentsFromProto(change.duplicates) } : {}),
     ...(change.rejection ? { rejection: change.rejection } : {}),
     ...(change.isForwarded === true ? { isForwarded: true } : {}),

@@ -7,7 +7,7 @@ import type { BrokerFeatures } from '../core/control/features.ts';
 import type { AgentAddress } from '../core/frame.ts';
 import type { HistoryGaps } from '../core/history/gaps.ts';
 import type { Outcome } from '../core/outcome.ts';
-import type { HostService } from '../core/services/host-service.ts';
+import type { HostService, PortUnits } from '../core/services/host-service.ts';
 import type { PlacedConfiguration } from '../machines/raft/membership.ts';
 import type { RaftMessage } from '../machines/raft/messages.ts';
 
@@ -75,6 +75,7 @@ export interface HostHeartbeat {
   readonly rejection?: string;
   /** Missing if the heartbeat did not have them. */
   readonly services?: readonly HostService[];
+  readonly portUnits?: PortUnits;
 }
 export interface HostHeartbeats {
   readonly kind: 'hostHeartbeats';

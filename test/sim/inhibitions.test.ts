@@ -56,11 +56,17 @@ async function started(receivers: Readonly<Record<string, object>> = { ops: {} }
 
   /** The URLs that do not answer. */
   const down = new Set<string>();
+  const statuses = new Map<string, number>();
+  const portUnits: Record<string, string> = {};
   let agents = 0;
   return {
     call,
     put,
     down,
+    /** By URL, if it is not 200. */
+    statuses,
+    /** Of every host. */
+    portUnits,
     /** @param values by selector. Tests change them. */
     host(name: string, values: Record<string, number> = { idle: 1 }, services: HostService[] = [], labels = {}) {
       const series = Object.keys(values).map((selector) => {
@@ -77,7 +83,7 @@ async function started(receivers: Readonly<Record<string, object>> = { ops: {} }
         collector: {
           collect: (timestamp) => ({ timestamp, series, values: Float64Array.from(Object.values(values)) }),
         },
-        services: { list: () => [...services], stop() {} },
+        services: { list: () => [...services], portUnits: () => ({ ...portUnits }), stop() {} },
       }).agent;
     },
     runChecks() {
@@ -95,7 +101,7 @@ async function started(receivers: Readonly<Record<string, object>> = { ops: {} }
         queue: openQueue({ disk: createMemoryDisk(clock), directory: '/q', clock, crc32c, warn, limits: limits.agent }),
         probe: createMemoryProbe(clock, ({ url }) => ({
           answers: down.has(url) ? 'refusal' : 'yes',
-          status: 200,
+          status: statuses.get(url) ?? 200,
           body: '',
           certificateEndMs: clock.now() + 1e10,
         })),
@@ -421,5 +427,128 @@ test('an old alert about a unit hides no new outage, and a primary holds its rep
   assert.match(message ?? '', /^ops: redis-down\/db \[redis-replication-broken\/copy/);
   assert.equal(others, []);
 });
+
+const unitFailed = (name: string) => `systemd.unit.failed{systemd.unit.name=${name}.service}`;
+const upstreamDown = (name: string, port: number) =>
+  `nginx_upstream_down{job=nginx,port=80,upstream=${name},upstream_ports=${port}}`;
+const NGINX: HostService = { name: 'nginx', port: 80, state: 'read', unit: 'nginx.service', upstreams: [3000, 4000] };
+/** The causes of all messages. */
+const causes = (messages: readonly string[]) => messages.map((one) => one.replaceAll(/^ops: | \[[^\]]*\]/g, ''));
+
+/** A host with nginx, and the applications shop and blog behind it. Their checks ask another port than the agent does. */
+async function behindNginx(...selectors: string[]) {
+  const world = await started();
+  const values: Record<string, number> = { 'nginx_up{job=nginx,port=80}': 1 };
+  for (const selector of [upstreamDown('shop', 3000), upstreamDown('blog', 4000), ...selectors])
+    values[selector] = Number.NaN;
+  Object.assign(world.portUnits, { 80: NGINX.unit, 443: NGINX.unit, 3000: 'shop.service', 4000: 'blog.service' });
+  world.host('web', values, [NGINX]);
+  world.runChecks();
+  for (const name of ['shop', 'blog']) await world.put(`checks/${name}`, { url: `https://web/${name}`, every: '10s' });
+  await world.news(40);
+  return { ...world, values };
+}
+
+for (const [selector, cause] of [
+  [unitFailed('shop'), 'nginx-upstream-down/web'],
+  [failed('shop').replace('}', ',container.ports=3000}'), 'container-failed/web'],
+] as const)
+  for (const seconds of [1, 20])
+    test(`an application behind nginx dies, which nginx shows after ${seconds} s: ${cause} is the only message`, async () => {
+      const { values, statuses, news } = await behindNginx(selector);
+      values[selector] = 1;
+      statuses.set('https://web/shop', 502);
+      const first = await news(seconds);
+      values[upstreamDown('shop', 3000)] = 1;
+      assert.equal(causes([...first, ...(await news(150))]), [cause]);
+    });
+
+test('a dead application hides no other one behind the same nginx', async () => {
+  const { values, statuses, news } = await behindNginx(unitFailed('shop'), unitFailed('blog'));
+  Object.assign(values, { [unitFailed('shop')]: 1, [upstreamDown('shop', 3000)]: 1 });
+  statuses.set('https://web/shop', 502);
+  assert.match((await news(60)).join('|'), /^ops: nginx-upstream-down\/web \[[^|]*check-down\/shop, unit-failed[^|]*$/);
+  statuses.set('https://web/blog', 500);
+  assert.equal(await news(50), ['ops: check-down/blog']);
+  Object.assign(values, { [unitFailed('blog')]: 1, [upstreamDown('blog', 4000)]: 1 });
+  assert.equal(causes(await news(60)), ['nginx-upstream-down/web']);
+});
+
+test('a unit that fails and the check of its port are one message, and another unit is another one', async () => {
+  const { put, host, runChecks, portUnits, down, news } = await started();
+  const values = { [unitFailed('shop')]: 0, [unitFailed('mail')]: 0 };
+  Object.assign(portUnits, { 3000: 'shop.service', 25: 'mail.service' });
+  host('web', values);
+  runChecks();
+  await put('checks/shop', { url: 'http://web:3000/' });
+  await news(70);
+  values[unitFailed('shop')] = 1;
+  down.add('http://web:3000/');
+  assert.equal(await news(100), ['ops: check-down/shop [unit-failed/web]']);
+  values[unitFailed('mail')] = 1;
+  assert.equal(await news(30), ['ops: unit-failed/web']);
+});
+
+const stopped = (unit: string) => `process.stuck{process.state=stopped,systemd.unit.name=${unit}.service}`;
+const queue = (port: number) => `system.network.listen.wait{port=${port}}`;
+
+test('a stopped program and its port are one message, and another port is another one', async () => {
+  const { host, portUnits, news } = await started();
+  const values = { [stopped('shop')]: 0, [queue(3000)]: 0, [queue(25)]: 0 };
+  Object.assign(portUnits, { 3000: 'shop.service', 25: 'mail.service' });
+  host('web', values);
+  await news(10);
+  values[stopped('shop')] = 1;
+  assert.equal(await news(35), []);
+  values[queue(3000)] = 20;
+  assert.equal(await news(30), ['ops: port-not-accepting/web [program-stopped/web]']);
+  values[queue(25)] = 20;
+  assert.equal(await news(30), ['ops: port-not-accepting/web']);
+});
+
+test('the alert about a frozen server leads, although its port is noticed first', async () => {
+  const { host, news } = await started();
+  const values = { [PG_UP]: 1, [queue(5432)]: 0 };
+  host('db', values, [POSTGRESQL]);
+  await news(40);
+  values[queue(5432)] = 20;
+  assert.equal(await news(15), []);
+  values[PG_UP] = 0;
+  assert.equal(causes(await news(120)), ['postgresql-down/db']);
+});
+
+for (const [mountpoint, share, later] of [
+  ['/data', 1, []],
+  ['/data', 0.96, ['postgresql-down/db']],
+  ['/', 1, ['postgresql-down/db']],
+] as const)
+  test(`a server with its data in /data dies minutes after ${mountpoint} has reached ${share}`, async () => {
+    const { host, news } = await started();
+    const disk = `system.filesystem.utilization{system.filesystem.mountpoint=${mountpoint}}`;
+    const values = { [PG_UP]: 1, [UNIT]: 0, [disk]: 0.5 };
+    host('db', values, [{ ...POSTGRESQL, mountpoint: '/data' }]);
+    await news(20);
+    values[disk] = share;
+    assert.equal(causes(await news(360)), ['disk-full/db']);
+    Object.assign(values, { [PG_UP]: 0, [UNIT]: 1 });
+    assert.equal(causes(await news(120)), later);
+  });
+
+for (const [services, cause] of [
+  [[POSTGRESQL], 'postgresql-down/db'],
+  [[], 'oom-kill/db; unit-failed/db'],
+] as const)
+  test(`a unit that is killed for its memory is one message: ${cause}`, async () => {
+    const { host, news } = await started();
+    const values = { [PG_UP]: 1, [UNIT]: 0, 'system.memory.oom_kills': 0 };
+    host('db', values, [...services]);
+    await news(40);
+    values['system.memory.oom_kills'] = 1;
+    const first = await news(4);
+    values[UNIT] = 1;
+    first.push(...(await news(10)));
+    if (services.length > 0) values[PG_UP] = 0;
+    assert.equal(causes([...first, ...(await news(120))]), [cause]);
+  });
 
 test.run();

@@ -593,7 +593,7 @@ test('an upstream of nginx is down when all its servers on this host have stoppe
   host.write('/proc/net/unix', '0: 2 0 00010000 0001 01 7 /run/a.sock\n');
   host.servers.set('http://127.0.0.1:80/s', () => STATUS);
   await host.pass(10);
-  const down = async () => Array.from((await host.scrape(80)).matchAll(/upstream="(.*)"/g), ([, name]) => name);
+  const down = async () => Array.from((await host.scrape(80)).matchAll(/upstream="(.*?)"/g), ([, name]) => name);
   assert.equal(await down(), []);
   for (const port of [3000, 3001]) host.listen(port, null);
   assert.equal(await down(), ['127.0.0.1:3000']);

@@ -4,7 +4,7 @@
 //   collector ─▶ recorder ─▶ queue on disk ─▶ batcher ─▶ broker link ─▶ broker
 import type { HostId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import type { HostService } from '../../core/services/host-service.ts';
+import type { HostService, PortUnits } from '../../core/services/host-service.ts';
 import { createBatcher } from './batcher.ts';
 import { type BrokerLinkStatus, openBrokerLink, type ReporterPorts } from './broker-link.ts';
 import type { Collector } from './collector.ts';
@@ -38,6 +38,7 @@ export interface AgentPorts extends ReporterPorts {
 export interface AgentServices {
   /** Null until the host has been scanned. */
   list(): readonly HostService[] | null;
+  portUnits?(): PortUnits;
   stop(): void;
 }
 
@@ -92,7 +93,10 @@ export function createAgent(ports: AgentPorts): Agent {
     hello: { agentId, hostId, labels: { ...labels }, version, intervalMs: ports.intervalMs },
     moreLabels: () => ports.changingLabels?.labels(),
     hostsAlive: () => [],
-    services: () => (ports.services === undefined ? [] : ports.services.list()),
+    services() {
+      const services = ports.services === undefined ? [] : ports.services.list();
+      return services && { services, portUnits: ports.services?.portUnits?.() ?? {} };
+    },
     rows: {
       openBatcher: () => createBatcher(queue, schemas, options, noteLostRow),
       ackThrough: (sequence) => queue.ackThrough(sequence),

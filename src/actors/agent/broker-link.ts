@@ -10,7 +10,7 @@ import type { AgentId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { sameLabels } from '../../core/names.ts';
 import type { vedette } from '../../core/proto.ts';
-import { type HostService, sameServices } from '../../core/services/host-service.ts';
+import { listToProto, sameLists, type ServiceList } from '../../core/services/host-service.ts';
 import { type AgentEffect, agentMachine } from '../../machines/agent.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
@@ -57,7 +57,7 @@ export interface BrokerLinkPorts extends Omit<ReporterPorts, 'agentId' | 'versio
   /** Hosts that are alive, besides the one that the Hello names. */
   readonly hostsAlive: () => string[];
   /** The services of the host that the Hello names; null while they are not known. */
-  readonly services?: () => readonly HostService[] | null;
+  readonly services?: () => ServiceList | null;
   readonly rows: WaitingRows;
   readonly options?: { readonly [Name in keyof typeof limits.agent]?: Millis };
 }
@@ -102,7 +102,7 @@ interface Session {
   /** The broker's time in its last answer, minus the monotonic time at which this arrived; null before. */
   brokerClockMs: Millis | null;
   /** The last list of services that was sent, and when. */
-  told?: { readonly services: readonly HostService[]; readonly at: Millis };
+  told?: { readonly list: ServiceList; readonly at: Millis };
 }
 
 /** If a broker redirects the agent to one that does not answer, the agent ignores redirects to that address for this long. */
@@ -182,11 +182,11 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
   }
 
   function dueServices(): Pick<vedette.v1.IHeartbeat, 'services'> {
-    const [services, at, told] = [ports.services?.(), clock.monotonic(), session?.told];
-    if (!services || session === null) return {};
-    if (told && at - told.at < limits.services.repeatMs && sameServices(services, told.services)) return {};
-    session.told = { services, at };
-    return { services: { services: [...services] } };
+    const [list, at, told] = [ports.services?.(), clock.monotonic(), session?.told];
+    if (!list || session === null) return {};
+    if (told && at - told.at < limits.services.repeatMs && sameLists(list, told.list)) return {};
+    session.told = { list, at };
+    return { services: listToProto(list) };
   }
 
   function connect(): void {

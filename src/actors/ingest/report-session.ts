@@ -11,7 +11,7 @@ import { type HostId, type Millis, parseReportedHostId, type ShardId } from '../
 import { limits } from '../../core/limits.ts';
 import { isOwnHost } from '../../core/own-hosts.ts';
 import type { vedette } from '../../core/proto.ts';
-import { servicesFromProto } from '../../core/services/host-service.ts';
+import { listFromProto } from '../../core/services/host-service.ts';
 import { type ReportSessionEffect, reportSessionMachine } from '../../machines/report-session.ts';
 import { consume } from '../../streams/channel.ts';
 import { type Clock, isInDoubt } from '../../streams/clock.ts';
@@ -218,7 +218,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
     const rejection = rejected.get(host);
     rejected.delete(host);
     const rowsEveryMs = Math.max(intervalMs ?? 0, Math.ceil(seat?.heldMs() ?? 0));
-    const services = list && host === hostId ? { services: servicesFromProto(list.services ?? []) } : {};
+    const services = list && host === hostId ? listFromProto(list) : {};
     const beat = { host, agent, address, clockSkewMs, intervalMs: heartbeatMs, rowsEveryMs, ...services };
     ports.beat(rejection === undefined ? beat : { ...beat, rejection });
   }

@@ -3,7 +3,7 @@ import { VedetteError } from '../../core/errors.ts';
 import { jobsFromProto } from '../../core/host-jobs.ts';
 import { vedette } from '../../core/proto.ts';
 import { countText } from '../../core/units.ts';
-import { servicesFromProto } from '../../core/services/host-service.ts';
+import { listFromProto } from '../../core/services/host-service.ts';
 import { fromTimestamp } from './timestamps.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import type { Json } from '../api/table/json.ts';
@@ -29,7 +29,7 @@ function hostJson(host: vedette.v1.IHost, current: boolean): HostAnswer {
     clockSkewMs: host.clockSkewMs ?? 0,
     rejection: host.rejection ?? '',
     jobs: jobsFromProto(host.jobs ?? []),
-    services: servicesFromProto(host.services ?? []),
+    ...listFromProto(host),
     duplicates: (host.duplicates ?? []).map(({ agentId, address }) => ({
       agentId: agentId ?? '',
       address: address ?? '',

@@ -1,6 +1,7 @@
 // Lists the hosts of all shards, sorted by id, page by page. Each broker gets one request for all shards that it leads. With eventual
 // consistency, the reader's copy or any replica may answer instead. Shards that could not be read are tried again until the deadline, and then reported
 // as missing.
+import { listToProto } from '../../core/services/host-service.ts';
 import { invalidArgument } from '../../core/errors.ts';
 import type { HostRecord } from '../../core/frame.ts';
 import { agentsToProto } from '../../core/host-codec.ts';
@@ -196,8 +197,8 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
 
   function hostMessage(record: HostRecord, owner: BrokerId | null): vedette.v1.IHost {
     const { host, state, labels, firstSeenMs, lastSeenMs, stateSinceMs, clockSkewMs, duplicates } = record;
-    // The copy in Redis has neither.
-    const { jobs = [], services = [] } = directory.shards.get(directory.shardOf(host))?.hosts.get(host) ?? {};
+    // The copy in Redis has neither jobs nor services.
+    const { jobs = [], ...found } = directory.shards.get(directory.shardOf(host))?.hosts.get(host) ?? {};
     return {
       hostId: host,
       kind: record.kind ?? 'host',
@@ -211,7 +212,7 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
       duplicates: agentsToProto(duplicates ?? []),
       rejection: record.rejection ?? '',
       jobs: jobsToProto(jobs),
-      services: [...services],
+      ...listToProto(found),
       ...(stateSinceMs === undefined ? {} : { stateSince: toTimestamp(stateSinceMs) }),
     };
   }

@@ -20,6 +20,8 @@ function ask(program: string, args: readonly string[]): Promise<string | null> {
 
 export const systemctl = (args: readonly string[]): Promise<string | null> => ask('systemctl', args);
 
+export const ss = (args: readonly string[]): Promise<string | null> => ask('ss', args);
+
 let clockAnswer: { readonly at: number; readonly output: string | null } | null = null;
 
 /** Asks the kernel, or systemd if the addon is missing or may not. */

@@ -7,6 +7,7 @@ import { KNOWN_SERVICES } from '../../actors/agent/services/known-services.ts';
 import type { RunningServicePorts } from '../../actors/agent/services/running-service.ts';
 import { type Services, type ServicesPorts, watchServices } from '../../actors/agent/services/watch-services.ts';
 import { packageRoot } from '../../actors/stores/package-root.ts';
+import { ss } from '../../actors/transports/systemd.ts';
 import { invalidArgument } from '../../core/errors.ts';
 import { isLoopbackHost } from '../../core/services/listeners.ts';
 import { parseServiceSettings } from '../../core/services/settings.ts';
@@ -101,7 +102,7 @@ export async function servicesOf(
     const isOwnHost = (host: string) =>
       isLoopbackHost(host) || own.has(host) || names.includes(host.split('.')[0] ?? '');
     return watchServices({
-      ...{ ...ports, root: '', services: KNOWN_SERVICES, settings, isOwnHost },
+      ...{ ...ports, root: '', services: KNOWN_SERVICES, settings, isOwnHost, ss },
       ...{ consent: consentOf(values), reading: reading?.(ports) ?? null },
     });
   }

@@ -30,13 +30,23 @@ export const alerts = {
     labelLengthMax: 200,
     /** An alert that begins later than this after another one has fired is not taken for the same outage. */
     outageMs: 3 * 60_000,
+    /** A disk explains the failures of its servers from this share on, and for longer: they work until a file must grow. */
+    fullDisk: { share: 0.99, outageMs: 15 * 60_000 },
     /** After a cause has ended, the alerts of hosts, services, units and containers have this much longer to end. None has more than `graceMaxMs`. */
     lagMs: 30_000,
     graceMaxMs: 10 * 60_000,
     /** A cause that has been recovering for this time holds only the alerts that its messages have named. */
     recoveringMs: 30_000,
-    /** The longest waits of an alert for the next sign of a parent: of a check, a host, or a service, which is read within `scrapeMs`, and `hangMs` more if it hangs. `oom-kill` waits for its victim. */
-    wait: { maxMs: 2 * 60_000, hostMs: 45_000, serviceMs: 60_000, scrapeMs: 18_000, hangMs: 12_000, victimMs: 8_000 },
+    /** The longest waits of an alert for the next sign of a parent: of a check, a host, or a service, which is read within `scrapeMs`, and `hangMs` more if it hangs. `oom-kill` waits for its victim. A program waits `queueMs` for the alert about its port, and so does a check for that about its upstream. */
+    wait: {
+      maxMs: 2 * 60_000,
+      hostMs: 45_000,
+      serviceMs: 60_000,
+      scrapeMs: 18_000,
+      hangMs: 12_000,
+      victimMs: 8_000,
+      queueMs: 30_000,
+    },
     /** A message about a host, a check or a service waits this much longer while the list of hosts is incomplete. */
     hostsWaitMs: 5_000,
     /** If no message has named a held alert for this time, the message about its cause is sent again. */

@@ -129,6 +129,13 @@ export function filesystemsAmong(mounts: readonly ListedMount[]): ListedMount[][
   return [...groups.values()];
 }
 
+/** The mount point under which the file system of a path is reported. @param path has no symbolic links. */
+export function mountpointOf(path: string, mounts: readonly ListedMount[]): string | undefined {
+  const above = mounts.filter(({ mountpoint }) => mountpoint === '/' || `${path}/`.startsWith(`${mountpoint}/`));
+  const own = above.sort((a, b) => a.mountpoint.length - b.mountpoint.length).at(-1);
+  return filesystemsAmong(mounts).find(([first]) => first?.filesystem === own?.filesystem)?.[0]?.mountpoint;
+}
+
 /** The volumes of pods. They move between nodes, only root can reach them, and the kubelet reports their sizes. */
 const OF_KUBELET = /\/pods\/[^/]+\/volumes\/kubernetes\.io~|\/plugins\/kubernetes\.io\//;
 

@@ -1,6 +1,7 @@
 // The services that an agent has found on its host. Its heartbeats bring the list to the leader of the shard, which keeps it in the record
 // of the host. The list needs no format: if an older broker drops it, the agent's next repeat brings it back.
 import { limits } from '../limits.ts';
+import { sameLabels } from '../names.ts';
 import type { vedette } from '../proto.ts';
 
 /** Spelled as the labels `systemd.unit.name` and `container.name` of alerts. At most one is set, and it stays while the service is down. */
@@ -21,22 +22,46 @@ export interface HostService extends RunsIn {
   readonly reason?: string;
   /** A command or a piece of configuration that makes the state `read`. */
   readonly remedy?: string;
+  /** Of the file system that has its data. */
+  readonly mountpoint?: string;
+  /** The ports of this host to which it passes requests. */
+  readonly upstreams?: number[];
 }
 
-const { listMax, listBytesMax, nameMax, runsInMax, reasonMax, remedyMax } = limits.services;
+/** By port: the systemd unit that listens on it, or did a short while ago. */
+export type PortUnits = Readonly<Record<string, string>>;
+
+/** What an agent has found on its host. */
+export interface ServiceList {
+  readonly services?: readonly HostService[];
+  readonly portUnits?: PortUnits;
+}
+
+const { listMax, listBytesMax, nameMax, runsInMax, reasonMax, remedyMax, portsMax } = limits.services;
 
 /** At least its size in a message. */
-export const serviceBytes = ({ name, reason = '', remedy = '', unit = '', container = '' }: HostService): number =>
-  40 + new TextEncoder().encode(name + reason + remedy + unit + container).length;
+export const serviceBytes = ({
+  name,
+  reason = '',
+  remedy = '',
+  unit = '',
+  container = '',
+  mountpoint = '',
+  upstreams = [],
+}: HostService): number =>
+  40 + 3 * upstreams.length + new TextEncoder().encode(name + reason + remedy + unit + container + mountpoint).length;
 
-export const sameServices = (a: readonly HostService[] = [], b: readonly HostService[] = []): boolean =>
+const sameServices = (a: readonly HostService[] = [], b: readonly HostService[] = []): boolean =>
   a === b ||
   (a.length === b.length &&
     a.every((one, at) =>
-      (['name', 'port', 'state', 'down', 'reason', 'remedy', 'unit', 'container'] as const).every(
-        (f) => one[f] === b[at]?.[f],
-      ),
+      (
+        ['name', 'port', 'state', 'down', 'reason', 'remedy', 'unit', 'container', 'mountpoint', 'upstreams'] as const
+      ).every((f) => String(one[f]) === String(b[at]?.[f])),
     ));
+
+export const sameLists = (a: ServiceList, b: ServiceList = {}): boolean =>
+  sameServices(a.services, b.services) && sameLabels(a.portUnits ?? {}, b.portUnits ?? {});
 
 function cut(text: string, max: number): string {
   const characters = Array.from(text.slice(0, 2 * max + 1));
@@ -49,7 +74,7 @@ export function servicesFromProto(services: readonly vedette.v1.IHostService[]):
   return services
     .slice(0, listMax)
     .map(
-      ({ name, port, state, down, reason, remedy, unit, container }): HostService => ({
+      ({ name, port, state, down, reason, remedy, unit, container, mountpoint, upstreams }): HostService => ({
         name: cut(name ?? '', nameMax),
         port: port ?? 0,
         state: state === 'read' || state === 'refused' ? state : 'found',
@@ -58,7 +83,21 @@ export function servicesFromProto(services: readonly vedette.v1.IHostService[]):
         ...(remedy && remedy.length <= remedyMax ? { remedy } : {}),
         ...(unit && unit.length <= runsInMax ? { unit } : {}),
         ...(container && container.length <= runsInMax ? { container } : {}),
+        ...(mountpoint && mountpoint.length <= runsInMax ? { mountpoint } : {}),
+        ...(upstreams?.length ? { upstreams: upstreams.slice(0, portsMax) } : {}),
       }),
     )
     .filter((service) => (bytes += serviceBytes(service)) <= listBytesMax);
 }
+
+export function listFromProto({ services, portUnits }: vedette.v1.IServiceList): Required<ServiceList> {
+  const valid = Object.entries(portUnits ?? {}).filter(
+    ([port, unit]) => /^\d{1,5}$/.test(port) && unit.length <= runsInMax,
+  );
+  return { services: servicesFromProto(services ?? []), portUnits: Object.fromEntries(valid.slice(0, portsMax)) };
+}
+
+export const listToProto = ({ services = [], portUnits = {} }: ServiceList): vedette.v1.IServiceList => ({
+  services: [...services],
+  portUnits,
+});

@@ -85,6 +85,8 @@ export interface Access {
   readonly worked: Set<string>;
   /** Logs that a part of the page is missing. */
   warn(problem: string): void;
+  /** Tells where the server has its data. */
+  storesIn(directory: string): void;
   /** Monotonic. */
   now(): Millis;
   /** Calls a function once for this server, and then returns the same result. It outlasts failures and restarts of the server. */
@@ -115,6 +117,9 @@ export class Refusal extends Error {
 
 /** The server is starting, full or slow, and needs no help to answer later. */
 export class Busy extends Error {}
+
+/** The server has just crashed or restarted, and usually answers again within seconds. */
+export class Recovering extends Busy {}
 
 /** A server that refuses a client at once makes its first write fail. The server's answer is then lost. */
 export const isClosedUnread = (error: unknown): boolean =>

@@ -24,8 +24,9 @@ import { readUserFile } from '../../stores/user-file.ts';
 import { readText } from '../host/files.ts';
 import { createProblemLog } from '../problem-log.ts';
 import type { ScrapedTarget } from '../scrape/running-target.ts';
+import { findMountpoint } from './mountpoint.ts';
 import { idOf, type PlannedService } from './plan.ts';
-import { type Access, Busy, type Found, Full, type Network, type Reader, Refusal } from './reader.ts';
+import { type Access, Busy, type Found, Full, type Network, type Reader, Recovering, Refusal } from './reader.ts';
 import { fileOf, type Remembered } from './remembered.ts';
 import { readerOf } from './scan-host.ts';
 import { servicePage } from './service-page.ts';
@@ -44,7 +45,7 @@ export interface RunningServicePorts extends Network {
   readonly changed: () => void;
 }
 
-const { retryMs, quickRetries, rareRetryMs } = limits.services;
+const { retryMs, quickRetries, rareRetryMs, recovery, portsMax } = limits.services;
 const { waitMs } = limits.scrape;
 
 const SERVER_IS_DOWN =
@@ -72,6 +73,8 @@ export class RunningService {
   #askedAddress = '';
   /** Set while the page of an exporter says that its server is down. */
   #serverProblem = '';
+  #directory = '';
+  #mountpoint: string | undefined;
 
   constructor(plan: PlannedService, ports: RunningServicePorts) {
     [this.#plan, this.#ports] = [plan, ports];
@@ -92,6 +95,24 @@ export class RunningService {
     if (error instanceof Full) return { name, port, state, reason: `It refuses clients: ${error.message}.` };
     const reason = error === undefined ? '' : `The agent cannot read it: ${describeError(error)}.`;
     return { name, port, state, ...(reason && { down: true, reason }) };
+  }
+
+  /** What it needs of its host. The file system stays known while it is down. */
+  get needs(): Pick<HostService, 'mountpoint' | 'upstreams'> {
+    const places = this.#plan.found?.master?.upstreams?.flatMap((upstream) => upstream.places) ?? [];
+    const ports = [...new Set(places.filter((place) => typeof place === 'number'))].sort((a, b) => a - b);
+    return {
+      ...(this.#mountpoint !== undefined && { mountpoint: this.#mountpoint }),
+      ...(ports.length > 0 && { upstreams: ports.slice(0, portsMax) }),
+    };
+  }
+
+  /** A server in a container, or at an address from the settings, may have other files than this host. */
+  #storesIn(directory: string): void {
+    const { found, runsIn } = this.#plan;
+    if (directory === this.#directory || found?.owner === undefined || runsIn.container !== undefined) return;
+    this.#directory = directory;
+    if (directory.startsWith('/')) void findMountpoint(directory).then((mountpoint) => (this.#mountpoint = mountpoint));
   }
 
   get hasTarget(): boolean {
@@ -193,9 +214,9 @@ export class RunningService {
     try {
       // The server may have closed a connection that was open, at a restart or because it was idle.
       const wasOpen = this.#session !== null;
-      const page = await this.#ask(found).catch((error: unknown) => {
-        if (!wasOpen || [Silent, Full, Refusal].some((kind) => error instanceof kind)) throw error;
-        return this.#ask(found);
+      const page = await this.#askPatiently(found).catch((error: unknown) => {
+        if (!wasOpen || [Silent, Full, Refusal, Recovering].some((kind) => error instanceof kind)) throw error;
+        return this.#askPatiently(found);
       });
       this.#failure = null;
       this.#report('');
@@ -208,6 +229,20 @@ export class RunningService {
       this.#failure = { error, count, retryAt: clock.monotonic() + pauseMs, cue: cueBefore };
       this.#report(describeError(error));
       return null;
+    }
+  }
+
+  /** A server whose crashes keep step with the readings would otherwise seem to be down. */
+  async #askPatiently(found: Found, tries: number = recovery.tries): Promise<string> {
+    try {
+      return await this.#ask(found);
+    } catch (error) {
+      const hasJustWorked = this.#plan.wasRead && this.#failure === null;
+      if (!(error instanceof Recovering && hasJustWorked) || tries === 0) throw error;
+      const closing = this.#closing;
+      await new Promise<void>((resolve) => this.#ports.clock.after(recovery.pauseMs, resolve));
+      if (closing.signal.aborted) throw error;
+      return this.#askPatiently(found, tries - 1);
     }
   }
 
@@ -260,6 +295,7 @@ export class RunningService {
       get found() {
         return lastFound();
       },
+      storesIn: (path) => this.#storesIn(path),
       now: () => this.#ports.clock.monotonic(),
       worked: this.#worked,
       kept: <T>(create: () => T) => cached(this.#kept, create, create) as T,

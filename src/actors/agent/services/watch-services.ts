@@ -8,8 +8,9 @@
 import { describeError } from '../../../core/errors.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
-import type { HostService } from '../../../core/services/host-service.ts';
+import type { HostService, PortUnits } from '../../../core/services/host-service.ts';
 import { endpointOf, type ServiceSettings } from '../../../core/services/settings.ts';
+import { keepClosedPorts, parsePortUnits, SS_ARGUMENTS } from '../../../core/systemd/port-units.ts';
 import { isUrl, toUrl } from '../../../core/url.ts';
 import type { Timer } from '../../../streams/clock.ts';
 import { alignedDelay } from '../../../streams/repeat.ts';
@@ -33,6 +34,8 @@ export interface ServicesPorts extends Pick<RunningServicePorts, 'clock' | 'warn
   /** Tells whether a name or an address means this host. */
   readonly isOwnHost: (host: string) => boolean;
   readonly listContainers?: ListContainers;
+  /** Resolves to the output of that program; to null if it fails. */
+  readonly ss?: (args: readonly string[]) => Promise<string | null>;
   /** How the user turns --services auto on. */
   readonly consent: Pick<HostService, 'reason' | 'remedy'>;
   /** Null unless the user has done that. */
@@ -46,6 +49,28 @@ export type Services = AgentServices & FoundTargets;
 
 const { listenersEveryMs, waitingScanMs, scanMs } = limits.services;
 
+/** Returns a function that takes a text which changes with the listeners. Only a change starts a process. */
+function followPorts({ ss, clock }: ServicesPorts): (listeners: string) => Promise<PortUnits> {
+  const withClosed = keepClosedPorts();
+  let known = { listeners: '', open: new Map<string, string>(), retryAt: Number.POSITIVE_INFINITY };
+  return async (listeners) => {
+    const now = clock.monotonic();
+    if (listeners !== known.listeners || now >= known.retryAt) {
+      const output = await ss?.(SS_ARGUMENTS);
+      known = {
+        listeners,
+        open: parsePortUnits(output ?? ''),
+        retryAt: output === null ? now + scanMs : Number.POSITIVE_INFINITY,
+      };
+    }
+    return withClosed(known.open, now);
+  };
+}
+
+const withTies =
+  (plan: PlannedService, service: RunningService | undefined) =>
+  (how: HostService): HostService => ({ ...how, ...plan.runsIn, ...service?.needs });
+
 export function watchServices(ports: ServicesPorts): Services {
   const { clock, root, reading } = ports;
   const stopping = new AbortController();
@@ -56,6 +81,8 @@ export function watchServices(ports: ServicesPorts): Services {
   let found: readonly FoundService[] | null = null;
   let scraped: readonly ScrapedPort[] = [];
   let scanned = { at: 0 as Millis, listeners: '', isSettled: false };
+  const readPortUnits = followPorts(ports);
+  let portUnits: PortUnits = {};
   let changed = () => {};
   let timer: Timer;
 
@@ -104,6 +131,7 @@ export function watchServices(ports: ServicesPorts): Services {
       scanned = { at, listeners, isSettled: isSame };
     }
     planAndTell();
+    portUnits = await readPortUnits(listeners);
   }
 
   function roundAfter(delayMs: Millis): Timer {
@@ -120,7 +148,8 @@ export function watchServices(ports: ServicesPorts): Services {
   timer = roundAfter(0);
 
   return {
-    list: () => found && [...planned].flatMap(([id, one]) => shown(id, one).map((how) => ({ ...how, ...one.runsIn }))),
+    list: () => found && [...planned].flatMap(([id, one]) => shown(id, one).map(withTies(one, running.get(id)))),
+    portUnits: () => portUnits,
     targets: () => [...running.values()].flatMap((service) => (service.hasTarget ? [service.target] : [])),
     follow(onChange) {
       changed = onChange;

@@ -5,7 +5,7 @@ import type { HostId, Millis } from '../../../core/ids.ts';
 import { sameLabels } from '../../../core/names.ts';
 import { type HostJob, sameJobs } from '../../../core/host-jobs.ts';
 import { isAheadOf } from '../../../core/trusted-time.ts';
-import { type HostService, sameServices } from '../../../core/services/host-service.ts';
+import { type HostService, type PortUnits, sameLists } from '../../../core/services/host-service.ts';
 import { sameAgents } from './host-agents.ts';
 
 /** Changes of a host's record. Missing fields stay the same. */
@@ -25,6 +25,7 @@ export interface HostUpdate {
   readonly rejection?: string;
   readonly jobs?: readonly HostJob[];
   readonly services?: readonly HostService[];
+  readonly portUnits?: PortUnits;
   /** Writes an existing record to the log even if nothing has changed. */
   readonly isRepeated?: boolean;
 }
@@ -81,7 +82,7 @@ function sameRecord(a: HostRecord, b: HostRecord): boolean {
     (a.rejection ?? '') === (b.rejection ?? '') &&
     sameAgents(a.duplicates ?? [], b.duplicates ?? []) &&
     sameJobs(a.jobs, b.jobs) &&
-    sameServices(a.services, b.services) &&
+    sameLists(a, b) &&
     (a.labels === b.labels || sameLabels(a.labels, b.labels))
   );
 }

@@ -5,7 +5,7 @@ import type { ErrorCode } from '../../../core/errors.ts';
 import { agentsFromProto, agentsToProto } from '../../../core/host-codec.ts';
 import { type BrokerId, type ClusterId, groupFromNumber, groupNumber, type HostId } from '../../../core/ids.ts';
 import type { vedette } from '../../../core/proto.ts';
-import { servicesFromProto } from '../../../core/services/host-service.ts';
+import { listFromProto, listToProto } from '../../../core/services/host-service.ts';
 import type { RaftMessage, TermRun } from '../../../machines/raft/messages.ts';
 import type { CarriedEntry, PeerMessage, RaftEnvelope } from '../../../streams/envelope.ts';
 import { decodeLeads, encodeLeads } from './leads-codec.ts';
@@ -35,7 +35,7 @@ export function encodePeerMessage(message: PeerMessage): Frame {
       return {
         hostHeartbeats: {
           hosts: message.hosts.map(
-            ({ host, agent, address, ageMs, intervalMs, clockSkewMs, rowsEveryMs, rejection, services }) => ({
+            ({ host, agent, address, ageMs, intervalMs, clockSkewMs, rowsEveryMs, rejection, ...found }) => ({
               hostId: host,
               agentId: agent,
               address,
@@ -44,7 +44,7 @@ export function encodePeerMessage(message: PeerMessage): Frame {
               clockSkewMs: Math.round(clockSkewMs),
               rowsEveryMs,
               rejection: rejection ?? null,
-              services: services ? { services: [...services] } : null,
+              services: found.services ? listToProto(found) : null,
             }),
           ),
           relay: message.relay,
@@ -139,7 +139,7 @@ export function decodePeerMessage(
           clockSkewMs: clockSkewMs ?? 0,
           rowsEveryMs: rowsEveryMs ?? 0,
           ...(rejection ? { rejection } : {}),
-          ...(services && { services: servicesFromProto(services.services ?? []) }),
+          ...(services && listFromProto(services)),
         }),
       ),
       relay: hostHeartbeats.relay === true,

@@ -32,7 +32,7 @@ export interface Row {
   /** The time for which a source that has ended still counts. By default, the time that the target needs to see a recovery. */
   readonly graceMs?: (rule: Rule | undefined) => Millis;
   /** The time for which a target waits for a source that nothing announces (prospects.ts). */
-  readonly waitMs?: Millis;
+  readonly waitMs?: (target: Timed) => Millis;
   /** The source also holds while it is pending. It does not go to the receivers of less urgent targets, if another one gets it. */
   readonly isOwnHost?: true;
   /** The source tells the same as the target. It replaces that only at its own receivers, and also while it is pending or silenced. */
@@ -56,9 +56,15 @@ const { backOnlineMs, inhibitions } = limits.alerts;
 /** A query needs longer than a metric to see that its problem is over. */
 export const settlingMs = (rule: Rule | undefined): Millis => (rule?.promql ? backOnlineMs.query : backOnlineMs.metric);
 
+const has = (things: readonly string[] | undefined, kind: RegExp): boolean =>
+  things?.some((thing) => kind.test(thing)) === true;
+const isDisk = ({ ties }: Timed): boolean => has(ties?.things, /^disk /);
+const UPSTREAM = /(?:^| )upstream of /;
+
 /** False for a problem that began long after the cause. A forgotten alert must not hide it. */
 export const isSameOutage = (cause: Timed, { beganMs, ties }: Timed): boolean =>
-  beganMs <= cause.firedMs + inhibitions.outageMs + (ties?.lagMs ?? 0);
+  beganMs <=
+  cause.firedMs + (isDisk(cause) ? inhibitions.fullDisk.outageMs : inhibitions.outageMs) + (ties?.lagMs ?? 0);
 
 const byHost =
   (test: (alert: Timed, rule: Rule | undefined) => boolean): Side =>
@@ -86,10 +92,21 @@ const isSameServer = (one: Timed, other: Timed): boolean =>
     return own.length === 0 || others.length === 0 || own.some((value) => others.includes(value));
   });
 
+/** It tells only that clients wait. Any other alert about the same tells why. */
+const isVague = ({ rule }: Timed): number => Number(rule === 'port-not-accepting');
+
+/** A warning about a program waits for the urgent alert about its clients, which the agent notices later. */
+function clientsWaitMs({ rule, severity, ties }: Timed): Millis {
+  if (severity === 'critical') return 0;
+  if (/^program-(?:files-full|stopped|hangs)$/.test(rule) && has(ties?.things, /^port /))
+    return inhibitions.wait.queueMs;
+  return rule === 'unit-failed' && has(ties?.things, UPSTREAM) ? inhibitions.wait.scrapeMs : 0;
+}
+
 /** A strict order, so that of two alerts only one holds the other. */
 function goesFirst(one: Timed, other: Timed): boolean {
   const [firedMs = 0, otherMs = 0] = [one, other].map((alert) => alert.firedMs || NOT_YET);
-  const order = rankOf(one.severity) - rankOf(other.severity) || firedMs - otherMs;
+  const order = rankOf(one.severity) - rankOf(other.severity) || isVague(one) - isVague(other) || firedMs - otherMs;
   return order === 0 ? alertKey(one) < alertKey(other) : order < 0;
 }
 
@@ -159,14 +176,26 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
   },
   'needed-server': {
     shown: words(
-      'a server, unit, container or engine that is down',
+      'a server, unit, container or engine that is down, or a full disk',
       'what needs it',
       [],
-      'These are the checks of its ports, its replicas, and the units or containers that cannot run without it.',
+      'These are the checks of its ports or of the nginx before it, its replicas, the units or containers that cannot run without it, and the servers whose data is on the disk.',
     ),
-    source: (alert, rule) => (!isAboutCheck(rule) && meansDown(rule) ? thingKeysOf(alert) : []),
+    source: (alert, rule) => ((!isAboutCheck(rule) && meansDown(rule)) || isDisk(alert) ? thingKeysOf(alert) : []),
     target: needs,
     fits: (source, target) => rankOf(source.severity) <= rankOf(target.severity) && isSameOutage(source, target),
+    waitMs: ({ ties }) => (has(ties?.needs, UPSTREAM) ? inhibitions.wait.queueMs : 0),
+  },
+  'check-of-unit': {
+    shown: words(
+      'a check that is down',
+      'the less urgent failure of the unit that it asks',
+      [],
+      'A warning must not stand for an urgent alert.',
+    ),
+    source: (alert, rule) => (isAboutCheck(rule) && meansDown(rule) ? needs(alert, rule) : []),
+    target: (alert, rule) => (alert.rule === 'unit-failed' ? places(alert, rule) : []),
+    fits: (source, target) => rankOf(source.severity) < rankOf(target.severity) && isSameOutage(source, target),
   },
   'same-thing': {
     shown: words(
@@ -183,6 +212,7 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
       !(SERVICE_RULES.has(source.rule) && SERVICE_RULES.has(target.rule)) &&
       goesFirst(source, target) &&
       isSameOutage(source, target),
+    waitMs: clientsWaitMs,
   },
   'killed-thing': {
     shown: words('a service, unit or container that has just failed', 'oom-kill', ['host'], 'It is the likely victim.'),
@@ -193,7 +223,7 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
       (rankOf(source.severity) < rankOf(target.severity) || source.firedMs === NOT_YET) &&
       Math.abs(source.beganMs - target.beganMs) < inhibitions.lagMs,
     graceMs: (rule) => settlingMs(rule) + (rule?.windowMs ?? 0),
-    waitMs: inhibitions.wait.victimMs,
+    waitMs: () => inhibitions.wait.victimMs,
   },
   'own-rule-for-target': {
     shown: words('your rule about “up” or offline hosts', 'target-down', ['host', 'job'], 'Only at its own receivers.'),

@@ -122,7 +122,7 @@ export function indexProspects(table: Table, prospects: readonly Prospect[]): Pr
         // gathering.ts waits for an alert's own host.
         if (hasTime && parent.workedMs <= alert.beganMs + hangMs && !row.isOwnHost) return alertKey(parent);
       }
-      const isEarly = table(alert).target.some(({ row }) => Math.abs(now - alert.firedMs) < (row.waitMs ?? 0));
+      const isEarly = table(alert).target.some(({ row }) => Math.abs(now - alert.firedMs) < (row.waitMs?.(alert) ?? 0));
       return isEarly ? ANY_SOURCE : '';
     },
     under(alerts) {

@@ -1,15 +1,16 @@
 // The ties of an alert say what it is about, and what that needs. They come from the lists of hosts and checks. The leader records them with
 // the alert, because the next one may not have those lists at first.
 //
-//   check shop ── needs ─▶ port 443 of web-1 ◀─┬─ nginx-down
-//                          unit nginx.service ◀┴─ unit-failed
+//   check shop ─┬─ needs ─▶ port 443 of web-1 ◀──────┬─ nginx-down
+//               │           unit nginx.service ◀─────┴─ unit-failed
+//               └─ if 502 ─▶ upstream of port 443 ◀──── nginx-upstream-down, or the failure of what listens on its port
 import type { Check } from '../../checks/check.ts';
 import { endpointOf, type FindHost, isLoopback, type NamedHost, ownerOf } from '../../checks/owner.ts';
 import type { Millis } from '../../ids.ts';
 import { instanceName } from '../../instances.ts';
 import { findLabel } from '../../labels.ts';
 import { limits } from '../../limits.ts';
-import type { HostService } from '../../services/host-service.ts';
+import type { HostService, PortUnits } from '../../services/host-service.ts';
 import type { Ties } from '../alert-log.ts';
 import { builtInRules, TARGET_DOWN_METRIC } from '../built-in.ts';
 import type { Rule } from '../rule.ts';
@@ -19,6 +20,7 @@ import { rangeOf, watchesOffline } from '../stand-ins.ts';
 
 export interface TiedHost extends NamedHost {
   readonly services: readonly HostService[];
+  readonly portUnits?: PortUnits;
 }
 
 export interface Surroundings {
@@ -29,7 +31,8 @@ export interface Surroundings {
   readonly checkOf: (name: string) => Check | undefined;
 }
 
-type Tied = Omit<Selectable, 'hostLabels'>;
+/** A prospect has neither a text nor a value. */
+type Tied = Omit<Selectable, 'hostLabels'> & { readonly text?: string; readonly value?: number };
 
 export const NO_TIES: Ties = { host: '', things: [], needs: [], lagMs: 0, awaits: '' };
 const ENGINE = 'the container engine';
@@ -42,12 +45,25 @@ const DOWN_METRICS = [
   'systemd.unit.failed',
   'system.network.listen.wait',
 ];
-const { lagMs: usualLagMs } = limits.alerts.inhibitions;
+const UPSTREAM_RULE = 'nginx-upstream-down';
+/** These have no metric of their own. */
+const DOWN_RULES = ['unit-restarting', 'nginx-refuses-connections', UPSTREAM_RULE];
+const DISK_RULES = ['disk-full', 'inodes-full', 'disk-read-only'];
+/** The rules about what a full disk does to a server. */
+const OF_WRITING = /-(?:down|failed|restarting|refuses-writes|saving-fails|archiving-fails|queries-blocked)$/;
+const { lagMs: usualLagMs, fullDisk } = limits.alerts.inhibitions;
+
+function isBuiltIn({ name, metric, promql }: Rule): boolean {
+  const builtIn = builtInRules.get(name);
+  return builtIn?.metric === metric && builtIn.promql === promql;
+}
 
 /** True if the alerts of a rule say that their things do no work. */
 export const meansDown = (rule: Rule | undefined): boolean =>
   rule !== undefined &&
-  (DOWN_METRICS.includes(rule.metric.replace(/\{.*/s, '')) || asServiceRule(rule)?.up === rule.metric);
+  (DOWN_METRICS.includes(rule.metric.replace(/\{.*/s, '')) ||
+    asServiceRule(rule)?.up === rule.metric ||
+    (DOWN_RULES.includes(rule.name) && isBuiltIn(rule)));
 
 /** Alerts that share such a thing are about the same service. */
 export const isPlace = (thing: string): boolean => /^(?:unit|container|port) /.test(thing);
@@ -60,14 +76,37 @@ export const thingKeysOf = ({ host, ties }: Tied, test = (_: string) => true): s
 export const checkLagMs = (check: Check): Millis =>
   check.kind === 'job' ? check.withinMs : check.everyMs + (check.retries + 1) * check.timeoutMs;
 
-function checkTies(name: string, before: Ties, { checkOf, findHost, isComplete }: Surroundings): Ties {
+const portsOfUnit = (host: TiedHost | undefined, unit: string | undefined): string[] =>
+  Object.entries(host?.portUnits ?? {}).flatMap(([port, owner]) => (owner === unit ? port : []));
+
+/** All ports of the services that pass the test. */
+const portsOfServices = (host: TiedHost | undefined, test: (service: HostService) => boolean): string[] =>
+  host?.services.flatMap((service) => (test(service) ? [`${service.port}`, ...portsOfUnit(host, service.unit)] : [])) ??
+  [];
+
+function checkTies(
+  { subject: name, text }: Tied,
+  before: Ties,
+  { hosts, checkOf, findHost, isComplete }: Surroundings,
+): Ties {
   const check = checkOf(name);
   if (check === undefined) return before;
   const host = ownerOf(check, findHost) || (isComplete || check.host === '' ? '' : before.host);
   const { port } = endpointOf(check);
   const parents = check.dependsOn?.map((parent) => ` check ${parent}`) ?? [];
   const server = host === '' || port === 0 ? [] : [`${host} port ${port}`];
-  return { ...NO_TIES, host, things: [`check ${name}`], needs: [...parents, ...server], lagMs: checkLagMs(check) };
+  // Many sites share the port of a proxy. A dead upstream explains no other answer than 502.
+  const isBehind =
+    /\b502\b/.test(text ?? '502') &&
+    portsOfServices(hosts.get(host), ({ name: kind }) => kind === 'nginx').includes(`${port}`);
+  const upstream = isBehind ? [`${host} upstream of port ${port}`] : [];
+  return {
+    ...NO_TIES,
+    host,
+    things: [`check ${name}`],
+    needs: [...parents, ...server, ...upstream],
+    lagMs: checkLagMs(check),
+  };
 }
 
 /** The series of an exporter have its own job and port. They are taken to be about the host's only server of that kind. */
@@ -91,21 +130,46 @@ function primaryOf({ host, labels }: Tied, findHost: FindHost): string[] {
   return primary === '' || port === undefined ? [] : [`${primary} port ${port}`];
 }
 
+/** A disk that still has room explains nothing. */
+function diskTies({ labels, value = 0 }: Tied): Ties {
+  const mountpoint = findLabel(labels, 'system.filesystem.mountpoint');
+  return mountpoint && value >= fullDisk.share ? { ...NO_TIES, things: [`disk ${mountpoint}`] } : NO_TIES;
+}
+
 function thingTies(alert: Tied, rule: Rule, { hosts, findHost }: Surroundings): Ties {
   const label = (name: string) => findLabel(alert.labels, name);
-  const named = (kind: string, name: string | number | undefined) => (name ? [`${kind} ${name}`] : []);
-  const service = serviceOf(alert, rule, hosts.get(alert.host)?.services ?? []);
+  const named = (kind: string, ...names: (string | number | undefined)[]) => [
+    ...new Set(names.flatMap((name) => (name ? `${kind} ${name}` : []))),
+  ];
+  const host = hosts.get(alert.host);
+  const server = serviceOf(alert, rule, host?.services ?? []);
+  // That alert is about the application. nginx itself works.
+  const isUpstream = rule.name === UPSTREAM_RULE;
+  const service = isUpstream ? undefined : server;
   const container = service?.container ?? label('container.name');
   const isEngine = rule.metric === ENGINE_METRIC;
   const unit = isEngine ? `${label('container.runtime')}.service` : (service?.unit ?? label('systemd.unit.name'));
+  const ports = [
+    isUpstream ? undefined : (service?.port ?? label('port')),
+    ...(label(isUpstream ? 'upstream_ports' : 'container.ports')?.split(',') ?? []),
+    // A database has one port. The others of its unit belong to other programs.
+    ...(service === undefined || service.name === 'nginx' ? portsOfUnit(host, unit) : []),
+  ];
+  const isProxy = (one: HostService): boolean =>
+    isUpstream ? one === server : one.upstreams?.some((port) => ports.includes(`${port}`)) === true;
   const things = [
     ...(isEngine ? [ENGINE] : named('service', service?.name)),
     ...named('unit', unit),
     ...named('container', container),
-    ...named('port', service?.port ?? label('port')),
-    ...(label('container.ports')?.split(',') ?? []).flatMap((port) => named('port', port)),
+    ...named('port', ...ports),
+    ...named('upstream of port', ...portsOfServices(host, isProxy)),
   ];
-  const own = [...(container ? [ENGINE] : []), ...named('unit', label('systemd.unit.dependency'))];
+  const writer = service ?? host?.services.find((one) => unit !== undefined && one.unit === unit);
+  const own = [
+    ...(container ? [ENGINE] : []),
+    ...named('unit', label('systemd.unit.dependency')),
+    ...named('disk', OF_WRITING.test(rule.name) ? writer?.mountpoint : undefined),
+  ];
   const needs = [...own.map((thing) => `${alert.host} ${thing}`), ...primaryOf(alert, findHost)];
   const isLagging = things.length + needs.length > 0 || rule.metric === TARGET_DOWN_METRIC;
   const rangeMs = rule.fn === 'last' && rule.promql === '' ? 0 : rangeOf(rule);
@@ -115,12 +179,11 @@ function thingTies(alert: Tied, rule: Rule, { hosts, findHost }: Surroundings): 
 /** Of users' rules, only those about checks and offline hosts have ties. Nobody knows what the others mean by their labels. */
 export function tiesOf(alert: Tied, rule: Rule | undefined, before: Ties, around: Surroundings): Ties {
   if (rule === undefined) return before;
-  if (rule.metric.startsWith('vedette.check.')) return checkTies(alert.subject, before, around);
+  if (rule.metric.startsWith('vedette.check.')) return checkTies(alert, before, around);
   if (alert.host === '') return NO_TIES;
   if (watchesOffline(rule)) return { ...NO_TIES, things: [`host ${instanceName(alert.host)}`], lagMs: usualLagMs };
-  const builtIn = builtInRules.get(rule.name);
-  if (builtIn?.metric !== rule.metric || builtIn.promql !== rule.promql) return NO_TIES;
-  const ties = thingTies(alert, rule, around);
-  // The agent forgets a service that stays down, and a new leader may not know the host yet.
+  if (!isBuiltIn(rule)) return NO_TIES;
+  const ties = DISK_RULES.includes(rule.name) ? diskTies(alert) : thingTies(alert, rule, around);
+  // The agent forgets a service or a port that stays down, a crash frees some space, and a new leader may not know the host yet.
   return ties.things.length < before.things.length ? before : ties;
 }

@@ -94,7 +94,9 @@ export async function beginReading(client: MysqlClient, access: Access): Promise
     const sessions = await rowsOf('the waits for tables', SESSIONS);
     const accounts = await rowsOf('the limits of accounts', ACCOUNTS);
     readings++;
-    const freeBytes = await freeBytesOf(access, settings.find((row) => row['variable_name'] === 'datadir')?.['value']);
+    const directory = settings.find((row) => row['variable_name'] === 'datadir')?.['value'];
+    if (directory) access.storesIn(directory);
+    const freeBytes = await freeBytesOf(access, directory);
     access.kept(createTroubles).add(page, {
       status,
       variables,

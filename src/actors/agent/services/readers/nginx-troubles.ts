@@ -71,9 +71,12 @@ export function addUpstreams(page: Page, access: Access): void {
   const open = new Set([...readListeners(root).map(({ port }) => port), ...sockets]);
   const { worked } = access;
   for (const name of worked) if (!upstreams.some((upstream) => upstream.name === name)) worked.delete(name);
-  for (const { name, places } of upstreams)
+  for (const { name, places } of upstreams) {
+    const ports = places.filter((place) => typeof place === 'number').join();
     if (places.some((place) => open.has(place))) worked.add(name);
-    else if (worked.has(name)) page.add('nginx_upstream_down', 1, { upstream: name });
+    else if (worked.has(name))
+      page.add('nginx_upstream_down', 1, { upstream: name, ...(ports && { upstream_ports: ports }) });
+  }
 }
 
 function full(access: Access, cause: string): Full {

@@ -8,7 +8,7 @@ import { Page } from '../../../../core/services/page.ts';
 import { shellWord } from '../../../../core/services/shell.ts';
 import { readText } from '../../host/files.ts';
 import { uidOfFile } from '../owners.ts';
-import { type Access, Busy, Full, type Located, type Reader, Refusal } from '../reader.ts';
+import { type Access, Busy, Full, type Located, type Reader, Recovering, Refusal } from '../reader.ts';
 import { knock } from './postgresql-knock.ts';
 import { QUERIES, type Query, type Row } from './postgresql-queries.ts';
 import { AT_MAX_CONNECTIONS, CONNECTIONS_QUERY, TROUBLE_QUERIES } from './postgresql-troubles.ts';
@@ -56,6 +56,7 @@ function explained(error: unknown, access: Access): unknown {
   if (!(error instanceof Error) || error.name !== 'PostgresError') return error;
   const { code = '', routine, message } = error as Error & { code?: string; routine?: string };
   const [{ run, allow, mayUsePeer }, role] = [remedies(access), quoted(roleOf(access))];
+  if (/^57P0[23]$/.test(code)) return new Recovering(message);
   if (/^5[37]/.test(code)) return new Busy(message);
   if (code === '28P01')
     return new Refusal(`It does not accept the password of the role ${role}.`, access.passwordRemedy);
@@ -84,6 +85,7 @@ function explained(error: unknown, access: Access): unknown {
 /** @param last the last bytes that the server has sent. */
 function whyClosed(last: Buffer, access: Access): Busy {
   const text = last.toString('latin1');
+  if (/\0C57P0[23]\0/.test(text)) return new Recovering('it is starting, stopping, or recovering from a crash');
   if (!text.includes('\0C53300\0')) return new Busy('it has closed the connection of the agent');
   // The limits of the agent's own role and database say nothing about other clients.
   if (/\0R(?:InitializeSessionUserId|CheckMyDatabase)\0/.test(text))
@@ -130,9 +132,11 @@ async function connect(access: Access, received: (bytes: number) => boolean): Pr
 /** @returns the version of the server. */
 async function checkServer(sql: Sql, access: Access): Promise<number> {
   const [first] = await sql.unsafe(`SELECT current_setting('server_version_num') AS version,
+    (SELECT setting FROM pg_settings WHERE name = 'data_directory') AS directory,
     (SELECT pg_has_role(oid, 'USAGE') FROM pg_roles WHERE rolname = 'pg_monitor') AS may`);
   const [version, role] = [Number(first?.['version']), quoted(roleOf(access))];
   if (!(version >= VERSION_MIN)) throw new Refusal('The agent reads only PostgreSQL 10 and later.');
+  if (typeof first?.['directory'] === 'string') access.storesIn(first['directory']);
   if (first?.['may'] === true) return version;
   const remedy = remedies(access).run(`ALTER ROLE ${role} INHERIT; GRANT pg_monitor TO ${role}`);
   throw new Refusal(`The role ${role} may not read its statistics.`, remedy);

@@ -114,6 +114,9 @@ export const redis: Reader = {
       const refusals = access.kept(createRefusals);
       // Whether a failed save stops writes depends on the configuration. PING is refused together with them.
       const pong = failsToSave(fields) ? await askIfAllowed(ask, 'PING', 'refused writes are seen later') : '';
+      // Only a server that cannot save is asked, because many forbid CONFIG, and log each try.
+      const place = failsToSave(fields) ? await askIfAllowed(ask, 'CONFIG GET dir', 'its disk is not known') : '';
+      if (place !== '') access.storesIn(/^(\/.*)/m.exec(place)?.[1] ?? '');
       const clients = refusals.mayBePaused(fields) ? await askIfAllowed(ask, 'CLIENT LIST', 'a pause is not seen') : '';
       const page = redisPage(fields);
       refusals.addTo(page, fields, { isMisconfigured: pong === MISCONF, clients }, access.now());
