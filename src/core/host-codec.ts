@@ -4,7 +4,7 @@ import type { AgentAddress, HostChange, HostState } from './frame.ts';
 import { jobsFromProto, jobsToProto } from './host-jobs.ts';
 import type { HostId } from './ids.ts';
 import type { vedette } from './proto.ts';
-import { listFromProto } from './services/host-service.ts';
+import { listFromProto, listToProto } from './services/host-service.ts';
 
 const STATES: ReadonlySet<string> = new Set<HostState>([
   'unseen',
@@ -34,7 +34,7 @@ export function hostFromProto(change: vedette.v1.IHostChange): HostChange {
     ...(change.stateKept === true ? { stateKept: true } : {}),
     ...(change.jobs?.length ? { jobs: jobsFromProto(change.jobs) } : {}),
     ...(services.length > 0 ? { services } : {}),
-    ...(Object.keys(portUnits).length > 0 ? { portUnits } : {}),
+    ...(portUnits && { portUnits }),
     ...(change.duplicates?.length ? { duplicates: agentsFromProto(change.duplicates) } : {}),
     ...(change.rejection ? { rejection: change.rejection } : {}),
     ...(change.isForwarded === true ? { isForwarded: true } : {}),
@@ -54,7 +54,7 @@ export function hostToProto(change: HostChange): vedette.v1.IHostChange {
     hostId: host,
     labels: { ...labels },
     jobs: jobsToProto(jobs),
-    services: [...services],
+    services: listToProto({ services }).services ?? [],
     duplicates: agentsToProto(duplicates),
   };
 }

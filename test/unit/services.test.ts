@@ -807,7 +807,7 @@ test('an upstream that does not return after a reboot is down, until the file of
   host.listen(80, 0);
   host.servers.set('http://127.0.0.1:80/s', () => STATUS);
   await host.pass(10);
-  assert.match(await host.scrape(80), 'nginx_upstream_down{upstream="127.0.0.1:3000"} 1');
+  assert.match(await host.scrape(80), 'nginx_upstream_down{upstream="127.0.0.1:3000",upstream_ports="3000"} 1');
   rmSync(`${host.directory}/nginx-80`);
   await host.pass(20);
   assert.not.match(await host.scrape(80), 'nginx_upstream_down');

@@ -25,7 +25,7 @@ export interface HostService extends RunsIn {
   /** Of the file system that has its data. */
   readonly mountpoint?: string;
   /** The ports of this host to which it passes requests. */
-  readonly upstreams?: number[];
+  readonly upstreams?: readonly number[];
 }
 
 /** By port: the systemd unit that listens on it, or did a short while ago. */
@@ -90,14 +90,20 @@ export function servicesFromProto(services: readonly vedette.v1.IHostService[]):
     .filter((service) => (bytes += serviceBytes(service)) <= listBytesMax);
 }
 
-export function listFromProto({ services, portUnits }: vedette.v1.IServiceList): Required<ServiceList> {
+export function listFromProto({ services, portUnits }: vedette.v1.IServiceList): {
+  services: HostService[];
+  portUnits?: PortUnits;
+} {
   const valid = Object.entries(portUnits ?? {}).filter(
     ([port, unit]) => /^\d{1,5}$/.test(port) && unit.length <= runsInMax,
   );
-  return { services: servicesFromProto(services ?? []), portUnits: Object.fromEntries(valid.slice(0, portsMax)) };
+  return {
+    services: servicesFromProto(services ?? []),
+    ...(valid.length > 0 && { portUnits: Object.fromEntries(valid.slice(0, portsMax)) }),
+  };
 }
 
 export const listToProto = ({ services = [], portUnits = {} }: ServiceList): vedette.v1.IServiceList => ({
-  services: [...services],
+  services: services.map(({ upstreams = [], ...service }) => ({ ...service, upstreams: [...upstreams] })),
   portUnits,
 });

@@ -38,9 +38,12 @@ const Host = z.object({
         remedy: text.exactOptional().describe('A command or a piece of configuration that makes the agent read it.'),
         unit: text.exactOptional().describe('The systemd unit in which it runs or last ran, if that is known.'),
         container: text.exactOptional().describe('The container in which it runs or last ran, if that is known.'),
+        mountpoint: text.exactOptional().describe('That of the file system with its data, if it is known.'),
+        upstreams: z.array(count).exactOptional().describe('The ports of this host to which it passes requests.'),
       }),
     )
     .describe('The services that its agent has found.'),
+  portUnits: labels.exactOptional().describe('By port: the systemd unit that listens on it, or did a short while ago.'),
   duplicates: z
     .array(z.object({ agentId: text, address: text }))
     .describe('The agents that report under this name, if there are several.'),
