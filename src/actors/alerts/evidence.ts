@@ -307,7 +307,10 @@ export function createEvidence(ports: EvidencePorts): Evidence {
       return due.filter((claim) => {
         const { doubt } = claim;
         const neededMs = patience.get(claim) ?? 0;
-        if (neededMs < NEVER) doubt.waitedMs += Math.min(at - (doubt.askedAt ?? at), LOOKBACK_MS);
+        const sinceMs = at - (doubt.askedAt ?? at);
+        // After a longer pause, such as a suspend, nothing was observed meanwhile.
+        if (neededMs < NEVER && sinceMs < Math.max(2 * LOOKBACK_MS, 2 * (rule.prometheus?.intervalMs ?? 0)))
+          doubt.waitedMs += Math.min(sinceMs, LOOKBACK_MS);
         doubt.askedAt = at;
         return doubt.waitedMs >= neededMs;
       });
