@@ -7,7 +7,7 @@ const ships = [
   'src/actors/inspector/drawing-worker.ts',
   'src/actors/history/engine/main.ts',
   'bench/*.ts',
-  'bench/machines/{systemd,docker,network}.ts',
+  'bench/machines/podman.ts',
   'bench/support/*-process.ts',
   'bench/support/quick-history.ts',
   'scenarios/engine/sim/main.ts',
