@@ -142,7 +142,8 @@ function comparable(path: string, body: Body): readonly [key: unknown, content: 
     const [attachment] = body['attachments'] as Body[];
     const set = Object.entries(attachment ?? {}).filter(([, one]) => one !== '');
     return [
-      `${attachment?.['title']}`.replace(/\[.*\] | \(.*/gs, ''),
+      // Only the group may count, because an early message of it has other common labels.
+      `${attachment?.['title']}`.replace(/\[.*\] | \(.*/gs, '').trim(),
       { ...body, attachments: Object.fromEntries(set) },
     ];
   }
