@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert';
 import type { Json } from '../../src/actors/api/table/json.ts';
 import { readSample, readSeries } from '../../src/core/protocols/scrape/exposition.ts';
 import { shellWord } from '../../src/core/services/shell.ts';
-import { mayMakeHost, type ServiceHost, startServiceHost } from '../support/service-host.ts';
+import { mayMakeHost, type ServiceHost, queryAt, startServiceHost } from '../support/service-host.ts';
 import { until } from '../support/until.ts';
 
 const test = suite('MariaDB');
@@ -39,15 +39,7 @@ async function services(): Promise<Json<'Host'>['services']> {
   return text === '' ? [] : (JSON.parse(text) as Json<'Host'>).services;
 }
 
-async function query(promql: string) {
-  const text = await host.run(
-    `curl -s 127.0.0.1:7511/prometheus/api/v1/query --data-urlencode ${shellWord(`query=${promql}`)}`,
-  );
-  const { data } = JSON.parse(text) as {
-    data: { result: { metric: Record<string, string>; value: [number, string] }[] };
-  };
-  return data.result.map(({ metric, value }) => ({ labels: metric, value: Number(value[1]) }));
-}
+const query = (promql: string) => queryAt(host, promql);
 
 async function becomes(what: string, read: () => Promise<unknown>, wanted: unknown): Promise<void> {
   let last: unknown;

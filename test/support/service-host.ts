@@ -4,6 +4,7 @@ import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
+import { shellWord } from '../../src/core/services/shell.ts';
 
 const NAMESPACES = ['--net', '--pid', '--fork', '--mount-proc', '--kill-child'];
 
@@ -67,4 +68,15 @@ export async function startServiceHost(servers = USUAL_SERVERS): Promise<Service
     stop: async (name) => void (await run(`p=$(cat /run/${name}.job); kill $p; tail --pid $p -s 0.1 -f /dev/null`)),
     close,
   };
+}
+
+/** Asks the broker that runs on the host. */
+export async function queryAt(host: ServiceHost, promql: string) {
+  const text = await host.run(
+    `curl -s 127.0.0.1:7511/prometheus/api/v1/query --data-urlencode ${shellWord(`query=${promql}`)}`,
+  );
+  const { data } = JSON.parse(text) as {
+    data: { result: { metric: Record<string, string>; value: [number, string] }[] };
+  };
+  return data.result.map(({ metric, value }) => ({ labels: metric, value: Number(value[1]) }));
 }
