@@ -15,7 +15,8 @@
 
 import type { ControlChange } from '../../core/control/control-state.ts';
 import { type Alert, alertKey, type AgreedAlert, isFromPrometheus } from '../../core/alerts/alert-log.ts';
-import { OVERLOAD_METRIC, OVERLOAD_RULE, RULE_FAILING_METRIC } from '../../core/alerts/built-in.ts';
+import { OVERLOAD_RULE } from '../../core/alerts/broker-rules.ts';
+import { OVERLOAD_METRIC, RULE_FAILING_METRIC } from '../../core/alerts/built-in.ts';
 import { hostOf } from '../../core/alerts/findings.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { createSchedule } from '../../core/alerts/schedule.ts';

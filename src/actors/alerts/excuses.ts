@@ -4,7 +4,7 @@
 //   1. An overload is one alert. The built-in rules for its symptoms wait until it has left their windows.
 //   2. A rule that fires on missing rows waits until the rows that the brokers delayed have arrived. If the trouble lasts, it stops waiting
 //      after a while, unless most brokers are so overloaded that they lose their agents.
-import { OVERLOAD_RULE, SYMPTOMS_OF_OVERLOAD } from '../../core/alerts/built-in.ts';
+import { OVERLOAD_RULE, SYMPTOMS_OF_OVERLOAD } from '../../core/alerts/broker-rules.ts';
 import { firesOnMissingRows } from '../../core/alerts/missing-rows.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';

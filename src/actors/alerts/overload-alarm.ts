@@ -3,7 +3,8 @@
 // Invariant: receivers get either this alarm or the recorded alert. Brokers that cannot hear each other send one alarm each.
 // The alert also stands for `no-quorum` and `no-writes`, if the overload explains them.
 import { type AgreedAlert, alertKey, type AlertLog } from '../../core/alerts/alert-log.ts';
-import { builtInRules, OVERLOAD_METRIC, OVERLOAD_RULE } from '../../core/alerts/built-in.ts';
+import { OVERLOAD_RULE } from '../../core/alerts/broker-rules.ts';
+import { builtInRules, OVERLOAD_METRIC } from '../../core/alerts/built-in.ts';
 import { levelOf } from '../../core/alerts/level.ts';
 import { DEFAULT_SEVERITY, type Rule } from '../../core/alerts/rule.ts';
 import type { BrokerId } from '../../core/ids.ts';
