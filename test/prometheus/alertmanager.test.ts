@@ -156,9 +156,15 @@ test('webhooks, Slack and PagerDuty get what Alertmanager sends them', async () 
   const base = await freePortBase(4);
   const [grpc = '', http = '', manager = '', hooks = ''] = [1, 2, 3, 4].map((at) => `127.0.0.1:${base + at}`);
   const last: Readonly<Record<string, Record<string, unknown>>> = { ours: {}, theirs: {} };
+  const named = new Set<string>();
+  /** vedette adds an annotation, and a line after a text. */
+  function withoutHeld(key: string, value: unknown): unknown {
+    if (key === 'holds_back') return void named.add(`${value}`);
+    return typeof value === 'string' ? value.replace(/\n\nH(?:olds|eld) back .*/s, '') : value;
+  }
   const server = createServer(async (request, response) => {
     const [, side = '', path = ''] = request.url?.split('/') ?? [];
-    const [key, content] = comparable(path, JSON.parse(await textOf(request)) as Body);
+    const [key, content] = comparable(path, JSON.parse(await textOf(request), withoutHeld) as Body);
     Object.assign(last[side] ?? {}, { [`${path} ${key}`]: content });
     response.end('ok');
   }).unref();
@@ -209,6 +215,7 @@ test('webhooks, Slack and PagerDuty get what Alertmanager sends them', async () 
     (sent) => sent.includes('<Lone>') && sent.includes('<SlowElsewhere>') && sent.includes('<Colder>'),
   );
   assert.not.match(JSON.stringify(last), /<Slow>|<Note>/);
+  assert.match([...named].join(), /Holds back 1 alert: .*Slow/);
 
   await alerts('apply', rulesOf(['Down', 'Slow', 'Cold', 'Note', 'Lone']));
   await bothHaveSent((sent) => sent.includes('"resolve"') && sent.includes('COLDER Resolved'));

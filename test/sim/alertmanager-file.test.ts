@@ -170,6 +170,26 @@ test('the source of an inhibition goes only where the routes send it', async () 
   assert.equal(await told(90), ['ops: +Info']);
 });
 
+test('the source of inhibit_rules names the alerts of other receivers, also late and short ones', async () => {
+  const { fire, end, messages } = await brokerWith({
+    route: { receiver: 'ops', ...TIMES, repeat_interval: '4h', routes: [{ match: { team: 'db' }, receiver: 'db' }] },
+    inhibit_rules: [{ source_match: { alertname: 'Up' }, target_match: { team: 'db' } }],
+    receivers: [hook('ops'), hook('db')],
+  });
+  const told = async (seconds: number) =>
+    (await messages(seconds * 1_000)).map((one) => `${summaryOf(one)} ${/"holds_back":"(.*?)"/.exec(one.body)?.[1]}`);
+  await fire('Up');
+  await told(30);
+  await fire('Late', { team: 'db' });
+  assert.match((await told(300)).join('|'), /^ops: \+Up Holds back 1 alert: Late[^|]*$/);
+  await fire('Short', { team: 'db' });
+  await told(20);
+  await Promise.all([end('Short'), end('Late')]);
+  assert.equal(await told(120), []);
+  await end('Up');
+  assert.match((await told(120)).join('|'), /^ops: -Up Held back 1 alert: Short[^|]*$/);
+});
+
 const BY_USER = { source: ['alertname="Up"'], target: ['alertname="Crit"'] };
 
 for (const [kind, fields] of [
@@ -188,7 +208,7 @@ for (const [kind, fields] of [
     assert.equal(await told(120), ['ops: +Crit']);
   });
 
-test('every integration names what is held back, whatever its templates say, but not what inhibit_rules hold', async () => {
+test('every integration names what is held back, whatever its templates say', async () => {
   const text = 'Look!';
   const { fire, messages, ask, alerts } = await brokerWith({
     route: { receiver: 'ops', ...TIMES },
@@ -210,12 +230,12 @@ test('every integration names what is held back, whatever its templates say, but
   await Promise.all([fire('Up'), fire('Inhibited')]);
   const first = await messages(30_000);
   assert.is(first.length, 9);
-  assert.not.match(JSON.stringify(first), /olds.back|Inhibited/);
+  for (const { body } of first) assert.match(body, /Holds back 1 alert: [^"]*Inhibited/);
   await fire('Crit');
   const updates = await messages(130_000);
   assert.is(updates.length, 9);
   for (const { body, mail } of updates)
-    for (const part of mail ? [body, mail.html] : [body]) assert.match(part, /Holds back 1 alert: [^"]*Crit/);
+    for (const part of mail ? [body, mail.html] : [body]) assert.match(part, /Holds back 2 alerts: [^"]*Crit/);
 });
 
 test('for inhibit_rules, a rule of Prometheus without a severity has none', async () => {

@@ -162,6 +162,28 @@ test("a user's inhibition holds alerts with equal labels, and its cause reaches 
   assert.equal(await news(35), ['db: over uplink/cluster', 'ops: late/cluster', 'ops: over uplink/cluster']);
 });
 
+test('a held alert that ends before an update is named once in the next message about its cause', async () => {
+  const { put, fire, news, restart } = await started({ ops: { repeat: '5m' } });
+  await put('alerts/inhibitions/uplink', { source: ['alertname="Uplink"'], target: ['kind="app"'] });
+  await fire('Uplink');
+  assert.equal(await news(20), ['ops: Uplink/cluster']);
+  async function blink(name: string): Promise<string[]> {
+    await fire(name, { kind: 'app' });
+    const told = await news(20);
+    await fire(name, { kind: 'app' }, false);
+    return [...told, ...(await news(100))];
+  }
+  assert.equal(await blink('First'), []);
+  await restart();
+  assert.match((await news(200)).join(), /^ops: Uplink\/cluster \[First\/[^,]*\]$/);
+  assert.equal(await blink('Second'), []);
+  await fire('Third', { kind: 'app' });
+  assert.equal(await news(20), []);
+  await fire('Uplink', {}, false);
+  await fire('Third', { kind: 'app' }, false);
+  assert.match((await news(100)).join(), /^ops: over Uplink\/cluster \[Second\/[^,]*, Third\/[^,]*\]$/);
+});
+
 test('a label that both lack is equal, and alerts that fit both sides do not hold each other', async () => {
   const { put, fire, news } = await started();
   await put('alerts/inhibitions/tiers', row('tier=~"1|2"', 'tier=~"2|3"', ['site']));

@@ -99,7 +99,7 @@ const isRaising = (due: Due): boolean => isNews(due) && due.occasion !== 'ended'
 
 /** True if the message lists what the alert holds back. An Alertmanager gets those alerts themselves. */
 const isNaming = ({ kind }: Receiver, { occasion }: Due): boolean =>
-  kind !== 'alertmanager' && occasion !== 'ended' && occasion !== 'acknowledged';
+  kind !== 'alertmanager' && occasion !== 'acknowledged';
 
 function notificationOf({ name, receiver }: Outbox, { alert, occasion }: Due, dispatch: Dispatch): NotifiedAlert {
   const { rules, offlineAlertOf } = dispatch;

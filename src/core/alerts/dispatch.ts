@@ -76,7 +76,7 @@ export function createDispatch(state: DispatchState): Dispatch {
   const { isAboutOffline, offlineAlertOf, isEndHeld } = createHeldEnds(alerts, rules, now);
   const duty = createDuty(receivers, (rule) => rules.get(rule), now);
   const fits = (alert: Selectable, name: string): boolean => duty.waysOf(alert, name).length > 0;
-  const audience = createAudience({ inhibitor, rules, receivers, fits, isDue, isSilenced, now });
+  const audience = createAudience({ inhibitor, alerts, rules, receivers, fits, isDue, isSilenced, now });
 
   function isDue(alert: Routable, name: string): boolean {
     const { afterMs } = duty.timingOf(alert, name) ?? routeOf(receivers.get(name) ?? {});

@@ -3,14 +3,16 @@
 // Invariants
 //   1. A cause goes to everybody who would have got one of the alerts that it holds back. Only an offline host spares the receivers of its
 //      less urgent alerts, if somebody else is told of it.
-//   2. Its message names them. If one fires later that no message has named, the cause is sent again after a while.
+//   2. Its message names them. If one fires later that no message has named, the cause is sent again after a while. If
+//      either ends before that, the next message about the cause names the alert, at the latest that about its end.
 //   3. A receiver that does not choose the cause learns only of its own alerts.
-//   4. What `inhibit_rules` hold back gives the integrations of that file no message, as in Alertmanager.
+//   4. The integrations of alertmanager.yml get a source of its `inhibit_rules` only where the routes send it, as in Alertmanager.
 //   5. A receiver gets a held alert itself if no message of the cause has named it there, and none is going to: the cause is acknowledged,
 //      silenced, or on a route that is muted or slow.
+import { cached } from '../../cached.ts';
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
-import type { AgreedAlert, Delivery } from '../alert-log.ts';
+import { type AgreedAlert, alertId, alertKey, type AlertLog, type Delivery } from '../alert-log.ts';
 import { isMuted } from '../alertmanager/route-tree.ts';
 import { keepsUp, routesTo } from '../alertmanager/routed.ts';
 import type { Routing } from '../routing.ts';
@@ -21,6 +23,7 @@ import type { Timed } from '../stand-ins.ts';
 import { isSameOutage } from './built-in.ts';
 import type { Hold, Inhibitor } from './inhibitor.ts';
 import { type Naming, namingOf } from './naming.ts';
+import { unheardBy } from './unheard.ts';
 
 type Told = Timed & Pick<AgreedAlert, 'notified'>;
 
@@ -40,6 +43,7 @@ export interface Audience {
 
 export interface AudienceState {
   readonly inhibitor: Inhibitor;
+  readonly alerts: Pick<AlertLog, 'active' | 'past'>;
   readonly rules: ReadonlyMap<string, Rule>;
   readonly receivers: ReadonlyMap<string, Pick<Routing, 'alertmanager' | 'routed'>>;
   /** True if the receiver chooses the alert. */
@@ -125,7 +129,6 @@ export function createAudience(state: AudienceState): Audience {
 
   const wouldGet = (alert: AgreedAlert, name: string): boolean =>
     !alert.notified.includes(name) &&
-    !isInhibitedFor(alert, name) &&
     isLoud(alert) &&
     isOpen(alert, name) &&
     !givesWay(alert, name) &&
@@ -142,6 +145,23 @@ export function createAudience(state: AudienceState): Audience {
   }
 
   const isFor = (cause: Timed, name: string) => (alert: Selectable) => fits(cause, name) || fits(alert, name);
+  const unheard = new Map<string, ReturnType<typeof unheardBy>>();
+
+  /** The alerts that no message has named, and that have left the tree of the cause by their end or its own. */
+  function missedUnder(cause: AgreedAlert, last: Delivery): AgreedAlert[] {
+    const { receiver: name } = last;
+    if (inhibitor.table(cause).source.length === 0) return [];
+    const all = cached(unheard, name, () => unheardBy(name, state.alerts, inhibitor.table)).get(alertId(cause)) ?? [];
+    // The alert of a deleted rule fits no receiver.
+    const showsAll = fits(cause, name) || !rules.has(cause.rule);
+    return all.filter(
+      (alert) =>
+        (alert.state === 'ended' || holdOf(alert)?.root === cause) &&
+        (fits(alert, name) || (showsAll && alert.deliveries.length === 0)) &&
+        !isSilenced(alert) &&
+        !(cause.deliveries.includes(last) && isNamed(alert, cause, last)),
+    );
+  }
 
   return {
     givesWay,
@@ -151,6 +171,7 @@ export function createAudience(state: AudienceState): Audience {
       heldUnder(cause).some(
         (alert) =>
           wouldGet(alert, name) &&
+          !isInhibitedFor(alert, name) &&
           !isSpared(alert) &&
           test(alert) &&
           reaches(holdOf(alert)?.root ?? alert, alert, name),
@@ -163,7 +184,7 @@ export function createAudience(state: AudienceState): Audience {
       const isUntold = (alert: AgreedAlert): boolean =>
         isLoud(alert) &&
         alert.notified.length === 0 &&
-        isSpared(alert) &&
+        (isSpared(alert) || isInhibitedFor(alert, name)) &&
         hasReceiver(alert) &&
         !cause.deliveries.some((delivery) => isNamed(alert, cause, delivery));
       const isMissing = (alert: AgreedAlert): boolean =>
@@ -174,6 +195,9 @@ export function createAudience(state: AudienceState): Audience {
       return hiddenBy(cause, name).some(isMissing);
     },
     namingOf(cause, last, foresee) {
+      // An alert that comes and goes is named once.
+      const missed = new Map(missedUnder(cause, last).map((alert) => [alertKey(alert), alert]));
+      if (cause.state === 'ended') return { held: [...missed.values()], foreseen: [], marks: [] };
       const isShown = isFor(cause, last.receiver);
       const hidden = hiddenBy(cause, last.receiver);
       // An alert that is only replaced says the same as the cause.
@@ -182,11 +206,8 @@ export function createAudience(state: AudienceState): Audience {
       const held = hidden.filter((alert) => isHeld(alert) && isShown(alert));
       const mayHold = hidden.length + inhibitor.table(cause).source.length > 0;
       const prospects = mayHold ? foresee([cause, ...hidden]).filter((one) => isSameOutage(cause, one)) : [];
-      const isSaid = (alert: Timed): boolean => !isInhibitedFor(alert, last.receiver);
-      const foreseen = prospects.filter((one) => isShown(one) && isSaid(one));
-      // What `inhibit_rules` hold back is only marked, so that it stays held when the cause is silenced.
-      const marked = held.filter((alert) => isSaid(alert) || holdOf(alert)?.row.isFromFile);
-      return { ...namingOf(cause, marked, foreseen, last, rules), held: held.filter(isSaid) };
+      for (const alert of held) missed.delete(alertKey(alert));
+      return namingOf(cause, [...held, ...missed.values()], prospects.filter(isShown), last, rules);
     },
   };
 }

@@ -46,13 +46,15 @@ export function namingOf(
   before: Delivery,
   rules: Rules,
 ): Naming {
-  const places = [cause, ...held].flatMap(
+  // An alert that has ended says nothing about the next ones of its things.
+  const current = [cause, ...held.filter(({ state }) => state !== 'ended')];
+  const places = current.flatMap(
     ({ ties }) => ties?.things.filter((thing) => /^(?:unit|container) /.test(thing)) ?? [],
   );
-  const said = new Set([cause, ...held].flatMap(thingsInText));
+  const said = new Set(current.flatMap(thingsInText));
   const things = new Set([...places, ...prospects.flatMap(({ ties }) => ties?.things[0] ?? [])]);
   const keysOf = (alert: Timed) => (meansDown(rules.get(alert.rule)) ? thingKeysOf(alert) : warnedKeysOf(alert));
-  const keys = [...held.map(alertKey), ...[cause, ...held, ...prospects].flatMap(keysOf)];
+  const keys = [...held.map(alertKey), ...[...current, ...prospects].flatMap(keysOf)];
   // An alert that comes and goes is named once.
   const marks = new Set([...keys.map((key) => hash32(key)), ...(before.named ?? [])]);
   return {

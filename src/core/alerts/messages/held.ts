@@ -1,6 +1,7 @@
 // What the message about a cause says of the alerts that it holds back.
 //
 //   Holds back 22 alerts: host-offline of 20 hosts (db-1, web-1, …); Check shop is down: timeout; …
+//   Held back 1 alert: …                   these have ended, and no message has named them
 //   Also holds back new alerts about: check api, unit nginx.service
 import { cached } from '../../cached.ts';
 import { limits } from '../../limits.ts';
@@ -36,11 +37,16 @@ function heldItems(held: Naming['held'], length: number): string[] {
 
 /** @param length the room for each list. */
 export function heldLines(alerts: Namings, length: number): string[] {
-  const held = [...new Set(alerts.flatMap(({ holds }) => holds?.held ?? []))];
+  const all = [...new Set(alerts.flatMap(({ holds }) => holds?.held ?? []))];
+  const held = all.filter(({ state }) => state !== 'ended');
+  const ended = all.filter(({ state }) => state === 'ended');
   const foreseen = [...new Set(alerts.flatMap(({ holds }) => holds?.foreseen.map(oneLine) ?? []))];
-  const ofHeld = `Holds back ${countText(held.length, 'alert')}: ${listText(heldItems(held, length), '; ', length)}`;
+  const lineOf = (verb: string, some: Naming['held']): string[] =>
+    some.length === 0
+      ? []
+      : [`${verb} back ${countText(some.length, 'alert')}: ${listText(heldItems(some, length), '; ', length)}`];
   const ofForeseen = `${held.length === 0 ? 'Holds' : 'Also holds'} back new alerts about: ${listText(foreseen, ', ', length)}`;
-  return [...(held.length === 0 ? [] : [ofHeld]), ...(foreseen.length === 0 ? [] : [ofForeseen])];
+  return [...lineOf('Holds', held), ...lineOf('Held', ended), ...(foreseen.length === 0 ? [] : [ofForeseen])];
 }
 
 /** A field for services that take details by name. */
@@ -59,6 +65,7 @@ export function heldFields({ holds }: NotifiedAlert): object {
     host: hostOrSubject(alert),
     severity: alert.severity,
     text: alert.text,
+    ...(alert.state === 'ended' && { endedMs: alert.sinceMs }),
   }));
   const things = foreseen.slice(0, inhibitions.listedMax);
   return { holds: { alerts, count: held.length, things, thingCount: foreseen.length } };
