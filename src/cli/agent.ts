@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
+import { watchAddresses } from '../actors/agent/host/addresses.ts';
 import { type CounterFile, counterFileAt } from '../actors/agent/host/counter-file.ts';
 import { checkHostRoot } from '../actors/agent/host/host-root.ts';
 import type { LastWordsPorts } from '../actors/agent/last-words.ts';
@@ -144,6 +145,7 @@ async function runAgent(values: Values): Promise<number> {
       ...(watchNode && { changingLabels: watchNode(ports) }),
       intervalMs,
       ...(found && { services: found }),
+      addresses: watchAddresses(clock),
       collector: createProcCollector({
         clock,
         warn,

@@ -23,7 +23,7 @@ function isHostState(text: string): text is HostState {
 export function hostFromProto(change: vedette.v1.IHostChange): HostChange {
   const state = change.state ?? '';
   assert(isHostState(state), () => `${JSON.stringify(state)} is not a host state`);
-  const { services, portUnits } = listFromProto(change);
+  const { services, ...found } = listFromProto(change);
   return {
     host: (change.hostId ?? '') as HostId,
     state,
@@ -34,7 +34,7 @@ export function hostFromProto(change: vedette.v1.IHostChange): HostChange {
     ...(change.stateKept === true ? { stateKept: true } : {}),
     ...(change.jobs?.length ? { jobs: jobsFromProto(change.jobs) } : {}),
     ...(services.length > 0 ? { services } : {}),
-    ...(portUnits && { portUnits }),
+    ...found,
     ...(change.duplicates?.length ? { duplicates: agentsFromProto(change.duplicates) } : {}),
     ...(change.rejection ? { rejection: change.rejection } : {}),
     ...(change.isForwarded === true ? { isForwarded: true } : {}),
@@ -47,7 +47,7 @@ export function hostFromProto(change: vedette.v1.IHostChange): HostChange {
 }
 
 export function hostToProto(change: HostChange): vedette.v1.IHostChange {
-  const { host, labels, duplicates = [], jobs = [], services = [], forgottenIndex, ...rest } = change;
+  const { host, labels, duplicates = [], jobs = [], services = [], addresses = [], forgottenIndex, ...rest } = change;
   return {
     ...rest,
     ...(forgottenIndex === undefined ? {} : { forgottenAt: forgottenIndex }),
@@ -55,6 +55,7 @@ export function hostToProto(change: HostChange): vedette.v1.IHostChange {
     labels: { ...labels },
     jobs: jobsToProto(jobs),
     services: listToProto({ services }).services ?? [],
+    addresses: [...addresses],
     duplicates: agentsToProto(duplicates),
   };
 }

@@ -76,6 +76,7 @@ export interface HostHeartbeat {
   /** Missing if the heartbeat did not have them. */
   readonly services?: readonly HostService[];
   readonly portUnits?: PortUnits;
+  readonly addresses?: readonly string[];
 }
 export interface HostHeartbeats {
   readonly kind: 'hostHeartbeats';

@@ -103,7 +103,8 @@ function configuration(url: string): object {
     route: {
       receiver: 'all (others)',
       group_by: ['site'],
-      group_wait: '6s',
+      // Alertmanager sends an alert that is older than this at once, even before it has read the source that inhibits it.
+      group_wait: '10s',
       group_interval: '2s',
       routes: [
         { match_re: { team: 'db|cache' }, matchers: ['site!="a\\"b"'], receiver: 'db', continue: true },

@@ -190,6 +190,36 @@ test('the source of inhibit_rules names the alerts of other receivers, also late
   assert.match((await told(120)).join('|'), /^ops: -Up Held back 1 alert: Short[^|]*$/);
 });
 
+test('a receiver shows the time intervals of its routes, and deleting one that is named warns', async () => {
+  const night = {
+    times: [{ start_time: '00:00', end_time: '06:00' }],
+    weekdays: ['monday:friday'],
+    location: 'Europe/Berlin',
+  };
+  const { alerts, ask, cluster } = await brokerWith({
+    route: { receiver: 'ops', routes: [{ match: { team: 'db' }, receiver: 'db', mute_time_intervals: ['night'] }] },
+    time_intervals: [{ name: 'night', time_intervals: [night] }],
+    receivers: [hook('ops'), hook('db')],
+  });
+  const [db, ops] = alerts().receivers();
+  assert.equal(db?.routeTimes, ['{team="db"} is muted in night (monday:friday 00:00-06:00 Europe/Berlin)']);
+  assert.is(ops?.routeTimes, undefined);
+  for (const name of ['ana', 'ben']) await ask(alerts().putReceiver(name, { url: `http://${name}/` }));
+  await ask(alerts().putReceiver('pager', { rotation: { receivers: ['ana'], start: '2027-01-04', shift: '7d' } }));
+  const remove = async (name = '') =>
+    (
+      await ask(
+        cluster.fetchJson('http-broker-1:1', `/api/v1/alerts/receivers/${name}`, { method: 'DELETE', body: undefined }),
+      )
+    ).body;
+  assert.equal(await remove('ben'), { name: 'ben' });
+  assert.match(JSON.stringify(await remove('ana')), 'the rotation pager names it');
+  assert.match(
+    JSON.stringify(await remove(db?.name)),
+    'alertmanager.yml routes alerts to db, which has no other integration',
+  );
+});
+
 const BY_USER = { source: ['alertname="Up"'], target: ['alertname="Crit"'] };
 
 for (const [kind, fields] of [

@@ -31,6 +31,10 @@ function summary({ rule, host, state, occasion, holds }: SentAlert): string {
   return `${word}${rule}/${host}${held.length === 0 ? '' : ` [${held.join(', ')}]`}`;
 }
 
+/** By host. */
+const addresses = new Map<string, string[]>();
+test.after.each(() => addresses.clear());
+
 async function started(receivers: Readonly<Record<string, object>> = { ops: {} }, readsFormats = [...FEATURES]) {
   let told: string[] = [];
   const sendMessage: SendMessage = async ({ url }, { body }) => {
@@ -83,6 +87,7 @@ async function started(receivers: Readonly<Record<string, object>> = { ops: {} }
         collector: {
           collect: (timestamp) => ({ timestamp, series, values: Float64Array.from(Object.values(values)) }),
         },
+        addresses: () => addresses.get(name) ?? [],
         services: { list: () => [...services], portUnits: () => ({ ...portUnits }), stop() {} },
       }).agent;
     },
@@ -288,6 +293,55 @@ test('a check belongs to the host in its URL: a silence of the host covers it, a
     'ops: host-offline/web.example.com [check-down/site]',
     'shop: host-offline/web.example.com [check-down/site]',
   ]);
+});
+
+test('a check belongs to the only host that has the IP address in its URL', async () => {
+  const { put, call, host, runChecks, down, news, restart } = await started();
+  const everywhere = ['127.0.0.1', '::1', '172.17.0.1'];
+  addresses.set('db', [...everywhere, '10.0.0.5', '2001:db8::5', 'fe80::5']).set('web', everywhere);
+  const db = host('db');
+  host('web');
+  runChecks();
+  await news(5);
+  const urls = {
+    four: 'tcp://10.0.0.5:5432',
+    link: 'tcp://[fe80::5]:22',
+    loopback: 'tcp://127.0.0.1:22',
+    moved: 'tcp://10.0.0.9:22',
+    shared: 'tcp://172.17.0.1:22',
+    six: 'https://[2001:DB8:0::5]/',
+  };
+  for (const [name, url] of Object.entries(urls)) await put(`checks/${name}`, { url, every: '2s' });
+  const owners = async () =>
+    (await call<Json<'CheckList'>>('checks')).checks.flatMap(({ name, belongsTo }) =>
+      belongsTo ? `${name} ${belongsTo}` : [],
+    );
+  assert.equal(await owners(), ['four db', 'six db']);
+  addresses.set('web', [...everywhere, '10.0.0.9']);
+  await news(20);
+  db.stop();
+  down.add(urls.four);
+  assert.equal(await news(40), ['ops: host-offline/db [check six, check-down/four]']);
+  await restart();
+  assert.equal(await news(20), []);
+  assert.equal(await owners(), ['four db', 'moved web', 'six db']);
+});
+
+test('a drill of a held alert says who gets the message about its cause', async () => {
+  const { put, call, fire, news } = await started({
+    ops: {},
+    db: { match: { labels: { team: 'db' } } },
+    boss: { match: { labels: { team: 'db' } }, after: '15m' },
+    web: { match: { labels: { team: 'web' } } },
+  });
+  await put('alerts/inhibitions/uplink', row('alertname="uplink"', 'team="db"'));
+  await fire('uplink');
+  await news(10);
+  const { why } = await call<Json<'Drill'>>('alerts/drill', 'POST', { rule: 'slow', labels: { team: 'db' } });
+  assert.match(
+    why,
+    /^it is held back by uplink\/\S+, and named in the message about uplink to db, ops, and later boss$/,
+  );
 });
 
 test('an agent that has been gone for long does not hide the outage of its site', async () => {

@@ -23,6 +23,7 @@ export interface AgentPorts extends ReporterPorts {
   readonly intervalMs: Millis;
   readonly collector: Collector;
   readonly services?: AgentServices;
+  readonly addresses?: () => readonly string[];
   /** Starts the scraper of this host's services (scrape/scraper.ts). @param broker returns the address of the broker that has the session. */
   readonly startScraper?: (broker: () => string | null) => AgentScraper;
   /** Like `startScraper`, for the runner of checks (checks/runner.ts). */
@@ -95,7 +96,9 @@ export function createAgent(ports: AgentPorts): Agent {
     hostsAlive: () => [],
     services() {
       const services = ports.services === undefined ? [] : ports.services.list();
-      return services && { services, portUnits: ports.services?.portUnits?.() ?? {} };
+      return (
+        services && { services, portUnits: ports.services?.portUnits?.() ?? {}, addresses: ports.addresses?.() ?? [] }
+      );
     },
     rows: {
       openBatcher: () => createBatcher(queue, schemas, options, noteLostRow),

@@ -27,6 +27,7 @@ export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
       list: alerts.receivers,
       put: alerts.putReceiver,
       remove: alerts.deleteReceiver,
+      usesOf: alerts.usesOfReceiver,
     }),
     ...documentRoutes(silenceKind, {
       completeness,

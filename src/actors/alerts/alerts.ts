@@ -53,6 +53,8 @@ export interface Alerts {
     version?: number,
   ): Promise<Json<'SavedReceiver'>>;
   deleteReceiver(name: string): Promise<Receiver | undefined>;
+  /** The warnings for somebody who deletes it. */
+  usesOfReceiver(name: string): string[];
   readonly inhibitions: {
     list(): readonly Json<'Inhibition'>[];
     /** @param version as in `putRule`. */

@@ -46,23 +46,36 @@ function nextStep({ receivers, silences, now }: Dispatch, alert: AgreedAlert): M
   return times.reduce((first, time) => (time > now ? Math.min(first, time) : first), Number.POSITIVE_INFINITY);
 }
 
+/** Says who gets the message that names a held alert. */
+function namedAtText(dispatch: Dispatch, alert: AgreedAlert, cause: AgreedAlert): string {
+  const above = dispatch.heldBy(cause);
+  if (above !== undefined) return namedAtText(dispatch, alert, above);
+  const isNamedAt = (name: string): boolean =>
+    dispatch.namingOf(cause, name).held.some((held) => alertKey(held) === alertKey(alert));
+  const listOf = (names: readonly string[]): string =>
+    [...new Set(names.filter(isNamedAt).map((name) => dispatch.receivers.get(name)?.alertmanager?.receiver ?? name))]
+      .sort()
+      .join(', ');
+  const now = listOf([...cause.notified, ...dispatch.receiversOf(cause)]);
+  const later = listOf(dispatch.escalationsOf(cause).map(({ receiver }) => receiver));
+  return `, and named in the message about ${cause.rule} to ${now || 'nobody'}${later && `, and later ${later}`}`;
+}
+
 /** The reason why no receiver can get the alert; '' if there is none. */
 function obstacleOf(dispatch: Dispatch, alert: AgreedAlert): string {
   const silences = [...dispatch.silences].filter(([, one]) => isInEffect(one, dispatch.now) && selectionOf(one)(alert));
   if (silences.length > 0) return `it is silenced by ${silences.map(([id]) => id).join(', ')}`;
   const cause = dispatch.heldBy(alert);
-  return cause === undefined ? '' : `it is held back by ${alertId(cause)}`;
+  return cause === undefined ? '' : `it is held back by ${alertId(cause)}${namedAtText(dispatch, alert, cause)}`;
 }
 
-function whyNotTold(dispatch: Dispatch, alert: AgreedAlert, name: string): string {
+function whyNotTold(dispatch: Dispatch, alert: AgreedAlert, name: string, obstacle: string): string {
   const { receivers, rules, duty, now } = dispatch;
   const rosters = rostersOf(receivers);
   const receiver = receivers.get(name) ?? {};
   const rule = rules.get(alert.rule);
   if (duty.waysOf(alert, name).length > 0)
-    return (
-      obstacleOf(dispatch, alert) || 'it gets another alert in its place, or goes off duty before its escalation is due'
-    );
+    return obstacle || 'it gets another alert in its place, or goes off duty before its escalation is due';
   if (rosters.onlyMembers.has(name) && !rule?.to.includes(name)) return 'it has no shift for this alert';
   if (!routeOf(receiver).matches(alert)) return 'its match does not fit';
   if (!isSentTo(rule, name) && !('fallback' in receiver)) return 'the rule names other receivers';
@@ -73,10 +86,7 @@ function whyNotTold(dispatch: Dispatch, alert: AgreedAlert, name: string): strin
 function whyNobody(dispatch: Dispatch, alert: AgreedAlert): string {
   if (dispatch.receivers.size === 0) return 'there are no receivers';
   const isWaiting = dispatch.duty.nextFor(alert) !== undefined;
-  return (
-    obstacleOf(dispatch, alert) ||
-    (isWaiting ? 'nobody is on duty, and no fallback takes the alert' : 'no receiver takes the alert')
-  );
+  return isWaiting ? 'nobody is on duty, and no fallback takes the alert' : 'no receiver takes the alert';
 }
 
 function toldOf({ duty, now }: Dispatch, alert: AgreedAlert, name: string): Told {
@@ -124,14 +134,15 @@ export function* runDrill(real: Dispatch, imagined: Imagined, routed?: Routed): 
     return !isPassedOn && !receivers.some((told) => told.name === name);
   });
   const { rule, severity, labels, hostLabels } = fired;
+  const obstacle = obstacleOf(first.dispatch, first.alert);
   const drill = {
     atMs,
     alert: { rule, host: imagined.host, severity, labels, hostLabels },
     receivers,
     later,
-    others: others.map(([name]) => ({ name, why: whyNotTold(first.dispatch, first.alert, name) })),
-    why: receivers.length > 0 ? '' : whyNobody(first.dispatch, first.alert),
+    others: others.map(([name]) => ({ name, why: whyNotTold(first.dispatch, first.alert, name, obstacle) })),
+    why: receivers.length > 0 ? '' : obstacle || whyNobody(first.dispatch, first.alert),
   };
   if (routed === undefined) return drill;
-  return withRoutes(drill, routed, real.receivers, first.alert, obstacleOf(first.dispatch, first.alert) === '');
+  return withRoutes(drill, routed, real.receivers, first.alert, obstacle === '');
 }

@@ -2,7 +2,7 @@
 import { type AgreedAlert, hostOrSubject } from '../../core/alerts/alert-log.ts';
 import { type Receivers, rostersOf } from '../../core/alerts/on-call/roster.ts';
 import { standingOf } from '../../core/alerts/on-call/standing.ts';
-import { onCallWarnings, refuseCycle } from '../../core/alerts/on-call/warnings.ts';
+import { deletionWarnings, onCallWarnings, refuseCycle } from '../../core/alerts/on-call/warnings.ts';
 import { isRotation, parseReceiver, type Receiver, warningsAboutReceiver } from '../../core/alerts/receiver.ts';
 import { isRoutedTo } from '../../core/alerts/routing.ts';
 import { selectorWarnings } from '../../core/alerts/selection-warnings.ts';
@@ -39,7 +39,9 @@ const NO_ROUTES = 'it gets no alerts, because the cluster has no routes: apply a
 const NOT_MOVED =
   'the open incidents stay at the former key of PagerDuty, because the format "pagerduty-keys" is off: resolve them yourself. The new key gets only new alerts';
 
-export function createReceivers(ports: ReceiversPorts): Pick<Alerts, 'receivers' | 'putReceiver' | 'deleteReceiver'> {
+export function createReceivers(
+  ports: ReceiversPorts,
+): Pick<Alerts, 'receivers' | 'putReceiver' | 'deleteReceiver' | 'usesOfReceiver'> {
   const { documents, store, clock } = ports;
   const activeAlerts = () => [...ports.state.alerts.active.values()];
 
@@ -127,5 +129,6 @@ export function createReceivers(ports: ReceiversPorts): Pick<Alerts, 'receivers'
       };
     },
     deleteReceiver: store.remove,
+    usesOfReceiver: (name) => deletionWarnings(name, documents.receivers(), documents.rules().values()),
   };
 }

@@ -20,7 +20,7 @@ import { newCheckKind } from './schedule.ts';
 import { createVotes, type Votes, type VotesPorts } from './votes.ts';
 
 /** Promises reject only with a VedetteError. */
-export interface Checks extends Required<DocumentHandlers<StoredCheck, typeof checkKind.path>> {
+export interface Checks extends Required<Omit<DocumentHandlers<StoredCheck, typeof checkKind.path>, 'usesOf'>> {
   readonly jobs: Jobs;
   readonly votes: Votes;
   readonly all: () => ReadonlyMap<string, StoredCheck>;

@@ -33,6 +33,8 @@ export interface DocumentHandlers<Value, Path extends string> {
     caller?: Caller,
   ): Promise<One<'PUT', Path>>;
   remove(name: string): Promise<Value | undefined>;
+  /** Returns a warning for each document that names this one. */
+  usesOf?(name: string): string[];
 }
 
 export function documentRoutes<Value, Path extends string>(
@@ -67,8 +69,12 @@ export function documentRoutes<Value, Path extends string>(
 
   async function remove(request: HttpRequest): Promise<object> {
     const name = nameIn(request);
+    const warnings = handlers.usesOf?.(name) ?? [];
     const value = await handlers.remove(name);
-    return changed({ [key]: name }, kind.audit?.deleted?.(name, value) ?? `deleted the ${nounOf(kind)} ${name}`);
+    return changed(
+      { [key]: name, ...(warnings.length > 0 && { warnings }) },
+      kind.audit?.deleted?.(name, value) ?? `deleted the ${nounOf(kind)} ${name}`,
+    );
   }
 
   const put = (request: HttpRequest) =>

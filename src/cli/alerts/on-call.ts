@@ -17,9 +17,19 @@ import type { RuleFile } from './rule-file.ts';
 
 type Receiver = Json<'Receiver'>;
 
-function whenText({ kind, during, rotation, memberOf = [], match, fallback, alertmanager }: Receiver): string {
+function whenText({
+  kind,
+  during,
+  rotation,
+  memberOf = [],
+  match,
+  fallback,
+  alertmanager,
+  routeTimes = [],
+}: Receiver): string {
   const parts = [
     alertmanager && 'by the routes of alertmanager.yml',
+    ...routeTimes,
     rotation && rotationText(rotation),
     memberOf.length > 0 && `${match || fallback ? 'also' : 'only'} for ${memberOf.join(', ')}`,
     during && hoursText(during),

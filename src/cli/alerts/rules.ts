@@ -174,7 +174,17 @@ export async function apply(values: Values, words: readonly string[]): Promise<n
       section,
       name,
       isDeletion: true,
-      run: () => askAbout(ask, KINDS[section], 'DELETE', name).then(() => ({ outcome: 'deleted' })),
+      async run() {
+        const { warnings = [] } = (await askAbout(ask, KINDS[section], 'DELETE', name)) as Json<'DeletedName'>;
+        // The file itself has dropped the integration from its routes.
+        return {
+          outcome: 'deleted',
+          hints: warningsAbout(
+            name,
+            warnings.filter((text) => !text.startsWith('alertmanager.yml')),
+          ),
+        };
+      },
     }));
   const replaced =
     file.alertmanager &&

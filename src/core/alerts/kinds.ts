@@ -82,7 +82,7 @@ export const receiverKind = documentKind({
   name: 'receiver',
   plural: 'receivers',
   path: '/api/v1/alerts/receivers',
-  onlyAnswered: ['matching', 'duty', 'memberOf'],
+  onlyAnswered: ['matching', 'duty', 'memberOf', 'routeTimes'],
   read: (_, stored) => parseStoredReceiver(stored),
   parse(name, written, { before }): Receiver {
     checkName(name);

@@ -37,6 +37,7 @@ export interface NamedHost {
   readonly hostId: string;
   readonly kind: 'host' | 'target';
   readonly labels: Readonly<Record<string, string>>;
+  readonly addresses?: readonly string[];
 }
 
 /** Returns the id of the host with this name or address; '' if there is none, or several. */
@@ -45,12 +46,15 @@ export type FindHost = (name: string) => string;
 const plain = (name: string): string => name.toLowerCase().replaceAll(/^\[|[\].]$/g, '');
 /** These mean another host for each agent. */
 export const isLoopback = (name: string): boolean => /^(?:localhost|127\.[\d.]+|::1)$/.test(name);
+const isLinkLocal = (name: string): boolean => /^(?:169\.254\.|fe80:)/.test(name);
 
 /** `db` finds `db.example.com:9100`. But `api.example.com` does not find `api`, because it may be anybody's. */
-function otherNamesOf({ hostId, kind, labels }: NamedHost): string[] {
+function otherNamesOf({ hostId, kind, labels, addresses = [] }: NamedHost): string[] {
   const names = kind === 'host' ? [instanceName(hostId).replace(/:\d+$/, ''), labels['host.name'] ?? ''] : [];
   const short = names.flatMap((name) => /^([a-z][\w-]*)\./i.exec(name)?.[1] ?? []);
-  return [...names, ...short].map(plain).filter((name) => name !== '' && !isLoopback(name));
+  return [...names, ...short, ...addresses]
+    .map(plain)
+    .filter((name) => name !== '' && !isLoopback(name) && !isLinkLocal(name));
 }
 
 export function hostFinder(hosts: Iterable<NamedHost>): FindHost {

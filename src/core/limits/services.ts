@@ -14,6 +14,8 @@ export const services = {
   runsInMax: 255,
   /** The ports of a host that are tied to their units, and those that are tied to one nginx. The higher ones are left out. */
   portsMax: 128,
+  /** The IP addresses of a host by which checks find it. Further ones are left out. */
+  addressesMax: 64,
   /** A port stays tied to its unit for this time after it was closed. */
   closedPortMs: 15 * 60_000,
   /** A server that has just crashed is asked again at this interval, so many times, before it counts as down. */

@@ -35,9 +35,10 @@ export type PortUnits = Readonly<Record<string, string>>;
 export interface ServiceList {
   readonly services?: readonly HostService[];
   readonly portUnits?: PortUnits;
+  readonly addresses?: readonly string[];
 }
 
-const { listMax, listBytesMax, nameMax, runsInMax, reasonMax, remedyMax, portsMax } = limits.services;
+const { listMax, listBytesMax, nameMax, runsInMax, reasonMax, remedyMax, portsMax, addressesMax } = limits.services;
 
 /** At least its size in a message. */
 export const serviceBytes = ({
@@ -61,7 +62,9 @@ const sameServices = (a: readonly HostService[] = [], b: readonly HostService[] 
     ));
 
 export const sameLists = (a: ServiceList, b: ServiceList = {}): boolean =>
-  sameServices(a.services, b.services) && sameLabels(a.portUnits ?? {}, b.portUnits ?? {});
+  sameServices(a.services, b.services) &&
+  sameLabels(a.portUnits ?? {}, b.portUnits ?? {}) &&
+  String(a.addresses ?? []) === String(b.addresses ?? []);
 
 function cut(text: string, max: number): string {
   const characters = Array.from(text.slice(0, 2 * max + 1));
@@ -90,20 +93,28 @@ export function servicesFromProto(services: readonly vedette.v1.IHostService[]):
     .filter((service) => (bytes += serviceBytes(service)) <= listBytesMax);
 }
 
-export function listFromProto({ services, portUnits }: vedette.v1.IServiceList): {
+export function listFromProto({ services, portUnits, addresses }: vedette.v1.IServiceList): {
   services: HostService[];
   portUnits?: PortUnits;
+  addresses?: string[];
 } {
   const valid = Object.entries(portUnits ?? {}).filter(
     ([port, unit]) => /^\d{1,5}$/.test(port) && unit.length <= runsInMax,
   );
+  const ips = addresses?.filter((address) => /^(?:[\d.]{7,15}|(?=.*:)[\da-f:.]{2,45})$/.test(address)) ?? [];
   return {
     services: servicesFromProto(services ?? []),
     ...(valid.length > 0 && { portUnits: Object.fromEntries(valid.slice(0, portsMax)) }),
+    ...(ips.length > 0 && { addresses: ips.slice(0, addressesMax) }),
   };
 }
 
-export const listToProto = ({ services = [], portUnits = {} }: ServiceList): vedette.v1.IServiceList => ({
+export const listToProto = ({
+  services = [],
+  portUnits = {},
+  addresses = [],
+}: ServiceList): vedette.v1.IServiceList => ({
   services: services.map(({ upstreams = [], ...service }) => ({ ...service, upstreams: [...upstreams] })),
   portUnits,
+  addresses: addresses.slice(0, addressesMax),
 });

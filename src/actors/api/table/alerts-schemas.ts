@@ -331,7 +331,7 @@ export const alertSchemas = {
   }),
   SavedRecordingRule: RecordingRule.extend({ warnings: texts }),
   RecordingRuleList: z.object({ rules: z.array(RecordingRule), ...completeness }),
-  DeletedName: z.object({ name: text }),
+  DeletedName: z.object({ name: text, warnings: texts.exactOptional().describe('What still names it.') }),
   DeletedId: z.object({ id: text }),
   Empty: z.object({}),
 };

@@ -50,6 +50,7 @@ export const answeredOnCall = {
     .exactOptional()
     .describe('Present if it has `during` or `rotation`.'),
   memberOf: texts.exactOptional().describe('The rotations that name this receiver.'),
+  routeTimes: texts.exactOptional().describe('The time intervals of its routes in alertmanager.yml, in words.'),
 };
 
 const told = z.object({

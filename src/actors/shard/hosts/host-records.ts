@@ -26,6 +26,7 @@ export interface HostUpdate {
   readonly jobs?: readonly HostJob[];
   readonly services?: readonly HostService[];
   readonly portUnits?: PortUnits;
+  readonly addresses?: readonly string[];
   /** Writes an existing record to the log even if nothing has changed. */
   readonly isRepeated?: boolean;
 }

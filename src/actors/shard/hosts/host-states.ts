@@ -164,7 +164,7 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
 
   /** @returns the agents that report under the host's id at the same time: none, or at least two. */
   function noteBeat(beat: HostHeartbeat): readonly AgentAddress[] {
-    const { host, agent, ageMs, intervalMs, clockSkewMs, rowsEveryMs, services, portUnits = {} } = beat;
+    const { host, agent, ageMs, intervalMs, clockSkewMs, rowsEveryMs, services, portUnits = {}, addresses = [] } = beat;
     // The broker that took the samples of an exporter goes on with its heartbeats.
     if (agent === '' && stateOf(host) === 'removed') return [];
     const record = hosts.get(host);
@@ -195,7 +195,7 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
       quietMs: Math.max(rowsTimeoutMs, 2 * intervalMs),
     });
     if (rejection !== shown) announce({ host, rejection });
-    if (services !== undefined && !sameLists(beat, record)) announce({ host, services, portUnits });
+    if (services !== undefined && !sameLists(beat, record)) announce({ host, services, portUnits, addresses });
     agents.receive(beat, at);
     return checkAgents(host);
   }

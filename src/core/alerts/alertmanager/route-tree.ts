@@ -48,6 +48,8 @@ export interface TreeRoute extends Inherited {
   readonly mutedIn: readonly TimeInterval[];
   /** Null if it is always active. */
   readonly activeIn: readonly TimeInterval[] | null;
+  /** Both in words; '' for none. */
+  readonly timesText: string;
   readonly routes: readonly TreeRoute[];
 }
 
@@ -123,6 +125,14 @@ function parseRoute(
       const hint = didYouMean(name, [...intervals.keys()], '');
       throw invalidArgument(field, `there is no time interval ${JSON.stringify(name)}${hint}`);
     });
+  const wordsOf = (field: string, verb: string): string[] =>
+    textsIn(json, field).map(
+      (name) =>
+        `${verb} in ${name} (${intervals
+          .get(name)
+          ?.map(({ text }) => text)
+          .join('; ')})`,
+    );
   const own: Inherited = {
     receiver: textIn(json, 'receiver') || parent.receiver,
     groupBy: (json['group_by'] ?? null) === null ? parent.groupBy : textsIn(json, 'group_by'),
@@ -139,6 +149,7 @@ function parseRoute(
     continues: flagIn(json, 'continue', false),
     mutedIn: timesIn('mute_time_intervals'),
     activeIn: textsIn(json, 'active_time_intervals').length === 0 ? null : timesIn('active_time_intervals'),
+    timesText: [...wordsOf('active_time_intervals', 'active'), ...wordsOf('mute_time_intervals', 'muted')].join(', '),
     routes: itemsIn(json, 'routes', (item) => parseRoute(item, own, intervals, count)),
   };
 }
@@ -218,6 +229,12 @@ export function routesFor(route: TreeRoute, labels: Labels): TreeRoute[] {
 }
 
 export const allRoutes = (route: TreeRoute): TreeRoute[] => [route, ...route.routes.flatMap(allRoutes)];
+
+/** The time intervals of the routes to a receiver of the file: `{team="db"} is muted in night (00:00-06:00 UTC)`. */
+export const routeTimesOf = ({ root }: RouteTree, name: string): string[] =>
+  allRoutes(root)
+    .filter(({ receiver, timesText }) => receiver === name && timesText !== '')
+    .map(({ key, timesText }) => `${key.slice(root.key.length + 1)} is ${timesText}`);
 
 export const isMuted = ({ mutedIn, activeIn }: TreeRoute, at: Millis): boolean =>
   mutedIn.some((interval) => contains(interval, at)) || activeIn?.some((interval) => contains(interval, at)) === false;

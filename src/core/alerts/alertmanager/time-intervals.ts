@@ -19,6 +19,8 @@ export interface TimeInterval {
   readonly months: readonly Range[] | null;
   readonly years: readonly Range[] | null;
   readonly zone: string;
+  /** For people: `monday:friday 09:00-17:00 Europe/Berlin`. */
+  readonly text: string;
 }
 
 const numberOf = (word: string): number => (/^[+-]?\d{1,9}$/.test(word) ? Number(word) : Number.NaN);
@@ -68,7 +70,17 @@ function parseTimes(written: unknown): Range {
 /** @throws VedetteError INVALID_ARGUMENT */
 export function parseTimeInterval(written: unknown): TimeInterval {
   const json = fieldsIn(written, ['times', ...Object.keys(WORDS), 'location'], 'time interval');
+  const times = itemsIn(
+    json,
+    'times',
+    (item) => `${(item as Json | null)?.['start_time']}-${(item as Json | null)?.['end_time']}`,
+  );
+  const dates = Object.keys(WORDS).map((field) => {
+    const ranges = itemsIn(json, field, String).join();
+    return ranges && field !== 'weekdays' ? `${field.replaceAll('_', ' ')} ${ranges}` : ranges;
+  });
   return {
+    text: [...dates, times.join(), textIn(json, 'location') || 'UTC'].filter(Boolean).join(' '),
     minutes: (json['times'] ?? null) === null ? null : itemsIn(json, 'times', parseTimes),
     weekdays: rangesIn(json, 'weekdays'),
     days: rangesIn(json, 'days_of_month'),

@@ -44,7 +44,10 @@ export function drillText(result: Result, timeText: (ms: number) => string): Dri
     if (later.includes(told)) return timeText(atMs + told.afterMs);
     return told.afterMs === 0 ? 'at once' : `after ${spanText(told.afterMs)}`;
   };
-  const outcome = why === '' ? 'and nobody acknowledges it, these are told:' : `nobody is told then: ${why}.`;
+  const outcome =
+    why === ''
+      ? 'and nobody acknowledges it, these are told:'
+      : `nobody is told ${why.startsWith('it is held') ? 'of it alone' : 'then'}: ${why}.`;
   const all = [...receivers, ...later].sort((a, b) => a.afterMs - b.afterMs);
   return {
     headline: `If ${what} fires on ${timeText(atMs)}, ${outcome}${why !== '' && later.length > 0 ? ' Later:' : ''}`,

@@ -1,5 +1,6 @@
 // The fields of a receiver's answer that say who is on duty now and next.
 import type { Millis } from '../../ids.ts';
+import { routeTimesOf } from '../alertmanager/route-tree.ts';
 import { type Receivers, type Roster, rostersOf } from './roster.ts';
 import { membersOf } from './rotation.ts';
 
@@ -7,6 +8,7 @@ export interface Standing {
   /** '' stands for nobody. */
   readonly duty?: { readonly now: string; readonly untilMs: Millis | null; readonly next: string };
   readonly memberOf?: readonly string[];
+  readonly routeTimes?: readonly string[];
 }
 
 function dutyOf(name: string, receivers: Receivers, at: Millis): NonNullable<Standing['duty']> {
@@ -19,12 +21,14 @@ function dutyOf(name: string, receivers: Receivers, at: Millis): NonNullable<Sta
 }
 
 export function standingOf(name: string, receivers: Receivers, now: Millis): Standing {
-  const { during, rotation } = receivers.get(name) ?? {};
+  const { during, rotation, routed, alertmanager } = receivers.get(name) ?? {};
+  const routeTimes = routed && alertmanager ? routeTimesOf(routed.tree, alertmanager.receiver) : [];
   const memberOf = [...receivers].flatMap(([other, each]) =>
     each.rotation !== undefined && membersOf(each.rotation).includes(name) ? other : [],
   );
   return {
     ...((during ?? rotation) !== undefined && { duty: dutyOf(name, receivers, now) }),
     ...(memberOf.length > 0 && { memberOf }),
+    ...(routeTimes.length > 0 && { routeTimes }),
   };
 }

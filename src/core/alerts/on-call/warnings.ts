@@ -2,6 +2,7 @@
 import { didYouMean } from '../../did-you-mean.ts';
 import { invalidArgument } from '../../errors.ts';
 import type { Millis } from '../../ids.ts';
+import { allRoutes } from '../alertmanager/route-tree.ts';
 import type { Receiver } from '../receiver.ts';
 import type { Rule } from '../rule.ts';
 import { zoneWarnings } from '../unclear-zones.ts';
@@ -89,5 +90,26 @@ export function onCallWarnings(name: string, receivers: Receivers, rules: Iterab
     ...rotationWarnings(name, receivers),
     ...[...zones].flatMap((zone) => zoneWarnings(zone, 'during: zone')),
     ...gapWarnings(name, receivers, rules, now),
+  ];
+}
+
+/** What leads to a receiver that is about to be deleted. */
+export function deletionWarnings(name: string, receivers: Receivers, rules: Iterable<Rule>): string[] {
+  const { alertmanager, routed } = receivers.get(name) ?? {};
+  const rotations = [...receivers].filter(([, other]) => membersIn(other).includes(name));
+  const naming = [...rules].filter(({ to }) => to.includes(name)).map((rule) => rule.name);
+  const warnings = [
+    ...rotations.map(
+      ([rotation]) => `the rotation ${rotation} names it; its shifts go to the next member, if there is one`,
+    ),
+    ...(naming.length === 0 ? [] : [`these rules name it in "to": ${naming.join(', ')}`]),
+  ];
+  if (!alertmanager || !routed) return warnings;
+  const { receiver } = alertmanager;
+  if (!allRoutes(routed.tree.root).some((route) => route.receiver === receiver)) return warnings;
+  const hasOther = [...receivers].some(([other, each]) => other !== name && each.alertmanager?.receiver === receiver);
+  return [
+    ...warnings,
+    `alertmanager.yml routes alerts to ${receiver}${hasOther ? '' : ', which has no other integration'}`,
   ];
 }

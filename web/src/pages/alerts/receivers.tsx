@@ -48,11 +48,25 @@ const failureOf = (name: string) =>
     ({ rule, hostId, state }) => rule === 'receiver-failing' && hostId === name && state !== 'recovering',
   );
 
+function Words(props: { receiver: Receiver }) {
+  return (
+    <div class="words">
+      <p>{routingText(props.receiver)}</p>
+      <For each={props.receiver.routeTimes}>{(times) => <p class="small muted">The route {times}</p>}</For>
+      <Show when={failureOf(props.receiver.name)}>{(alert) => <p class="small warning">{alert().text}</p>}</Show>
+      <For each={props.receiver.warnings}>{(warning) => <p class="small warning">{warning}</p>}</For>
+    </div>
+  );
+}
+
 function Delete(props: { receiver: Receiver; data: AlertsData }) {
   function question(): string {
-    const { name, rotation, memberOf } = props.receiver;
-    if (rotation) return `Delete the rotation ${name}? Those of its receivers that have no filter then get all alerts.`;
-    return `Delete the receiver ${name}?${memberOf ? ` Its shifts in ${memberOf.join(', ')} go to the next one.` : ''}`;
+    const { name, rotation, memberOf, alertmanager } = props.receiver;
+    const shifts = memberOf ? ` Its shifts in ${memberOf.join(', ')} go to the next one.` : '';
+    if (rotation)
+      return `Delete the rotation ${name}?${shifts} Those of its receivers that have no filter then get all alerts.`;
+    const routed = alertmanager ? ' The routes of alertmanager.yml send alerts to it.' : '';
+    return `Delete the receiver ${name}?${shifts}${routed}`;
   }
   const params = () => ({ name: props.receiver.name });
   return (
@@ -115,11 +129,7 @@ export function Receivers(props: { data: AlertsData }) {
               </Show>{' '}
               <span class="pill">{entry.kind}</span>
             </div>
-            <div class="words">
-              <p>{routingText(entry)}</p>
-              <Show when={failureOf(entry.name)}>{(alert) => <p class="small warning">{alert().text}</p>}</Show>
-              <For each={entry.warnings}>{(warning) => <p class="small warning">{warning}</p>}</For>
-            </div>
+            <Words receiver={entry} />
             <Show when={may('admin')}>
               <button type="button" class="plain" onClick={() => void test(entry.name)}>
                 {sent() === entry.name ? 'sent' : 'Test'}
