@@ -66,7 +66,8 @@ const TEXTS: Readonly<Record<Kind, string>> = {
 };
 
 test('every service is told what an alert holds back, also if that is more than fits', () => {
-  const heldAlert = (host: string, rule: string) => alertFromProto({ rule, subject: host, text: `${host} is down` });
+  const heldAlert = (host: string, rule: string) =>
+    alertFromProto({ rule, subject: host, state: 'firing', text: `${host} is down` });
   const hosts = Array.from({ length: 5_000 }, (_, at) => heldAlert(`web${at}`, 'offline'));
   const cause = { ...alert(1), holds: { held: [heldAlert('shop', 'check'), ...hosts], foreseen: ['check api'] } };
   for (const kind of Object.keys(URLS) as Kind[]) {
