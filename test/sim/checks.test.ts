@@ -456,6 +456,40 @@ test('a job with a schedule is late after its grace time, and down from a failur
   await assert.rejects(after(''), /no job has this URL/);
 });
 
+for (const hasElection of [false, true])
+  test(`a failure that a success replaces at once is told once${hasElection ? ', also by the next leader' : ''}`, async () => {
+    const { cluster, told, leader, call, put, get, receive } = await started(3);
+    await receive('ops');
+    const { pingUrl = '' } = await put('backup', { heartbeat: '1h' });
+    await cluster.advance(4_000);
+    for (const end of ['/3', '/0', '/0']) await call(pingUrl + end);
+    assert.equal((await get('backup')).state, 'up');
+    const first = leader();
+    if (hasElection) cluster.crash(first);
+    await cluster.advance(20_000);
+    const ofJob = () => told.filter((text) => text.includes('backup'));
+    const text = 'Check backup is down: the job has failed with exit code 3 at 2026-01-01 12:00 UTC';
+    assert.deepEqual(ofJob(), [`ops firing: ${text}`, `ops ended: ${text}`]);
+
+    if (hasElection) cluster.start(first);
+    await cluster.until('the brokers are ready', allReady(cluster));
+    cluster.crash(leader());
+    await cluster.advance(20_000);
+    assert.equal(ofJob().length, 2);
+  });
+
+test('a replaced failure that no rule wants is forgotten', async () => {
+  const { cluster, told, call, put, receive } = await started();
+  await receive('ops');
+  await call('/api/v1/alerts/rules/check-down', 'PUT', { off: true });
+  const { pingUrl = '' } = await put('backup', { heartbeat: '1h' });
+  for (const end of ['/fail', '']) await call(pingUrl + end);
+  await cluster.advance(limits.checks.untoldMaxMs + 5_000);
+  await call('/api/v1/alerts/rules/check-down', 'DELETE');
+  await cluster.advance(10_000);
+  assert.deepEqual(told, []);
+});
+
 test('a zone that can mean several is refused, and one that may mean another gets a warning', async () => {
   const { call, put } = await started();
   const job = (zone: string) => put('backup', { cron: '0 3 15 7 *', zone });

@@ -1,8 +1,8 @@
 // The checks of a broker (docs/checks.md): their documents, the calls of jobs, and their states.
 import { zoneWarnings } from '../../core/alerts/unclear-zones.ts';
-import { jobVerdict } from '../../core/checks/job.ts';
+import { failedVerdict, jobVerdict } from '../../core/checks/job.ts';
 import { shownCheck } from '../../core/checks/secrets.ts';
-import type { checkKind, StoredCheck } from '../../core/checks/stored-check.ts';
+import type { checkKind, Ping, StoredCheck } from '../../core/checks/stored-check.ts';
 import { addressWarnings } from '../../core/checks/target.ts';
 import { undecided, type Verdict, waitingFor } from '../../core/checks/vote.ts';
 import { describeError, VedetteError } from '../../core/errors.ts';
@@ -35,7 +35,7 @@ export interface Checks extends Required<Omit<DocumentHandlers<StoredCheck, type
 export interface ChecksPorts
   extends JobsPorts,
     Omit<VotesPorts, 'checks' | keyof DocumentPorts>,
-    Pick<RecordingPorts, 'samples' | 'isLeading'> {
+    Pick<RecordingPorts, 'samples'> {
   readonly pool: QueryPool;
 }
 
@@ -50,6 +50,14 @@ const servicesIn = (some: readonly Named[]): string[] =>
 function warningsAbout(check: StoredCheck['check'], hasAgents: boolean): string[] {
   if (check.kind === 'job') return zoneWarnings(check.schedule?.zone, 'zone');
   return [...foreignLabelWarnings('from', Object.entries(hasAgents ? {} : check.from)), ...addressWarnings(check.url)];
+}
+
+function forAlerts(verdict: Verdict, { check }: StoredCheck, last: Ping | undefined, sinceOutageMs: number): Verdict {
+  if (check.kind !== 'job' || last?.failure !== undefined) return verdict;
+  if (last?.untold !== undefined) return failedVerdict(last.untold);
+  // A job may have called while the brokers could not answer, so it gets the time for one more call.
+  const isExcused = sinceOutageMs < Math.min(check.withinMs, limits.checks.excusedMaxMs);
+  return verdict.state === 'down' && isExcused ? EXCUSED : verdict;
 }
 
 export function createChecks(ports: ChecksPorts): Checks {
@@ -75,16 +83,11 @@ export function createChecks(ports: ChecksPorts): Checks {
     const all = [...checks()].filter(([, { check }]) => !check.paused);
     const voted = votes.own(servicesIn(all));
     const sinceOutageMs = outages.sinceLastMs();
-    // A job may have called while the brokers could not answer, so it gets the time for one more call.
-    const isExcused = (name: string, stored: StoredCheck): boolean =>
-      stored.check.kind === 'job' &&
-      jobs.lastCall(name, stored)?.failure === undefined &&
-      sinceOutageMs < Math.min(stored.check.withinMs, limits.checks.excusedMaxMs);
     return new Map(
       all.map((named) => {
         const [name, stored] = named;
-        const verdict = voted === null ? NEW : verdictOf(named, voted.get(name));
-        return [name, verdict.state === 'down' && isExcused(name, stored) ? EXCUSED : verdict];
+        if (voted === null) return [name, NEW];
+        return [name, forAlerts(verdictOf(named, voted.get(name)), stored, jobs.lastCall(name, stored), sinceOutageMs)];
       }),
     );
   }
@@ -151,6 +154,7 @@ export function createChecks(ports: ChecksPorts): Checks {
     stop() {
       recording.cancel();
       outages.stop();
+      jobs.stop();
     },
   };
 }

@@ -15,6 +15,7 @@ import { withTimeout } from '../../streams/with-timeout.ts';
 import type { Json } from '../api/table/json.ts';
 import { type DocumentPorts, missingDocument, openStore } from '../control/document-store.ts';
 import { nextStart } from './schedule.ts';
+import { keepUntoldFailures, type UntoldPorts } from './untold-failures.ts';
 
 /** Promises reject only with a VedetteError. */
 export interface Jobs {
@@ -28,9 +29,11 @@ export interface Jobs {
   replaceUrl(name: string): Promise<void>;
   /** It never rejects, because `createdMs` keeps a later job from inheriting a call or a URL. */
   forget(name: string): Promise<void>;
+  stop(): void;
 }
 
-export interface JobsPorts extends DocumentPorts {
+export interface JobsPorts extends DocumentPorts, UntoldPorts {
+  readonly state: DocumentPorts['state'] & UntoldPorts['state'];
   readonly newSecret: () => string;
 }
 
@@ -50,6 +53,7 @@ const ATTEMPTS = 3;
 export function createJobs(ports: JobsPorts, checks: () => ReadonlyMap<string, StoredCheck>): Jobs {
   const { caughtUp, clock, newSecret } = ports;
   const [pings, keys] = [openStore(pingKind, ports), openStore(keyKind, ports)];
+  const untoldFailures = keepUntoldFailures(ports, pings);
   const known = new WeakMap<StoredCheck, WeakMap<object, Deadlines>>();
 
   function lastCall(name: string, { createdMs }: StoredCheck): Ping | undefined {
@@ -87,25 +91,30 @@ export function createJobs(ports: JobsPorts, checks: () => ReadonlyMap<string, S
   return {
     lastCall,
     deadlines,
+    stop: () => untoldFailures.stop(),
     async ping({ name, secret }, reported) {
       const atMs = Math.floor(clock.now());
       const failure = reported && failureText(reported);
+      let triedMs: number | undefined;
       for (let attempt = 1; ; attempt++) {
         await caughtUp();
         if (secret !== undefined) checkSecret(name, secret);
         const [stored, job] = jobNamed(name);
         const last = lastCall(name, stored);
         // Each call is an entry in the log, and a script may call in a loop.
+        const isOvertaken = attempt > 1 && last?.atMs !== triedMs;
         const isSoon =
-          attempt > 1 || Math.abs(atMs - (last?.atMs ?? 0)) < Math.min(limits.checks.pingMs, job.withinMs / 10);
+          isOvertaken || Math.abs(atMs - (last?.atMs ?? 0)) < Math.min(limits.checks.pingMs, job.withinMs / 10);
         if (last !== undefined && last.failure === failure && isSoon) return { name, atMs: last.atMs };
         const startMs = earlyStartOf(job, atMs, last, deadlines(name, stored, job).dueMs, nextStart);
+        const result = failure === undefined ? { untold: untoldFailures.before(name, stored, last) } : { failure };
+        triedMs = last?.atMs;
         try {
-          const ping = { atMs, startMs, createdMs: stored.createdMs, ...(failure !== undefined && { failure }) };
+          const ping = { atMs, startMs, createdMs: stored.createdMs, ...result };
           await pings.write(name, ping, pings.versionOf(name));
           return { name, atMs };
         } catch (error) {
-          // Another call was recorded at the same moment, perhaps with another result.
+          // Another call was recorded at the same moment, perhaps with another result. Or the leader has removed `untold`.
           if (attempt === ATTEMPTS || !(error instanceof VedetteError && error.field === 'version')) throw error;
         }
       }

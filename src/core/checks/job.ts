@@ -29,6 +29,11 @@ export interface JobCall {
   readonly startMs?: Millis | undefined;
 }
 
+export interface FailedCall {
+  readonly atMs: Millis;
+  readonly failure: string;
+}
+
 export const JOB_FIELDS = ['heartbeat', 'cron', 'zone', 'grace'];
 const { heartbeatMaxMs, earlyCallMs, clockAheadMaxMs } = limits.checks;
 
@@ -105,14 +110,17 @@ export function earlyStartOf(
   return atMs > dueMs && last !== undefined && startSoonAfter(last.atMs) !== undefined ? start : undefined;
 }
 
+const down = (reason: string): Verdict => ({ ...undecided(reason), state: 'down' });
+
+export const failedVerdict = ({ failure, atMs }: FailedCall): Verdict => down(`${failure} at ${minuteText(atMs)}`);
+
 export function jobVerdict(
   job: JobCheck,
   last: JobCall | undefined,
   { ofCallMs, dueMs }: Deadlines,
   now: Millis,
 ): Verdict {
-  const down = (reason: string): Verdict => ({ ...undecided(reason), state: 'down' });
-  if (last?.failure !== undefined) return down(`${last.failure} at ${minuteText(last.atMs)}`);
+  if (last?.failure !== undefined) return failedVerdict({ atMs: last.atMs, failure: last.failure });
   if (now <= ofCallMs) return { ...undecided(''), state: 'up' };
   if (now <= dueMs) return waitingFor(`the ${last === undefined ? 'first' : 'next'} call of the job`);
   const within = durationText(job.withinMs) + (job.schedule === null ? '' : ` of ${minuteText(dueMs - job.withinMs)}`);

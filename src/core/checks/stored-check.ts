@@ -7,7 +7,7 @@ import { isObject } from '../is-object.ts';
 import { limits } from '../limits.ts';
 import { checkLogin } from '../url-login.ts';
 import { type Check, checkJson, parseCheck } from './check.ts';
-import type { JobCall } from './job.ts';
+import type { FailedCall, JobCall } from './job.ts';
 import { relationsOf } from './owner.ts';
 import { shownCheck, withSecrets, withStandIns } from './secrets.ts';
 
@@ -22,6 +22,8 @@ export interface StoredCheck {
 export interface Ping extends JobCall {
   /** That of its check. A later check with the same name does not inherit the call. */
   readonly createdMs: Millis;
+  /** An earlier failure that no alert has yet (actors/checks/untold-failures.ts). */
+  readonly untold?: FailedCall | undefined;
 }
 
 const storedJson = ({ check, createdMs, sinceMs }: Omit<StoredCheck, 'version'>) => ({
@@ -63,15 +65,19 @@ function jobFormats(check: Check): Format[] {
   return check.kind === 'job' && check.schedule !== null ? [{ feature: 'cron', field: 'cron' }] : [];
 }
 
+const isFailedCall = (json: unknown): json is FailedCall =>
+  isObject(json) && typeof json['atMs'] === 'number' && typeof json['failure'] === 'string';
+
 /** @throws VedetteError INVALID_ARGUMENT */
 function parsePing(document: unknown): Ping {
-  const { atMs, createdMs, failure, startMs } = (isObject(document) ? document : {}) as Record<string, unknown>;
+  const { atMs, createdMs, failure, startMs, untold } = (isObject(document) ? document : {}) as Record<string, unknown>;
   if (typeof atMs === 'number' && typeof createdMs === 'number')
     return {
       atMs,
       createdMs,
       ...(typeof failure === 'string' && { failure }),
       ...(typeof startMs === 'number' && { startMs }),
+      ...(isFailedCall(untold) && { untold }),
     };
   throw invalidArgument('atMs', 'a ping needs atMs and createdMs');
 }
@@ -132,7 +138,7 @@ export const checkKind = documentKind({
 export const pingKind: StoredKind<Ping> = {
   name: 'ping',
   read: (_, stored) => parsePing(stored),
-  stored: ({ startMs, ...ping }, has) => ({ ...ping, ...(has('release-0.4') && { startMs }) }),
+  stored: ({ startMs, untold, ...ping }, has) => ({ ...ping, ...(has('release-0.4') && { startMs, untold }) }),
   formats: ({ failure }) =>
     failure === undefined ? [] : [{ feature: 'cron', field: 'result', what: 'the failure of a job' }],
 };
