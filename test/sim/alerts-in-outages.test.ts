@@ -192,6 +192,64 @@ test('the last sample of a silent target does not fire an alert with `for`, but 
   assert.equal(await news(4.5 * MINUTE), ['Old api firing']);
 });
 
+for (const [what, state, hasUp] of [
+  ['a silent target', 'silent', true],
+  ['a target whose scrapes fail', 'fails', true],
+  ['a silent sender without `up`', 'silent', false],
+] as const)
+  test(`the old samples of ${what} in a range do not count toward \`for\``, async () => {
+    const { keepOnly, put, load, add, news } = await scrapedBroker();
+    await keepOnly();
+    const api = add('api', 'shop', { queue: 0, errors_total: 0 }, { everyMs: 15_000, hasUp });
+    await load('Rate', { expr: 'rate(errors_total[15m]) > 0', for: '3m' });
+    await put('metric', { metric: 'queue', fn: 'avg', window: '15m', threshold: 1, for: '3m' });
+    if (hasUp) await load('Max', { expr: 'max_over_time(queue[15m]) > 1', for: '3m' });
+    await load('Absent', { expr: 'absent_over_time(queue{instance="api"}[1m])', for: '2m' });
+    await news(2 * MINUTE);
+    Object.assign(api.page, { queue: 500, errors_total: 5 });
+    await news(1.5 * MINUTE);
+    api.state = state;
+    assert.equal(await news(4 * MINUTE), ['Absent api firing']);
+    assert.equal(await news(4 * MINUTE), []);
+    api.state = 'works';
+    const firing = async (ms: number) => (await news(ms)).filter((text) => text.endsWith('firing'));
+    assert.equal(await firing(MINUTE), []);
+    assert.equal(await firing(1.5 * MINUTE), [
+      ...(hasUp ? ['Max api firing'] : []),
+      'Rate api firing',
+      'metric api firing',
+    ]);
+  });
+
+test('the old rows of a silent agent in a range do not count toward `for`', async () => {
+  const { cluster, keepOnly, put, news } = await scrapedBroker();
+  await keepOnly();
+  await put('busy', { metric: 'system.cpu.utilization', fn: 'max', window: '10m', threshold: 0.9, for: '2m' });
+  const collector = { collect: (timestamp: number) => ({ timestamp, series: CPU, values: Float64Array.of(1) }) };
+  const { agent } = startAgent(cluster, 'web', 1, 1_000, { collector });
+  await news(MINUTE);
+  agent.stop();
+  assert.equal(await news(4 * MINUTE), []);
+  startAgent(cluster, 'web', 2, 1_000, { collector });
+  assert.equal(await news(30_000), []);
+  assert.equal(await news(MINUTE), ['busy web firing']);
+});
+
+test('an event in a range fires its alert although a scrape fails, or its target is removed', async () => {
+  const { keepOnly, load, add, news } = await scrapedBroker();
+  await keepOnly();
+  await load('Max', { expr: 'max_over_time(oom[15m]) > 0', for: '5m' });
+  const node = add('node', 'pods', { oom: 1 }, { everyMs: 15_000 });
+  const pod = add('pod', 'shop', { oom: 1 }, { everyMs: 15_000 });
+  await news(1.5 * MINUTE);
+  delete node.page['oom'];
+  node.state = 'fails';
+  pod.state = 'removed';
+  await news(20_000);
+  node.state = 'works';
+  assert.equal(await news(4.5 * MINUTE), ['Max node firing', 'Max pod firing']);
+});
+
 test('an alert with `for` fires if its series ends while the target is up', async () => {
   const { keepOnly, put, load, add, news } = await scrapedBroker();
   await keepOnly();

@@ -44,6 +44,9 @@ const JITTER_MS: Millis = 500;
 /** The units of work (core/work.ts) for the text of an alert and a step of its statechart. */
 export const ALERT_UNITS = 3_000;
 
+/** When evidence.ts was last asked whether an alert may fire. One that it keeps back must not cost queries in every round. */
+const askedAt = new WeakMap<WatchedAlert, Millis>();
+
 const pendingMs = ({ prometheus, forMs }: Rule): Millis =>
   prometheus !== null && forMs > everyMs ? forMs - JITTER_MS : forMs;
 
@@ -93,9 +96,11 @@ function* apply(ports: ApplyPorts, rule: Rule, reading: Reading, confirmed: Read
     watched.doubt = newDoubt(now);
     const forMs = isUsedUp(rule, builtInRules.get(rule.name), finding.value) ? USED_UP_MS : pendingMs(rule);
     const isFiring = type === 'breached' && phaseOfAlert(watched) === 'pending' && heldMs(watched, at) >= forMs;
-    if (isFiring && forMs > rowsLateMs && ports.evidence.appliesTo(rule))
+    if (!isFiring || forMs <= rowsLateMs || !ports.evidence.appliesTo(rule)) watched.machine.send({ type, at, forMs });
+    else if (at - (askedAt.get(watched) ?? Number.NEGATIVE_INFINITY) >= rowsLateMs) {
+      askedAt.set(watched, at);
       claims.firing.push({ watched, alert: watched.facts });
-    else watched.machine.send({ type, at, forMs });
+    }
   }
 
   /** The recovery of a pending alert needs no confirmation. Otherwise short recoveries would be missed, and the alert would fire. */

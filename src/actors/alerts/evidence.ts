@@ -18,6 +18,7 @@ import {
   presenceOf,
   type Track,
   unheardMs,
+  unwitnessedMs,
   witnessOf,
 } from '../../core/alerts/coverage.ts';
 import { firesOnMissingRows } from '../../core/alerts/missing-rows.ts';
@@ -66,8 +67,8 @@ export interface Evidence {
   /** Returns the claims that hold. Read the rule again afterwards: samples may have arrived meanwhile. @throws VedetteError */
   ofEnds<T extends EndClaim>(rule: Rule, claims: readonly T[]): Promise<T[]>;
   /**
-   * Returns the pending alerts that may fire. It keeps back only those that rest on the last value of a silent source. A missed alert is worse
-   * than an early one, so it keeps none back for an error, or if the rule has a range.
+   * Returns the pending alerts that may fire. It keeps back only those that rest on the old samples of a silent source. A missed alert is worse
+   * than an early one, so it keeps none back for an error, or for an event whose source need not report again.
    */
   ofFiring<T extends { readonly alert: Subject }>(rule: Rule, claims: readonly T[], forMs: Millis): Promise<T[]>;
 }
@@ -88,7 +89,7 @@ interface Batch<T> extends Grouped {
 
 const { rowsLateMs } = limits.alerts;
 const { perRange, stepMinMs, valuesMax, coarseSteps, instancesMax } = limits.alerts.evidence;
-const { rangesMax, lookupsMax, eagerMs, pendingMaxMs } = limits.alerts.evidence;
+const { rangesMax, lookupsMax, eagerMs, pendingMaxMs, rhythmMs } = limits.alerts.evidence;
 const NEVER = Number.POSITIVE_INFINITY;
 
 export const newDoubt = (seenMs: Millis | null): Doubt => ({
@@ -203,8 +204,8 @@ async function judge(
   await findSources(ports, batch);
   const all = claims.flatMap(({ doubt }) => doubt.known?.sources[place] ?? []);
   const rangeMs = input.rangeMs + claims.reduce((ms, { forMs }) => Math.max(ms, forMs), 0);
-  const states = createSourceStates(ports, all, (instances, rhythmMs) => {
-    const spanMs = rangeMs + rhythmMs;
+  const states = createSourceStates(ports, all, (instances, leadMs) => {
+    const spanMs = rangeMs + leadMs;
     const steps = isCoarse ? coarseSteps : Math.max(coarseSteps, valuesMax / Math.max(instancesMax / 2, all.length));
     const wantedMs = input.needsAllSamples ? rangeMs / perRange : limits.alerts.everyMs;
     return { instances, endMs: nowMs, spanMs, stepMs: Math.ceil(Math.max(stepMinMs, wantedMs, spanMs / steps)) };
@@ -251,9 +252,12 @@ async function findSilence(
   now: Millis,
   unheard: Map<unknown, Millis>,
 ): Promise<void> {
-  const { offsetMs } = batch.input;
+  const { offsetMs, findsEvents, rangeMs, lookbackMs } = batch.input;
   const sinceMs = batch.claims.reduce((ms, { alert }) => Math.min(ms, alert.beganMs), now);
-  const spanMs = Math.ceil(Math.min(now - sinceMs, pendingMaxMs)) + LOOKBACK_MS;
+  // A rule stays true for as long as it can read a sample. Its alert may also begin during a silence, as the range moves on.
+  const memoryMs = rangeMs + lookbackMs;
+  const leadMs = LOOKBACK_MS + Math.min(rangeMs, rhythmMs);
+  const spanMs = Math.ceil(Math.min(now - sinceMs, Math.max(pendingMaxMs, memoryMs)) + leadMs);
   const stepMs = Math.ceil(spanMs / (5 * perRange));
   const scope: Scope = { instances: instancesOf(batch), endMs: Math.floor(now - offsetMs), spanMs, stepMs };
   const tracks = await tracksOf(ports, batch, scope);
@@ -265,8 +269,9 @@ async function findSilence(
       const fromMs = claim.alert.beganMs - offsetMs;
       let ms = unheardMs(track, fromMs, scope.endMs);
       const witnesses = ms === 0 ? [] : await states.witnessesOf(track.labels);
+      if (ms > 0 && findsEvents && (witnesses === 'gone' || !(await states.mustReport(track.labels)))) ms = 0;
       for (const witness of witnesses === 'gone' ? [] : witnesses)
-        if (witness.failedMs < fromMs) ms = Math.min(ms, unheardMs(witness, fromMs, scope.endMs));
+        ms = Math.min(ms, unwitnessedMs(witness, fromMs, scope.endMs));
       unheard.set(claim, Math.min(ms, unheard.get(claim) ?? ms));
     }
 }
@@ -317,7 +322,7 @@ export function createEvidence(ports: EvidencePorts): Evidence {
     },
     async ofFiring(rule, claims, forMs) {
       const inputs = inputsOfRule(rule);
-      if (watchesSilence(rule, inputs) || inputs.some(({ hasRange }) => hasRange)) return [...claims];
+      if (watchesSilence(rule, inputs)) return [...claims];
       const now = clock.now();
       const unheard = new Map<unknown, Millis>();
       const reported = inputs.filter(({ recordedBy }) => recordedBy.length === 0);

@@ -17,6 +17,8 @@ export interface SourceStates {
   readonly scope: Scope;
   /** The interval of a job that reports rarely; otherwise 0. */
   intervalOf(source: Source): Millis;
+  /** True for an agent, and for a target that has `up`. Any other source may have exited after its work. @throws VedetteError */
+  mustReport(source: Labels): Promise<boolean>;
   /** The tracks that show whether the source reports. There are none if it is silent. @throws VedetteError */
   witnessesOf(source: Labels): Promise<readonly Track[] | 'gone'>;
   /**
@@ -94,6 +96,11 @@ export function createSourceStates(
   return {
     scope,
     intervalOf,
+    async mustReport(source) {
+      const host = hostOf(source);
+      if (host !== undefined && isOfAgent(source, host)) return true;
+      return ofSource(source, host, (await ups()).get(instanceOf(source))).length > 0;
+    },
     async witnessesOf(source) {
       const instance = instanceOf(source);
       const host = hostOf(source);

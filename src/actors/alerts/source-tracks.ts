@@ -70,12 +70,12 @@ function selectorText(matchers: readonly Matcher[], { instances }: Scope): strin
 /** @param series has the time of the newest sample at each step, in seconds. It is negative if that sample is a failure. */
 function trackOf({ labels, values, has }: StepSeries, startMs: Millis, stepMs: Millis, lookbackMs: Millis): Track {
   const times: Millis[] = [];
-  let failedMs = -NEVER;
+  const failures: Millis[] = [];
   for (const [step, value] of values.entries()) {
     const time = Math.round(1000 * Math.abs(value));
     if (has[step] !== 1) continue;
     if (time !== times.at(-1)) times.push(time);
-    if (value < 0) failedMs = time;
+    if (value < 0 && time !== failures.at(-1)) failures.push(time);
   }
   const isPresent = has.at(-1) === 1;
   const endedMs = startMs + (has.lastIndexOf(1) + 1) * stepMs;
@@ -85,7 +85,8 @@ function trackOf({ labels, values, has }: StepSeries, startMs: Millis, stepMs: M
     stepMs,
     presentSinceMs: isPresent ? startMs + (has.lastIndexOf(0) + 1) * stepMs : NEVER,
     isEnded: !isPresent && endedMs < (times.at(-1) ?? 0) + lookbackMs,
-    failedMs,
+    failedMs: failures.at(-1) ?? -NEVER,
+    failures,
   };
 }
 

@@ -20,6 +20,8 @@ export interface Track {
   readonly isEnded: boolean;
   /** For series such as `up`: the time of the last 0. */
   readonly failedMs: Millis;
+  /** Those of `times` at which it was 0. */
+  readonly failures?: readonly Millis[];
 }
 
 export interface Demand {
@@ -100,4 +102,11 @@ export function unheardMs(track: Track, fromMs: Millis, nowMs: Millis): Millis {
     if (nextMs - time > GAP_INTERVALS * usualMs) sum += Math.max(0, nextMs - Math.max(fromMs, time + usualMs));
   }
   return sum;
+}
+
+/** The same for a witness. A failed scrape has observed nothing either. */
+export function unwitnessedMs(witness: Track, fromMs: Millis, nowMs: Millis): Millis {
+  const usualMs = rhythmOf(witness) ?? nowMs - fromMs;
+  const failures = witness.failures?.filter((time) => time + usualMs > fromMs) ?? [];
+  return unheardMs(witness, fromMs, nowMs) + failures.length * usualMs;
 }

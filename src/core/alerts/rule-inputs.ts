@@ -24,8 +24,8 @@ interface Reach {
   readonly through: readonly RecordingRule[];
   /** False if the result is right as long as the series has a value at all. */
   readonly needsAllSamples: boolean;
-  /** True if the rule itself says for how long a sample counts: with a range, or with a window above the default. */
-  readonly hasRange: boolean;
+  /** True if the rule looks for an event in a range, or in a window above the default. It has happened even if no sample follows. */
+  readonly findsEvents: boolean;
 }
 
 export interface RuleInput extends Reach {
@@ -45,8 +45,10 @@ const DIRECT: Reach = {
   isTied: () => true,
   through: [],
   needsAllSamples: false,
-  hasRange: false,
+  findsEvents: false,
 };
+/** Of PromQL, and of rules with `metric`. */
+const FINDS_EVENTS = /^(?:(?:last|min|max|sum|count|present)(?:_over_time)?|increase|changes|resets)$/;
 const parsed = new WeakMap<object, { readonly expr: Expr | null }>();
 
 /** The age that the latest result of a recording rule may have. */
@@ -74,10 +76,10 @@ const over = (reach: Reach, rangeMs: Millis): Reach => ({
   ...reach,
   rangeMs: reach.rangeMs + rangeMs,
   needsAllSamples: true,
-  hasRange: true,
 });
 
 function intoCall({ fn, args: [, written] }: Call, reach: Reach): Reach {
+  if (FINDS_EVENTS.test(fn)) return { ...reach, findsEvents: true };
   if (fn === 'scalar') return tiedOnlyBy(reach, () => false);
   const writesLabel = (fn === 'label_replace' || fn === 'label_join') && written?.type === 'string';
   return writesLabel ? tiedOnlyBy(reach, (label) => label !== written.value) : reach;
@@ -103,8 +105,8 @@ export const recordersAmong =
 export function inputsOf(rule: Rule, recordersOf: (metric: string) => readonly RecordingRule[]): RuleInput[] {
   if (rule.promql === '') {
     const reach = rule.fn === 'last' ? DIRECT : over(DIRECT, rule.windowMs);
-    const hasRange = rule.windowMs > DEFAULT_WINDOW_MS;
-    const input = { ...reach, hasRange, matchers: null, lookbackMs: rule.windowMs, recordedBy: [] };
+    const findsEvents = rule.windowMs > DEFAULT_WINDOW_MS && FINDS_EVENTS.test(rule.fn);
+    const input = { ...reach, findsEvents, matchers: null, lookbackMs: rule.windowMs, recordedBy: [] };
     return isBuiltInMetric(rule.metric) ? [] : [input];
   }
   const inputs: RuleInput[] = [];
@@ -136,8 +138,7 @@ export function inputsOf(rule: Rule, recordersOf: (metric: string) => readonly R
       for (const side of ['left', 'right'] as const) visit(expr[side], intoSide(expr, side, reach));
     else if (expr?.type === 'call')
       for (const arg of expr.args)
-        if (expr.fn === 'last_over_time' && arg.type === 'range')
-          add(arg.selector, { ...reach, hasRange: true }, arg.rangeMs);
+        if (expr.fn === 'last_over_time' && arg.type === 'range') add(arg.selector, intoCall(expr, reach), arg.rangeMs);
         else visit(arg, intoCall(expr, reach));
   }
 

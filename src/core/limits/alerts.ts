@@ -108,7 +108,7 @@ export const alerts = {
     rangesMax: 3,
     /** A new instance of a job replaces a silent one if it appeared at most this long before that one's last sample. */
     successorMs: 5 * 60_000,
-    /** Gaps within this time before an alert would fire do not count toward `for`. */
+    /** Gaps within this time before an alert would fire, or within a longer range of its rule, do not count toward `for`. */
     pendingMaxMs: 60 * 60_000,
   },
   /** The search for metrics that users' rules have lost (actors/alerts/blind-rules.ts). */
