@@ -177,8 +177,8 @@ test('an import that was killed continues, and a further one changes nothing', a
   first.child.kill('SIGKILL');
   await first.closed;
   for (const isResumed of [true, false]) {
-    const { code, stdout, stderr } = await move('import', '--json');
-    assert.is(code, 0, stderr);
+    const { code, stdout, stderr } = await move('import', '--json', ...(isResumed ? [] : ['--skip-native-histograms']));
+    assert.equal([code, stderr.includes('--skip-native-histograms')], [Number(isResumed), isResumed], stderr);
     const { resumedAtMs, leftOut } = JSON.parse(stdout) as { resumedAtMs: number | null; leftOut: [] };
     assert.equal(
       [resumedAtMs !== null, leftOut],

@@ -48,7 +48,7 @@ async function imported(...chunks: (readonly [type: number, hex: string])[]) {
   const copy = { from, passes, own: () => [], store, tally, requestBytes: 1_000 };
   await copySlice(copy, START, 2 * START).finally(() => server.close());
   const leftOut = Object.entries(tally.leftOut).map(([reason, some]) => `${some.samples}: ${reason}`);
-  return { samples, leftOut, code: exitCodeOf(Object.keys(tally.leftOut)) };
+  return { samples, leftOut, code: exitCodeOf(Object.keys(tally.leftOut), false) };
 }
 
 const ALL = TIMES.map((time, at) => [time, VALUES[at]]);
@@ -63,9 +63,11 @@ test('a chunk that is not understood costs only itself, and fails the command', 
   assert.equal(await imported([7, '0000'], [4, XOR2.slice(0, 50)], [4, XOR2]), { samples: ALL, leftOut, code: 1 });
 });
 
-test('native histograms with start times are counted as histograms', async () => {
+test('native histograms with start times are counted as histograms, and fail the command unless it may skip them', async () => {
   const leftOut = ['5: they are native histograms'];
-  assert.equal(await imported([5, '8002'], [6, '4003']), { samples: [], leftOut, code: 0 });
+  assert.equal(await imported([5, '8002'], [6, '4003']), { samples: [], leftOut, code: 1 });
+  assert.is(exitCodeOf(['they are native histograms'], true), 0);
+  assert.is(exitCodeOf(['they are native histograms', 'their chunks are damaged'], true), 1);
 });
 
 test.run();

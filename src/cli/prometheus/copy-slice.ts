@@ -37,11 +37,11 @@ export interface SliceCopy {
   readonly requestBytes: number;
 }
 
-const NATIVE_HISTOGRAMS = 'they are native histograms';
+export const NATIVE_HISTOGRAMS = 'they are native histograms';
 
-/** An import never takes native histograms. Any other reason to leave samples out is a failure. */
-export const exitCodeOf = (reasons: readonly string[]): 0 | 1 =>
-  reasons.every((reason) => reason === NATIVE_HISTOGRAMS) ? 0 : 1;
+/** To leave samples out is a failure, unless the user has agreed to it. */
+export const exitCodeOf = (reasons: readonly string[], skipsHistograms: boolean): 0 | 1 =>
+  reasons.every((reason) => skipsHistograms && reason === NATIVE_HISTOGRAMS) ? 0 : 1;
 
 const { requestsAtOnce } = limits.imports;
 const EXAMPLES_MAX = 100;

@@ -11,7 +11,7 @@ import { adminClientOf } from '../common/connect.ts';
 import type { Command, Values } from '../common/flags.ts';
 import { jsonLine } from '../common/printable.ts';
 import { hint } from '../common/process.ts';
-import { copySlice, exitCodeOf, passesWithout, type SliceCopy, type Tally } from './copy-slice.ts';
+import { copySlice, exitCodeOf, NATIVE_HISTOGRAMS, passesWithout, type SliceCopy, type Tally } from './copy-slice.ts';
 import { checkCluster, type Range } from './import-checks.ts';
 import { openStateFile, type StateFile } from './import-state.ts';
 import { LOOKBACK_MS, ownScrapes } from './own-scrapes.ts';
@@ -29,13 +29,20 @@ export const importCommand: Command = {
     'accept-estimates': {
       help: 'also import into a time whose samples retention has removed; queries of it give estimates',
     },
+    'skip-native-histograms': { help: 'exit with 0 although native histograms are left out; they cannot be imported' },
   },
   async run(values) {
     const client = adminClientOf(values);
     try {
       const result = await runImport(values, client);
       process.stdout.write(values.switch('json') ? jsonLine(result) : resultText(result));
-      return exitCodeOf(result.leftOut.map(({ reason }) => reason));
+      const reasons = result.leftOut.map(({ reason }) => reason);
+      const skipsHistograms = values.switch('skip-native-histograms');
+      if (reasons.includes(NATIVE_HISTOGRAMS) && !skipsHistograms)
+        hint(
+          'The import has reached its end, but the past of the native histograms stays only in Prometheus. If you do not need it, --skip-native-histograms makes the exit code 0.',
+        );
+      return exitCodeOf(reasons, skipsHistograms);
     } finally {
       client.close();
     }
