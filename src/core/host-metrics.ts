@@ -219,7 +219,7 @@ export const hostMetrics = {
   'vedette.agent.uptime': gauge('s', 0),
   /** Series that the agent leaves out of its rows. Its log says why. */
   'vedette.agent.series.omitted': gauge('{series}', 0),
-  /** 1 while the agent drops samples of a page, and for five minutes after a queue has lost some. Label: `reason`. It exists only around a loss. */
+  /** 1 while the agent drops samples, and for five minutes after a queue has lost some. Label: `reason`. It exists only around a loss. */
   'vedette.agent.dropping': flag,
   /** With `--run-checks`: the result of each run of a check. Label: `check`. */
   'check.up': flag,

@@ -5,10 +5,14 @@ import { rmSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
+import { createMemoryProbe } from '../../scenarios/engine/world/memory-probes.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
+import { withLosses } from '../../src/actors/agent/losses.ts';
+import { createSampleBuilder } from '../../src/actors/agent/sample-builder.ts';
 import { type ScraperPorts, startScraper } from '../../src/actors/agent/scrape/scraper.ts';
 import { withTargetSync } from '../../src/actors/agent/scrape/target-sync.ts';
 import { textfilePage } from '../../src/actors/agent/scrape/textfiles.ts';
+import { startCheckRunner } from '../../src/actors/checks/runner.ts';
 import { openQueue } from '../../src/actors/stores/queue.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
 import { unavailable } from '../../src/core/errors.ts';
@@ -17,6 +21,7 @@ import { limits } from '../../src/core/limits.ts';
 import { present } from '../../src/core/assert.ts';
 import { vedette } from '../../src/core/proto.ts';
 import { createRandom } from '../../src/streams/random.ts';
+import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { answerOf, listHosts, readRows, startAgent, started } from '../support/scenes.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
@@ -180,6 +185,7 @@ test('whatever is left out of a page raises an alert, and a repeated sample does
     [`a 1\n# ${'x'.repeat(5_000)}\ndisk_broken 1\n`, /the rest is left out/],
     ['a 1\ndisk_broken yes\n', /1 line cannot be read: "disk_broken yes"/],
     ['disk_broken 0\ndisk_broken 1\n', /an earlier one has the same series/],
+    ['disk_broken 1 1395066363000\n', /stored with the time of the scrape.*correct the clock/],
     [`disk_broken{a="${'x'.repeat(4_097)}"} 1\n`, /the broker refused 1 of them/],
   ] as const) {
     host.service.page = page;
@@ -256,6 +262,72 @@ test('a queue that was damaged while the agent was stopped raises an alert, even
   const { agent } = startAgent(cluster, 'full', 1, 5_000, { queue: open(), collector });
   await cluster.advance(55_000);
   assert.equal(firing(cluster), [`The agent of full drops samples: unsent rows are lost: /q/${name} is damaged`]);
+  agent.stop();
+});
+
+test('series that the rows lack for long are a loss, and a burst of containers is none', () => {
+  const clock = createVirtualClock();
+  const builder = createSampleBuilder(3, () => {});
+  let interfaces = 0;
+  function collect(timestamp: number) {
+    for (let n = 0; n < interfaces; n++) builder.add('system.network.io', { 'network.interface.name': `tap${n}` }, 1);
+    return builder.finish(timestamp);
+  }
+  const collector = withLosses({ collect }, clock, () => []);
+  function lossesWithin(minutes: number, count: number): string {
+    const reasons = new Set<string | undefined>();
+    interfaces = count;
+    for (let minute = 0; minute < minutes; minute++) {
+      clock.advance(60_000);
+      const { series, values } = collector.collect(clock.now());
+      for (const [at, { labels }] of series.entries()) if (values[at] === 1) reasons.add(labels['reason']);
+    }
+    return [...reasons].join('');
+  }
+  assert.equal([lossesWithin(10, 5), lossesWithin(1, 3), lossesWithin(10, 5)], ['', '', '']);
+  assert.match(lossesWithin(7, 5), /^2 series left out.*tap3.*--programs off$/);
+  assert.is(lossesWithin(1, 3), '');
+});
+
+test('samples of checks that the brokers refuse raise an alert', async () => {
+  const cluster = await started(9, 1, 1);
+  const { clock } = cluster;
+  const check = { url: 'https://shop.test/', every: '1m' };
+  await answerOf(
+    cluster,
+    'the check',
+    cluster.broker(present(cluster.ids[0], () => 'a broker')).checks.put('shop', check, undefined),
+  );
+  let isRefusing = true;
+  const refusal = vedette.v1.WriteResponse.create({ rejected: 2, reason: 'raise series.perHostMax' });
+  const common = { clock, warn() {} };
+  const { agent } = startAgent(cluster, 'web-1', 1, 1_000, {
+    startChecks: (broker) =>
+      startCheckRunner({
+        ...common,
+        hostId: 'web-1' as HostId,
+        agentId: 'agent-web-1-1' as AgentId,
+        labels: {},
+        broker,
+        brokers: cluster.addresses,
+        random: createRandom('checks'),
+        clients: (address) => ({ ...cluster.client(address), ...(isRefusing && { write: async () => refusal }) }),
+        queue: openQueue({ ...common, disk: createMemoryDisk(clock), directory: '/q', crc32c, limits: limits.agent }),
+        probe: createMemoryProbe(clock, () => ({
+          answers: 'yes',
+          status: 200,
+          body: '',
+          certificateEndMs: clock.now() + 1e10,
+        })),
+      }),
+  });
+  await cluster.advance(130_000);
+  assert.equal(firing(cluster), [
+    'The agent of web-1 drops samples: the results of checks were sent, but the broker refused 2 of them: raise series.perHostMax',
+  ]);
+  isRefusing = false;
+  await cluster.advance(400_000);
+  assert.equal(firing(cluster), []);
   agent.stop();
 });
 

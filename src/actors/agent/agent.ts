@@ -118,7 +118,7 @@ export function createAgent(ports: AgentPorts): Agent {
       ...lasting('rows of an earlier run', schemaLoss),
       ...lasting('scrapes', scraper?.queueLoss?.()),
       ...lasting('results of checks', checks?.queueLoss?.()),
-      ...(scraper?.losses?.() ?? []),
+      ...scrapers.flatMap((one) => one.losses?.() ?? []),
     ]),
     recorded(sample) {
       link.recorded();

@@ -10,6 +10,8 @@ export interface Sample {
   readonly series: readonly SeriesDefinition[];
   /** One value per series; NaN if it is unknown. */
   readonly values: Float64Array;
+  /** The series that the host has and this sample lacks, with the reason. */
+  readonly omitted?: string;
 }
 
 export interface Collector {

@@ -21,11 +21,13 @@ export interface Loss {
 
 const METRIC = 'vedette.agent.dropping';
 const SERIES_MAX = 10;
-const REASON_MAX = 400;
+const REASON_MAX = 500;
 /** After a loss, its series is 0 for this time, so that the alert ends. */
 const ZERO_MS: Millis = 2 * 60_000;
 /** A queue loses rows during an outage. The loss is reported for this time after the brokers get current rows again. */
-const REPORTED_MS: Millis = 5 * 60_000;
+export const REPORTED_MS: Millis = 5 * 60_000;
+/** A burst of containers, with their mounts and interfaces, may fill the rows for some minutes. That needs no action. */
+const OMITTED_MS: Millis = 15 * 60_000;
 
 /** Returns a function that turns the last loss of each queue into one that lasts long enough for an alert. */
 export function queueLossReporter(clock: Clock, isHeard: () => boolean) {
@@ -40,6 +42,14 @@ export function queueLossReporter(clock: Clock, isHeard: () => boolean) {
     if (now >= entry.until) return [];
     if (!isHeard()) entry.until = now + REPORTED_MS;
     return [{ key: what, reason: `unsent ${what} are lost: ${loss.reason}` }];
+  };
+}
+
+function omissionReporter(): (sample: Sample, now: Millis) => Loss[] {
+  let sinceAt: Millis | null = null;
+  return ({ omitted }, now) => {
+    sinceAt = omitted === undefined ? null : (sinceAt ?? now);
+    return omitted !== undefined && now - (sinceAt ?? now) >= OMITTED_MS ? [{ key: 'omitted', reason: omitted }] : [];
   };
 }
 
@@ -64,9 +74,10 @@ export function withLosses(collector: Collector, clock: Clock, losses: () => rea
   const shown = new Map<string, { readonly series: SeriesDefinition; seenAt: Millis }>();
   let last: { readonly own: Sample['series']; readonly all: Sample['series'] } | null = null;
   let lastAt: Millis = 0;
+  const omissions = omissionReporter();
 
-  function follow(now: Millis): void {
-    for (const loss of losses()) {
+  function follow(sample: Sample, now: Millis): void {
+    for (const loss of [...omissions(sample, now), ...losses()]) {
       const entry = shown.get(loss.key);
       if (entry?.seenAt === lastAt) entry.seenAt = now;
       else if (entry !== undefined || shown.size < SERIES_MAX) add(loss, now);
@@ -91,7 +102,7 @@ export function withLosses(collector: Collector, clock: Clock, losses: () => rea
     collect(timestamp) {
       const sample = collector.collect(timestamp);
       const now = clock.monotonic();
-      follow(now);
+      follow(sample, now);
       if (shown.size === 0) return sample;
       const entries = [...shown.values()];
       const added = entries.map(({ series }) => series);

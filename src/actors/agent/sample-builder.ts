@@ -38,6 +38,7 @@ export function createSampleBuilder(seriesMax: number, report: (problem: string)
   /** The series of `previous` that brokers accept, and their positions there; null if they accept all. */
   let fitting: { readonly series: readonly SeriesDefinition[]; readonly positions: readonly number[] } | null = null;
   let omittedAt: number | null = null;
+  let omitted = '';
 
   const add: SampleBuilder['add'] = (metric, labels, value, isUrgent = false) => {
     const definition = hostMetrics[metric];
@@ -65,7 +66,8 @@ export function createSampleBuilder(seriesMax: number, report: (problem: string)
         const { kept, problems } = selectAccepted(previous, urgent, seriesMax);
         const positions = kept.map(({ position }) => position);
         fitting = problems.length === 0 ? null : { series: kept.map(({ series }) => series), positions };
-        report(problems.join('; '));
+        omitted = problems.join('; ');
+        report(omitted);
       }
       if (omittedAt !== null && fitting !== null) values[omittedAt] = previous.length - fitting.series.length;
       const kept = fitting?.positions.map((position) => values[position] ?? Number.NaN) ?? values;
@@ -74,7 +76,7 @@ export function createSampleBuilder(seriesMax: number, report: (problem: string)
       values = [];
       changed = false;
       omittedAt = null;
-      return sample;
+      return omitted === '' ? sample : { ...sample, omitted };
     },
   };
 }
@@ -113,9 +115,12 @@ function selectAccepted(all: readonly SeriesDefinition[], urgent: readonly boole
     } else surplus.push(candidate.series);
   }
   const limit = `a row holds ${seriesMax} series with ${sizeText(seriesBytesMax)} of names and labels`;
+  const remedy = 'Remove unused mounts and interfaces, or make room with --programs off';
   const problems = [
-    ...odd.slice(0, 1).map((first) => `${odd.length} series left out, such as ${first}`),
-    ...surplus.slice(0, 1).map((first) => `${surplus.length} series left out, such as ${shown(first)}: ${limit}`),
+    ...odd.slice(0, 1).map((first) => `${odd.length} series left out, such as ${first}. Give it another name`),
+    ...surplus
+      .slice(0, 1)
+      .map((first) => `${surplus.length} series left out, such as ${shown(first)}: ${limit}. ${remedy}`),
   ];
   return { kept: kept.sort((a, b) => a.position - b.position), problems };
 }

@@ -14,6 +14,7 @@ import type { Timer } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
 import type { AgentScraper } from '../agent/agent.ts';
 import { type AnyBrokerPorts, createAnyBroker } from '../agent/any-broker.ts';
+import { type Loss, REPORTED_MS } from '../agent/losses.ts';
 import { createProblemLog } from '../agent/problem-log.ts';
 import { type ScrapeSenderPorts, startScrapeSender } from '../agent/scrape/scrape-sender.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
@@ -76,6 +77,7 @@ export function startCheckRunner(ports: RunnerPorts): AgentScraper {
       return samples.counts();
     },
     queueLoss: () => ports.queue.losses?.last,
+    losses: samples.losses,
     stop() {
       runs.stop();
       stopping.abort();
@@ -87,7 +89,16 @@ export function startCheckRunner(ports: RunnerPorts): AgentScraper {
 
 function startSampleQueue(ports: RunnerPorts, signal: AbortSignal) {
   const { clock, queue, hostId } = ports;
-  const sender = startScrapeSender({ ...ports, signal });
+  /** It outlasts the next answers, because a record has only the checks that have just run. */
+  let refusal: { readonly loss: Loss; readonly at: Millis } | null = null;
+
+  function answered(_: string, problem: string): boolean {
+    const loss = { key: 'refused checks', reason: `the results of checks were sent, but ${problem}` };
+    if (problem !== '') refusal = { loss, at: clock.monotonic() };
+    return false;
+  }
+
+  const sender = startScrapeSender({ ...ports, signal, answered });
   const bodies: Uint8Array[] = [];
   const samples = createCheckSamples(hostId, (request) => bodies.push(SnappyJS.compress(request)));
   const report = createProblemLog('recording the results of checks', ports);
@@ -116,6 +127,7 @@ function startSampleQueue(ports: RunnerPorts, signal: AbortSignal) {
   });
   return {
     add: samples.add,
+    losses: (): Loss[] => (refusal !== null && clock.monotonic() - refusal.at < REPORTED_MS ? [refusal.loss] : []),
     counts: () => ({ sampledRows, queuedRows: queued(), droppedRows: queue.droppedRows, ...sender.counts }),
     stop() {
       timer.cancel();

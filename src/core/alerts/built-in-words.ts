@@ -35,7 +35,7 @@ const WORDS: Readonly<Record<string, string>> = {
   'textfile-failing': 'A text file with metrics cannot be read',
   'scrape-config-failing':
     'The scrape configuration has an error, a source of targets fails, or samples of a target are left out',
-  'samples-dropped': 'An agent leaves out samples of a page, or its queue has lost some',
+  'samples-dropped': 'An agent leaves out samples, or its queue has lost some',
   'check-down': 'A check is down, or a job has not called in time',
   'check-not-run': 'No agent can run a check',
   'certificate-expires': 'The certificate of a check expires within {n} days',

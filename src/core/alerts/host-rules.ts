@@ -203,7 +203,7 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
     metric: 'vedette.agent.dropping',
     for: '30s',
     message: 'The agent of {host} drops samples: {labels.reason}',
-    why: 'These samples are missing, so their alerts cannot fire. The log of the agent has the details.',
+    why: 'These samples are missing or have a wrong time, so their alerts may not fire. The log of the agent has the details.',
   },
 };
 

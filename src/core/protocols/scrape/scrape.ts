@@ -117,9 +117,10 @@ export class Scrape {
     return this.#failure === '' && (this.#wrong.count === 0 || mayBeWrong);
   }
 
-  /** True if samples of the page are missing. */
+  /** True if samples of the page are missing, or have lost their time. */
   get hasLosses(): boolean {
-    return !this.isUp || this.isCut || this.#wrong.count + this.#repeated.count + this.#surplus > 0;
+    const lines = this.#wrong.count + this.#repeated.count + this.#wrongTime.count + this.#surplus;
+    return !this.isUp || this.isCut || lines > 0;
   }
 
   /** True if the page is larger than the limit. Its remaining pieces are not needed. */
@@ -210,7 +211,7 @@ export class Scrape {
       ...this.#wrong.problem('cannot be read'),
       ...this.#repeated.problem('left out, because an earlier one has the same series'),
       ...this.#wrongTime.problem(
-        `stored with the time of the scrape, because the timestamp is over ${pastMaxMs / 3_600_000} h old or ${futureMaxMs / 60_000} min ahead`,
+        `stored with the time of the scrape, because the timestamp is over ${pastMaxMs / 3_600_000} h old or ${futureMaxMs / 60_000} min ahead (correct the clock of its source, or ${this.#options.rules ? 'set honor_timestamps: false' : 'leave out the timestamp'})`,
       ),
       ...(this.#surplus > 0 ? [`it has ${this.#samples} samples; all after the first ${samplesMax} are left out`] : []),
       ...(this.isCut ? [`it is larger than ${sizeText(pageSizeMax)}; the rest is left out`] : []),
