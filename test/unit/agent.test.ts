@@ -345,7 +345,7 @@ test('a series that brokers would refuse is left out, logged and counted', () =>
   assert.equal(sampleOf(['web', 'web', 'x'.repeat(5_000), 'half \ud83d', 'db']), [10, 14, 3]);
   assert.equal(sampleOf(['web', 'db']), [10, 11, 0]);
   assert.equal(problems, [
-    '3 series left out, such as "container.cpu.usage{container.name=web}": an earlier one has the same labels',
+    '3 series left out, such as "container.cpu.usage{container.name=web}": an earlier one has the same labels. Give it another name',
     '',
   ]);
 });
