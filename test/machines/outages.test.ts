@@ -1,0 +1,43 @@
+// level: slow
+// watchdog: 1200s
+// needs: debootstrap systemd-nspawn dockerd busybox ip curl
+// Runs `vedette bench outages`. The seconds depend on the machine, so they are not judged.
+import { execFile } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Outcome } from '../../bench/outages/run.ts';
+import { packageRoot } from '../../src/actors/stores/package-root.ts';
+
+const test = suite('outages');
+const vedette = fileURLToPath(new URL('bin/vedette.mjs', packageRoot));
+
+/** A run with a case that lacks its proof fails, but still prints its result. */
+const outcome = await new Promise<Outcome>((resolve, reject) => {
+  execFile(process.execPath, [vedette, 'bench', 'outages', '--json'], (error, stdout) =>
+    stdout === '' ? reject(error) : resolve(JSON.parse(stdout) as Outcome),
+  );
+});
+
+test('every outage and every harmless event has really happened', () => {
+  assert.equal(outcome.errors, []);
+  assert.ok(outcome.outages.length >= 40 && outcome.harmless.length >= 18);
+});
+
+test('95 % of the outages are told', () => {
+  const missed = outcome.outages.filter(({ messages }) => messages.length === 0);
+  assert.ok(outcome.toldShare >= 0.95, `not told: ${missed.map(({ name }) => name).join(', ')}`);
+});
+
+test('there is no false alarm', () => {
+  assert.equal(outcome.falseAlarms, []);
+});
+
+test('no outage has a second message', () => {
+  assert.equal(
+    outcome.outages.filter(({ messages }) => messages.length > 1),
+    [],
+  );
+});
+
+test.run();
