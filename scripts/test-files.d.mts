@@ -4,6 +4,7 @@ export interface TestFile {
   readonly needs: readonly string[];
   readonly watchdogSeconds: number;
   readonly isCompiled: boolean;
+  readonly runsAlone: boolean;
   readonly mayRetry: boolean;
 }
 

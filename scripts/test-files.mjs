@@ -38,6 +38,7 @@ function readTestFile(root, path) {
     needs,
     watchdogSeconds: watchdog === undefined ? WATCHDOG_SECONDS : parseInt(watchdog, 10),
     isCompiled: mark('compile', /^never$/, 'never') === undefined,
+    runsAlone: mark('runs', /^alone$/, 'alone') !== undefined,
     mayRetry: !isNeverRetried && dependsOnOthers(file, needs),
   };
 }

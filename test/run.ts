@@ -195,7 +195,10 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     process.exit(130);
   });
 }
-await runAll([...files], countJobs());
+const alone = files.filter((file) => file.runsAlone);
+const together = files.filter((file) => !file.runsAlone);
+await runAll(together, countJobs());
+await runAll(alone, 1);
 const retried = args.includes('--retry') ? files.filter((file) => hasFailed(file) && file.mayRetry) : [];
 if (retried.length > 0) process.stdout.write(`once more, alone: ${retried.map(nameOf).join(' ')}\n`);
 await runAll([...retried], 1);

@@ -1,5 +1,6 @@
 // level: slow
 // watchdog: 1200s
+// runs: alone
 // needs: debootstrap systemd-nspawn dockerd busybox ip curl
 // Runs `vedette bench outages`. The seconds depend on the machine, so they are not judged.
 import { execFile } from 'node:child_process';
@@ -25,8 +26,9 @@ test('every outage and every harmless event has really happened', () => {
 });
 
 test('95 % of the outages are told', () => {
-  const missed = outcome.outages.filter(({ messages }) => messages.length === 0);
-  assert.ok(outcome.toldShare >= 0.95, `not told: ${missed.map(({ name }) => name).join(', ')}`);
+  const missed = outcome.outages.flatMap(({ name, messages }) => (messages.length === 0 ? name : []));
+  if (missed.length > 0) process.stdout.write(`# not told: ${missed.join(', ')}\n`);
+  assert.ok(outcome.toldShare >= 0.95);
 });
 
 test('there is no false alarm', () => {
