@@ -5,7 +5,8 @@ cluster: { brokers: 1, shards: 1, replicas: 1 }
 workload: { hosts: 4, metrics: 1, every: 10s }
 for: 3m30s
 steps:
-  - { at: 1s, fault: metric, target: "agent:host-1", metric: mysql_up, value: 0 }
+  - { at: 1s, fault: metric, target: "agent:host-1", metric: mysql_up, value: 1, for: 20s }
+  - { at: 22s, fault: metric, target: "agent:host-1", metric: mysql_up, value: 0 }
   - { at: 1s, fault: metric, target: "agent:host-2", metric: mysql_refusing_connections, value: 1 }
   - { at: 1s, fault: metric, target: "agent:host-2", metric: mysql_refusing_writes, value: 1 }
   - { at: 1s, fault: metric, target: "agent:host-2", metric: mysql_lock_wait_seconds, value: 60 }

@@ -388,6 +388,37 @@ test('MySQL that has become read-only, or has stopped replicating, keeps its ale
   assert.is((await news(2 * MINUTE)).filter((text) => text.includes('over')).length, 2);
 });
 
+test('an exporter that has never read its MySQL raises nothing, and a server that was up keeps its alert', async () => {
+  const db: Page = { 'mysql_up{port=3306}': 1, 'mysql_up{port=3307}': 0 };
+  const lockedOut: Page = { mysql_up: 0 };
+  const { news, cluster, id } = await watched({ 'db-1': db, 'db-2': lockedOut });
+  assert.equal(await news(2 * MINUTE), []);
+  db['mysql_up{port=3306}'] = 0;
+  assert.equal(await news(20 * MINUTE), ['ops: MySQL on db-1 is down']);
+  delete db['mysql_up{port=3307}'];
+  await news(3 * MINUTE);
+  cluster.crash(id);
+  cluster.start(id);
+  await cluster.until('the broker is ready', allReady(cluster));
+  assert.equal(await news(3 * MINUTE), []);
+  lockedOut['mysql_up'] = 1;
+  await news(EVERY_MS);
+  lockedOut['mysql_up'] = 0;
+  assert.equal(await news(MINUTE), ['ops: MySQL on db-2 is down']);
+});
+
+test('a MySQL that stopped long before its rule began is told', async () => {
+  const db: Page = { mysql_up: 1 };
+  const { news, cluster, id } = await watched({ 'db-1': db }, { readsFormats: FEATURES.slice(0, -1) });
+  await news(MINUTE);
+  db['mysql_up'] = 0;
+  assert.equal(await news(20 * MINUTE), []);
+  cluster.crash(id);
+  cluster.start(id);
+  await cluster.until('the broker is ready', allReady(cluster));
+  assert.equal(await news(3 * MINUTE), ['ops: MySQL on db-1 is down']);
+});
+
 test('a primary of MySQL that is down is one message, although its replica has lost it', async () => {
   const labels = 'master_host=127.0.0.1,port=3307';
   const db: Page = { 'mysql_up{port=3306}': 1, ...channel({}, labels) };

@@ -21,6 +21,7 @@ import { promqlValues, type RuleQueries } from './promql-values.ts';
 import { createDetailLog, isReadBySeries, screenedSamples, seriesSamples, subjectSeries } from './rule-samples.ts';
 import { lastPoint, type SeriesByHost, seriesByHost, withoutExempt, withRelated } from './series-values.ts';
 import { createMetricPresence } from './metric-presence.ts';
+import { createNeverUpFilter } from './never-up.ts';
 
 export interface Reading {
   /** The value of each subject. A subject is what an alert is about: a host, a broker, a receiver, a set of labels, or `cluster`. */
@@ -78,11 +79,24 @@ const valuesFor =
   (entry: vedette.v1.IAggregateSeries): number | null =>
     aheadMs === 0 ? lastPoint(entry) : valueAhead(entry.timestampsMs ?? [], entry.values ?? [], windowMs, aheadMs);
 
+/** If a host does not have a label, its series may have it. */
+function matchHostsOf(rule: Rule): (host: HostAnswer) => boolean {
+  const isNamed = matchHosts(rule.hosts);
+  const labels = Object.entries(rule.labels).map(([name, value]) => [name, matchValues(value)] as const);
+  return (host) =>
+    isNamed(host.hostId) &&
+    labels.every(([name, matches]) => {
+      const text = findLabel(labelsOfHost(host), name);
+      return text === undefined || matches(text);
+    });
+}
+
 export function createReadings(ports: ReadingsPorts): Readings {
   const { pool, clock, state } = ports;
   const list = createHostList(ports);
   const report = createDetailLog(ports);
   const presence = createMetricPresence(pool, clock);
+  const withoutNeverUp = createNeverUpFilter(pool, clock);
   const prometheusReading = createPrometheusReading(ports.promql, clock, ports.externalLabels);
 
   /** @param hasValue false if the rows have no value for the subject. */
@@ -100,16 +114,10 @@ export function createReadings(ports: ReadingsPorts): Readings {
 
   /** Like `arrivedUntil`, for all hosts of a rule that have reported since its alert fired. */
   function allArrivedUntil(rule: Rule, firedMs: Millis): Millis | null {
-    const isNamed = matchHosts(rule.hosts);
-    const labels = Object.entries(rule.labels).map(([name, value]) => [name, matchValues(value)] as const);
+    const isOfRule = matchHostsOf(rule);
     let until = clock.now() - rowsLateMs;
     for (const host of list.hosts().values()) {
-      // If a host does not have a label, its series may have it.
-      const isOther = labels.some(([name, matches]) => {
-        const text = findLabel(labelsOfHost(host), name);
-        return text !== undefined && !matches(text);
-      });
-      if (isOther || !isNamed(host.hostId) || (host.lastSeen ?? 0) < firedMs) continue;
+      if (!isOfRule(host) || (host.lastSeen ?? 0) < firedMs) continue;
       const arrived = arrivedUntil(host.hostId, true);
       if (arrived === null) return null;
       until = Math.min(until, arrived);
@@ -195,7 +203,8 @@ export function createReadings(ports: ReadingsPorts): Readings {
       if (isBuiltInMetric(rule.metric)) return builtInReading(rule.metric, rule, alerted);
       if (rule.prometheus !== null) return prometheusReading(rule, rule.prometheus);
       if (alerted.size === 0 && (await presence.lacks(rule))) return { values: new Map(), isGone: () => false };
-      const reading = await (rule.promql === '' ? sampleReading(rule, alerted) : queryReading(rule));
+      const all = await (rule.promql === '' ? sampleReading(rule, alerted) : queryReading(rule));
+      const reading = await withoutNeverUp(all, rule, alerted);
       if (alerted.size === 0 || !needsWatching(rule)) return withReasons(reading, rule, list.hosts());
       return withNewAgents(reading, rule, [...alerted], pool, clock.now());
     },

@@ -7,6 +7,8 @@ export const alerts = {
   silenceMaxMs: 30 * 24 * 60 * 60 * 1000,
   /** An agent that has run for less than this time ends no earlier alert about a unit, container, program or service, except that one is down. */
   newAgentMs: 3 * 60_000,
+  /** `mysql-down` needs a 1 within `lookBackMs` before it begins. Each evaluation looks only through `recentMs`. */
+  wasUp: { lookBackMs: 30 * 24 * 60 * 60_000, recentMs: 5 * 60_000 },
   silences: {
     /** Silences in a cluster, and the characters of all together. More are refused. With the format `release-0.4`, they do not count as `control.documents`. */
     stored: { max: 20_000, lengthMax: 16 * MIB },
