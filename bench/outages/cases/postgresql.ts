@@ -133,6 +133,14 @@ const OUTAGES: readonly Case[] = [
     symptom: /read-only transaction/,
   },
   {
+    name: 'postgresql-hba-overwritten',
+    kind: 'refuses',
+    ...cluster(5514),
+    cause: `echo 'local all postgres peer' >/etc/postgresql/${VERSION}/p5514/pg_hba.conf
+systemctl reload ${unitOf(5514)}`,
+    symptom: /no pg_hba.conf entry/,
+  },
+  {
     name: 'postgresql-standby-gone',
     kind: 'stuck',
     ...cluster(5507),

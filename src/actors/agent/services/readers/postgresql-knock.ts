@@ -31,18 +31,22 @@ async function answerTo(socket: Duplex, user: string, database: string): Promise
   return answer;
 }
 
-/** @returns `refused` if it does not take the agent's login, which says nothing about other clients. @throws Busy if it is shutting down. */
+/**
+ * @returns `rejected` if pg_hba.conf is the reason, and `refused` for the other ones, which say nothing about other clients.
+ * @throws Busy if it is shutting down.
+ */
 export async function knock(
   access: Access,
   user: string,
   database: string,
-): Promise<'answered' | 'refused' | 'no process'> {
+): Promise<'answered' | 'refused' | 'rejected' | 'no process'> {
   const answer = await answerTo(await access.connect(), user, database);
   // A forwarded port also closes connections if its server is down.
   if (answer === null) return access.found.address.startsWith('/') ? 'no process' : 'answered';
   // The postmaster writes this error itself, as a bare text. Other messages have a length, which begins with a zero.
   if (/^E[^\0]/.test(answer)) return 'no process';
   if (answer.includes('\0C57P03\0')) throw new Busy('it is shutting down, and takes no new connections');
+  if (answer.includes('\0RClientAuthentication\0')) return 'rejected';
   // A server that is full for a moment is asked again.
   return answer.includes('\0VFATAL\0') && !/\0RInit(?:Process|Postgres)\0/.test(answer) ? 'refused' : 'answered';
 }

@@ -20,6 +20,7 @@ const SOCKET = /\/\.s\.PGSQL\.(\d{1,5})$/;
 const VERSION_MIN = 100_000;
 const REFUSING = 'pg_refusing_connections';
 const NO_PROCESS = 'it cannot start more processes';
+const REJECTED = 'its pg_hba.conf has changed, and rejects at least the agent';
 
 /** Loaded at the first connection, so that an agent that only lists the server does not pay for it. */
 let driver: Promise<{ default: typeof Postgres }> | undefined;
@@ -226,6 +227,7 @@ export const postgresql: Reader = {
             addRows(page, server, query, await rowsOf(query, sql));
         const answer = isFull || readings < knocksFrom ? null : await knock(access, roleOf(access), databaseOf(access));
         if (answer === 'no process') page.add(REFUSING, 1, { server, cause: NO_PROCESS });
+        if (answer === 'rejected') page.add(REFUSING, 1, { server, cause: REJECTED });
         // Each refusal is a line in the server's log.
         if (answer === 'refused') knocksFrom = readings + failedEveryReadings;
         return page.text;
