@@ -25,6 +25,9 @@ const ORDER = 'INSERT INTO orders VALUES ()';
 /** A session that runs the statements, and then stays idle. */
 const session = (client: string, sql = '') => background(`{ echo ${quoted(sql)}; sleep 1d; } | ${client}`);
 const sessions = (port: number, count: number) => `for _ in $(seq ${count}); do ${session(app(port))}; sleep 0.1; done`;
+/** Four clients repeat the statements, so some always wait. */
+const takingTurns = (port: number, sql: string) =>
+  `for _ in 1 2 3 4; do yes ${quoted(sql)} | timeout $LASTS ${app(port)} >/dev/null & done`;
 
 /** The account for the agent is the one of docs/services.md. */
 const PREPARE = `${file(
@@ -144,6 +147,22 @@ systemctl restart ${unitOf(3420)}
     ...server(3421),
     cause: `mariadb-dump ${login(3421)} --single-transaction shop | grep 'Dump completed'
 ${app(3421)} -e "BEGIN; SELECT count(*), sleep($LASTS) FROM orders; COMMIT"`,
+  },
+  {
+    name: 'mariadb-busy-row',
+    kind: 'harmless',
+    ...server(3424),
+    cause: `${takingTurns(3424, 'BEGIN; SELECT id FROM orders WHERE id = 1 FOR UPDATE; DO sleep(0.3); COMMIT;')}; wait
+[ $(${asAdmin(3424, "SHOW GLOBAL STATUS LIKE 'Innodb_row_lock_waits'")} | cut -f 2) -gt $LASTS ]`,
+  },
+  {
+    name: 'mariadb-busy-table',
+    kind: 'harmless',
+    ...server(3425),
+    // On the table of orders, these locks would starve all other clients.
+    cause: `${asApp(3425, 'CREATE TABLE tickets LIKE orders')}
+${takingTurns(3425, 'LOCK TABLES tickets WRITE; INSERT INTO tickets VALUES (); DO sleep(0.3); UNLOCK TABLES;')}
+sleep 10; ${asAdmin(3425, 'SHOW PROCESSLIST')} | grep 'Waiting for table'; wait`,
   },
   {
     name: 'mariadb-read-only-replica',
