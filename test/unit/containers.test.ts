@@ -280,7 +280,7 @@ test('what had ended before the first watch is shown and not told, also if the e
   await host.pass(20);
   assert.equal(host.series('engine.ok'), []);
   host.state.hasEngine = true;
-  await host.pass(5);
+  await host.pass(10);
   await until('the engine is watched', () => host.series('engine.ok').length > 0);
   host.stopAgent();
   await host.startAgent();

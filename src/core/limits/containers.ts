@@ -3,7 +3,7 @@ import { KIB, MIB } from './units.ts';
 
 export const containers = {
   /** An engine is looked for and asked whether it lives at this interval. It has `answerMs` for each answer, and `listMs` for a list. */
-  askEveryMs: 5_000,
+  askEveryMs: 10_000,
   answerMs: 4_000,
   listMs: 20_000,
   /** An engine may take this long to start or to shut down. Then it counts as hanging. */

@@ -1,6 +1,6 @@
 // Keeps a tracker up to date with one engine.
 //
-//   every 5 s:  does it run? ─▶ open the events, if they have ended ─▶ list, if that is due ─┐
+//   every 10 s: does it run? ─▶ open the events, if they have ended ─▶ list, if that is due ─┐
 //   an event:   wait a second ───────────────────────────────────────────────────────────────┴─▶ inspect what has changed
 //
 // Invariants
