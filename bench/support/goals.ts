@@ -24,6 +24,7 @@ const GOALS: Readonly<Record<string, readonly string[]>> = {
   history: ['at most 15 ms for one series, 300 ms for a day of one metric, and 0.95 bytes a sample'],
   promql: ['every acknowledgement within 1 s, and no election'],
   push: ['100 viewers: p50 60 ms, p99 200 ms', '1,000 viewers: all rows, p99 500 ms'],
+  containers: ['compared with 0.3.0: at most 15 MB more, and 1.25 × the CPU'],
   idle: [
     'with 4 shards: at most 3.2 × the PSS and 1.5 × the CPU of Netdata',
     '--help and hosts take at most 4 and 8 × the CPU of bare Node.js',

@@ -30,6 +30,7 @@ const BENCHES: Readonly<Record<string, string>> = {
   idle: 'memory and processor time of a small server, and of the command line',
   culprits: 'whether Explain names real faults, and nothing on a quiet host',
   // These are last, because they fail without root, and a failure stops the run.
+  containers: 'memory and processor time of an agent beside 30 containers',
   outages: 'which outages of real servers are told, how soon, and in how many messages',
   'weak-network': 'live rows over a network that loses packets',
 };
@@ -86,6 +87,12 @@ const CULPRIT_FLAGS: Flags = {
 const OUTAGE_FLAGS: Flags = {
   cases: { value: 'PATTERN', help: 'outages: only the cases whose names fit this regular expression' },
 };
+const CONTAINER_FLAGS: Flags = {
+  other: {
+    value: 'DIR',
+    help: 'containers: another version to compare with, as an unpacked archive or a built checkout',
+  },
+};
 /** Flags that only some benchmarks take. */
 const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   agents: { shards: CLUSTER_FLAGS.shards, ...AGENT_FLAGS },
@@ -99,6 +106,7 @@ const OWN_FLAGS: Readonly<Record<string, Flags>> = {
     ...{ hours: EXPORTER_FLAGS.hours, port: EXPORTER_FLAGS.port, ...DAY_FLAGS },
   },
   culprits: CULPRIT_FLAGS,
+  containers: CONTAINER_FLAGS,
   outages: OUTAGE_FLAGS,
   query: CLUSTER_FLAGS,
   explain: { hosts: CLUSTER_FLAGS.hosts, metrics: CLUSTER_FLAGS.metrics, ...EXPLAIN_FLAGS },
@@ -112,6 +120,7 @@ const SOME_FLAGS: Flags = {
   ...OVERLOAD_FLAGS,
   ...EXPLAIN_FLAGS,
   ...DAY_FLAGS,
+  ...CONTAINER_FLAGS,
   ...OUTAGE_FLAGS,
 };
 
