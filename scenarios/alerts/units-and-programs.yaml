@@ -28,6 +28,11 @@ steps:
   - at: 1s
     fault: metric
     target: "agent:host-1"
+    metric: "systemd.unit.problem{systemd.unit.name=queue.service,systemd.unit.problem=exited}"
+    value: 1
+  - at: 1s
+    fault: metric
+    target: "agent:host-1"
     metric: "systemd.unit.problem{systemd.unit.name=api.service,systemd.unit.problem=errors}"
     value: 1
   - at: 1s
@@ -119,6 +124,7 @@ expect:
   - { alert-once: unit-restarting }
   - { alert-once: unit-stuck }
   - { alert-once: unit-crashed }
+  - { alert-once: unit-exited }
   - { alert-once: unit-logs-errors }
   - { alert-once: unit-not-started }
   - { alert-once: unit-memory-full }
@@ -136,6 +142,7 @@ expect:
       - unit-restarting
       - unit-stuck
       - unit-crashed
+      - unit-exited
       - unit-logs-errors
       - unit-not-started
       - unit-memory-full

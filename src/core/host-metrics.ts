@@ -151,7 +151,7 @@ export const hostMetrics = {
   'systemd.unit.terminated': flag,
   /**
    * 1 while a unit has a problem, and then 0 for ten minutes. Labels: `systemd.unit.name`, `systemd.unit.problem` (`restarting` `stuck`
-   * `crashed` `errors` `blocked` `retried`), and with `blocked`, `systemd.unit.dependency`.
+   * `crashed` `exited` `errors` `blocked` `retried`), and with `blocked`, `systemd.unit.dependency`.
    */
   'systemd.unit.problem': flag,
   /** The automatic restarts of a unit that has had some lately. Label: `systemd.unit.name`. */

@@ -216,6 +216,35 @@ test('so does an error that follows the request to stop, unless the service may 
   assert.not.ok(await isStop({ Type: 'notify' }));
 });
 
+test('a daemon that ends by itself without an error is told until it runs again; stops and jobs are not', async () => {
+  const ended = (seconds: number, more: Properties = {}): Properties => ({
+    ...STOPPED,
+    Type: 'simple',
+    UnitFileState: 'enabled',
+    Restart: 'no',
+    ExecMainCode: 1,
+    ExecMainStatus: 0,
+    ActiveEnterTimestampMonotonic: 1,
+    ExecMainExitTimestampMonotonic: seconds * 1e6,
+    ActiveExitTimestampMonotonic: seconds * 1e6 + 300,
+    ...more,
+  });
+  const changesAfter = async (end: Properties) => (await ofApp((second) => (second < 200 ? end : RUNS), 300)).changes;
+  const killedBy = (signal: number) => ({ ExecMainCode: 2, ExecMainStatus: signal });
+  for (const end of [ended(7_200), ended(90, { Restart: 'on-failure' }), ended(20, killedBy(15))])
+    assert.equal(await changesAfter(end), ['problem app.service exited=1', 'problem app.service exited=0']);
+  const quiet = {
+    'a stop': ended(7_200, { ActiveExitTimestampMonotonic: 7_199e6 }),
+    'a job': ended(900),
+    'a short job that may be tried again': ended(20, { Restart: 'on-failure' }),
+    'a stop between two runs': ended(7_200, { Restart: 'always' }),
+    'a failure that was reset': ended(7_200, killedBy(9)),
+    'a service that is not enabled': ended(7_200, { UnitFileState: 'disabled' }),
+    'a service that D-Bus starts': ended(7_200, { Type: 'dbus' }),
+  };
+  for (const [name, end] of Object.entries(quiet)) assert.equal(await changesAfter(end), [], name);
+});
+
 test('a unit that has crashed and waits long for its restart is told at once, and as nothing else', async () => {
   const { changes, times } = await ofApp(loop(0, 600, { RestartUSec: '10min' }), 1_500);
   assert.equal(changes, ['problem app.service crashed=1']);

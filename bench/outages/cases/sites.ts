@@ -1,4 +1,4 @@
-// Sites whose programs keep running. Each has a check.
+// Sites whose units do not fail. Each has a check.
 import { type Case, type Host, type Thing, withCheck } from '../case.ts';
 import { application, breakProgram, faultFile, get, NO_ANSWER } from '../scripts.ts';
 
@@ -20,6 +20,7 @@ const CASES: readonly Case[] = [
     symptom: /No connection to the database/,
   },
   { name: 'site-hangs', kind: 'stuck', ...site('search', 8203, 'push @waiting, $client; next'), symptom: NO_ANSWER },
+  { name: 'site-gets-sigterm', kind: 'dead', ...site('blog', 8205, 'kill "TERM", $$'), symptom: /connect/ },
   {
     // One of two servers behind a balancer is broken. Each visitor gets them in turn.
     name: 'site-fails-every-second-time',

@@ -53,6 +53,22 @@ const OUTAGES: readonly Case[] = [
     symptom: MANY_RESTARTS,
   },
   {
+    name: 'unit-exits-with-0',
+    kind: 'dead',
+    ...worker('consumer', 'print "the queue has closed\\n"; exit 0', ['Restart=on-failure']),
+    // A shorter run could be that of a job.
+    cause: `until [ $(ps -o etimes= -p ${property('consumer', 'MainPID')}) -gt 60 ]; do sleep 1; done
+${breakProgram('consumer')}`,
+    symptom: /ActiveState=inactive/,
+  },
+  {
+    name: 'unit-gets-a-stray-signal',
+    kind: 'dead',
+    ...worker('scheduler', ''),
+    cause: `kill -HUP ${property('scheduler', 'MainPID')}`,
+    symptom: /ActiveState=inactive/,
+  },
+  {
     name: 'unit-never-finishes-starting',
     kind: 'stuck',
     ...worker('billing', '', [
@@ -97,9 +113,16 @@ done`,
   {
     name: 'unit-stopped-on-purpose',
     kind: 'harmless',
-    ...worker('legacy', '', ['Restart=always']),
+    ...worker('legacy', '', ['Restart=on-failure']),
     works: `[ ${property('legacy', 'Result')} = success ]`,
     cause: `systemctl is-active legacy; systemctl stop legacy; [ ${property('legacy', 'ActiveState')} = inactive ]`,
+  },
+  {
+    name: 'unit-of-the-boot-finishes',
+    kind: 'harmless',
+    ...worker('warm-cache', 'exit 0'),
+    works: `[ ${property('warm-cache', 'Result')} = success ]`,
+    cause: `${breakProgram('warm-cache')}; sleep 5; [ ${property('warm-cache', 'ActiveState')} = inactive ]`,
   },
   {
     name: 'unit-timer-runs',

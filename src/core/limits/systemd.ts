@@ -15,6 +15,8 @@ export const systemd = {
   loopLastsMs: 15_000,
   /** An end that comes this long after the one before counts only if it is known to be a failure. */
   plannedRunMs: 60_000,
+  /** An enabled service that exits with 0 counts as a daemon if it has run this long, or for `plannedRunMs` if it has `Restart=`. */
+  bootJobMs: 60 * 60_000,
   /** The loop is over when a run has lasted this long, and twice as long as the last ones. */
   calmMs: 60_000,
   /** A unit is stuck if it starts or stops for this long. By default, systemd gives up after 90 s. */

@@ -1,4 +1,5 @@
 // Parses what `systemctl` prints about units.
+import { limits } from '../limits.ts';
 
 export interface ListedUnit {
   readonly name: string;
@@ -26,6 +27,8 @@ export interface UnitState extends ListedUnit {
   readonly restartsLate: boolean;
   /** True if its program has answered a stop with an error, or has ended with the status that Java and shells use after SIGTERM. */
   readonly isTerminated: boolean;
+  /** True if its program has ended without an error although nobody had stopped it, and is no job. */
+  readonly hasQuit: boolean;
   /** The units that cannot start without it. */
   readonly neededBy: readonly string[];
   /** When it last left and entered the inactive state, in seconds since the boot; 0 for never. */
@@ -45,6 +48,7 @@ export const PROPERTIES = [
   'NRestarts',
   'Restart',
   'Result',
+  'ExecMainCode',
   'ExecMainStatus',
   'ExecMainExitTimestampMonotonic',
   'RestartUSec',
@@ -57,17 +61,35 @@ export const PROPERTIES = [
 ] as const;
 
 const AFTER_SIGTERM = '143';
+/** `ExecMainCode` and `ExecMainStatus`. systemd takes SIGHUP, SIGINT, SIGPIPE and SIGTERM for a success. */
+const EXIT_0 = '1 0';
+const CLEAN_SIGNAL = /^2 (?:1|2|13|15)$/;
 /** systemd writes the largest unit first: `1min 30s`. */
 const OVER_A_MINUTE = /^(?!1min$)\d+(?:min|month|[hdwy])/;
 
 type Text = (name: (typeof PROPERTIES)[number]) => string;
 
+const timesOf = (text: Text) => (event: 'InactiveExit' | 'ActiveEnter' | 'ActiveExit' | 'ExecMainExit') =>
+  Number(text(`${event}TimestampMonotonic`));
+
 /** A stop ends the active state before the program ends, and a crash after it. Services of other types can end that state themselves. */
 function wasAskedToStop(text: Text): boolean {
-  const time = (event: 'InactiveExit' | 'ActiveEnter' | 'ActiveExit' | 'ExecMainExit') =>
-    Number(text(`${event}TimestampMonotonic`));
+  const time = timesOf(text);
   const hasComeUp = time('InactiveExit') <= time('ActiveEnter') && time('ActiveEnter') < time('ActiveExit');
   return /^(?:simple|exec|forking)$/.test(text('Type')) && hasComeUp && time('ActiveExit') < time('ExecMainExit');
+}
+
+/** An enabled unit may also be a job that runs once at the boot. Only the length of its run tells it from a daemon that exits with 0. */
+function hasQuit(text: Text): boolean {
+  const time = timesOf(text);
+  const ranMs = (time('ExecMainExit') - time('ActiveEnter')) / 1000;
+  const isUnasked = ranMs > 0 && time('ExecMainExit') <= time('ActiveExit');
+  // A unit that systemd would restart is inactive only after a stop.
+  if (!isUnasked || /^(?:always|on-success)$/.test(text('Restart')) || /^(?:oneshot|dbus)$/.test(text('Type')))
+    return false;
+  const end = `${text('ExecMainCode')} ${text('ExecMainStatus')}`;
+  const { plannedRunMs, bootJobMs } = limits.systemd;
+  return end === EXIT_0 ? ranMs >= (text('Restart') === 'no' ? bootJobMs : plannedRunMs) : CLEAN_SIGNAL.test(end);
 }
 
 /** The output of `list-units --plain --no-legend`. Some versions put a mark before the name, even with --plain. */
@@ -96,6 +118,7 @@ export function parseUnitStates(output: string): UnitState[] {
       restartsLate: OVER_A_MINUTE.test(text('RestartUSec')),
       isTerminated:
         text('Result') === 'exit-code' && (text('ExecMainStatus') === AFTER_SIGTERM || wasAskedToStop(text)),
+      hasQuit: hasQuit(text),
       neededBy: names ?? [],
       startedAt: Number(text('InactiveExitTimestampMonotonic')) / 1e6 || 0,
       endedAt: Number(text('InactiveEnterTimestampMonotonic')) / 1e6 || 0,

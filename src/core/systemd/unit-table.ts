@@ -6,7 +6,7 @@ import type { ListedUnit, UnitState } from './unit-state.ts';
 
 export interface UnitProblem {
   readonly name: string;
-  readonly problem: 'restarting' | 'crashed' | 'stuck' | 'blocked' | 'retried';
+  readonly problem: 'restarting' | 'crashed' | 'stuck' | 'exited' | 'blocked' | 'retried';
   /** For `blocked`, the unit that has failed. */
   readonly dependency?: string;
 }
@@ -14,10 +14,14 @@ export interface UnitProblem {
 /** A restart stops a unit this many seconds at most before its dependency is started again. That is systemd's default for a stop. */
 const STOP_TAKES = 90;
 
+const isLeftOut = (unit: UnitState | undefined): unit is UnitState =>
+  unit?.state === 'inactive' && unit.isMeantToRun && !unit.isOneshot && unit.name.endsWith('.service');
+
 export class UnitTable {
   readonly #histories = new Map<string, UnitHistory>();
   /** The dependency of each service that is blocked. */
   readonly #blocked = new Map<string, string>();
+  #exited: readonly string[] = [];
   /** A unit that is tried again has failed until that try has ended. So the alert of a timer's job does not end with each run. */
   failed: readonly string[] = [];
   #retried: readonly string[] = [];
@@ -26,13 +30,14 @@ export class UnitTable {
 
   /** The units that must be asked for at each look. */
   get followed(): string[] {
-    return [...this.#histories.keys(), ...this.#blocked.keys()];
+    return [...this.#histories.keys(), ...this.#blocked.keys(), ...this.#exited];
   }
 
   get problems(): UnitProblem[] {
     return [
       ...[...this.#histories].flatMap(([name, { problem }]) => (problem === null ? [] : { name, problem })),
       ...this.#retried.map((name) => ({ name, problem: 'retried' as const })),
+      ...this.#exited.map((name) => ({ name, problem: 'exited' as const })),
       ...Array.from(this.#blocked, ([name, dependency]) => ({ name, problem: 'blocked' as const, dependency })),
     ];
   }
@@ -59,12 +64,11 @@ export class UnitTable {
     for (const [name, { isOfInterest }] of this.#histories)
       if (!isOfInterest || !byName.has(name)) this.#histories.delete(name);
     this.#findBlocked(byName);
+    this.#exited = units.flatMap((unit) => (isLeftOut(unit) && unit.hasQuit && !unit.hasJob ? unit.name : []));
   }
 
   /** systemd keeps no mark on such a service, and does not start it when its dependency is repaired. */
   #findBlocked(byName: ReadonlyMap<string, UnitState>): void {
-    const isLeftOut = (unit: UnitState | undefined): unit is UnitState =>
-      unit?.state === 'inactive' && unit.isMeantToRun && !unit.isOneshot && unit.name.endsWith('.service');
     for (const name of this.#blocked.keys()) if (!isLeftOut(byName.get(name))) this.#blocked.delete(name);
     for (const dependency of byName.values()) {
       if (dependency.state !== 'failed' || dependency.isTerminated) continue;

@@ -56,14 +56,15 @@ function paceLooks(root: string): (now: Millis) => boolean {
   };
 }
 
-/** Returns a function that gives the services that have begun a run since its last call. */
+/** Returns a function that gives the services that have begun or ended a run since its last call. */
 function followRuns(root: string): () => string[] {
   let before: ReadonlyMap<string, string> | null = null;
   return () => {
     const runs = new Map(runningServices(root).map((name) => [name, runOf(root, name)]));
-    const begun = [...runs.keys()].filter((name) => before !== null && before.get(name) !== runs.get(name));
+    const names = new Set([...runs.keys(), ...(before?.keys() ?? [])]);
+    const changed = [...names].filter((name) => before !== null && before.get(name) !== runs.get(name));
     before = runs;
-    return begun.filter((name) => !isOfConnection(name));
+    return changed.filter((name) => !isOfConnection(name));
   };
 }
 
@@ -78,7 +79,7 @@ async function failuresIn(journalctl: Journalctl, withinMs: Millis): Promise<str
 export function watchUnits(root: string, systemctl: Systemctl, journalctl?: Journalctl): Watcher {
   const table = new UnitTable();
   const isDue = paceLooks(root);
-  const newRuns = followRuns(root);
+  const changedRuns = followRuns(root);
   const failed = notableSeries('systemd.unit.state', 1);
   const terminated = notableSeries('systemd.unit.terminated', 1);
   const problems = notableSeries('systemd.unit.problem', 1);
@@ -91,10 +92,10 @@ export function watchUnits(root: string, systemctl: Systemctl, journalctl?: Jour
     return output === null ? null : parseUnitStates(output);
   }
 
-  async function readDetails(listed: readonly ListedUnit[], begun: readonly string[]) {
+  async function readDetails(listed: readonly ListedUnit[], changed: readonly string[]) {
     // A device that is mounted but unknown to udev is `activating` for ever.
     const unsettled = listed.filter(({ name, state }) => state === 'failed' || name.endsWith('.service'));
-    const units = await show([...table.followed, ...begun, ...unsettled.map(({ name }) => name)]);
+    const units = await show([...table.followed, ...changed, ...unsettled.map(({ name }) => name)]);
     if (units === null) return null;
     const needing = units.flatMap(({ state, neededBy }) => (state === 'failed' ? neededBy : []));
     const more = await show(
@@ -107,10 +108,10 @@ export function watchUnits(root: string, systemctl: Systemctl, journalctl?: Jour
     const output = await systemctl(LIST);
     if (output === null) return;
     const listed = parseUnitList(output);
-    const begun = newRuns();
-    const units = await readDetails(listed, begun);
+    const changed = changedRuns();
+    const units = await readDetails(listed, changed);
     if (units === null) return;
-    const isUnclear = units.some((unit) => begun.includes(unit.name) && unit.restarts > 0 && !unit.restartsOnFailure);
+    const isUnclear = units.some((unit) => changed.includes(unit.name) && unit.restarts > 0 && !unit.restartsOnFailure);
     const sinceMs = Math.min(KEPT_MS, now - answeredAt + quickLookMs);
     table.observe(listed, units, now, journalctl && isUnclear ? await failuresIn(journalctl, sinceMs) : []);
     failed.update(

@@ -95,12 +95,14 @@ const isSameServer = (one: Timed, other: Timed): boolean =>
 /** It tells only that clients wait. Any other alert about the same tells why. */
 const isVague = ({ rule }: Timed): number => Number(rule === 'port-not-accepting');
 
+const isEndOfUnit = (rule: string): boolean => rule === 'unit-failed' || rule === 'unit-exited';
+
 /** A warning about a program waits for the urgent alert about its clients, which the agent notices later. */
 function clientsWaitMs({ rule, severity, ties }: Timed): Millis {
   if (severity === 'critical') return 0;
   if (/^program-(?:files-full|stopped|hangs)$/.test(rule) && has(ties?.things, /^port /))
     return inhibitions.wait.queueMs;
-  return rule === 'unit-failed' && has(ties?.things, UPSTREAM) ? inhibitions.wait.scrapeMs : 0;
+  return isEndOfUnit(rule) && has(ties?.things, UPSTREAM) ? inhibitions.wait.scrapeMs : 0;
 }
 
 /** A strict order, so that of two alerts only one holds the other. */
@@ -194,7 +196,7 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
       'A warning must not stand for an urgent alert.',
     ),
     source: (alert, rule) => (isAboutCheck(rule) && meansDown(rule) ? needs(alert, rule) : []),
-    target: (alert, rule) => (alert.rule === 'unit-failed' ? places(alert, rule) : []),
+    target: (alert, rule) => (isEndOfUnit(alert.rule) ? places(alert, rule) : []),
     fits: (source, target) => rankOf(source.severity) < rankOf(target.severity) && isSameOutage(source, target),
   },
   'same-thing': {

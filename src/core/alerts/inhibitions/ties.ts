@@ -47,7 +47,7 @@ const DOWN_METRICS = [
 ];
 const UPSTREAM_RULE = 'nginx-upstream-down';
 /** These have no metric of their own. */
-const DOWN_RULES = ['unit-restarting', 'nginx-refuses-connections', UPSTREAM_RULE];
+const DOWN_RULES = ['unit-restarting', 'unit-exited', 'nginx-refuses-connections', UPSTREAM_RULE];
 const DISK_RULES = ['disk-full', 'inodes-full', 'disk-read-only'];
 /** The rules about what a full disk does to a server. */
 const OF_WRITING = /-(?:down|failed|restarting|refuses-writes|saving-fails|archiving-fails|queries-blocked)$/;

@@ -17,6 +17,14 @@ export const OF_UNITS: Readonly<Record<string, Entry>> = {
     message: `${UNIT} has crashed, and waits for its restart`,
     why: 'It does no work until its RestartSec has passed. `journalctl -u` shows why it has ended, and `systemctl restart` starts it now.',
   },
+  'unit-exited': {
+    ...hasProblem('systemd.unit', 'exited'),
+    // A script may end a daemon with a signal, and then start it.
+    for: '30s',
+    words: 'A daemon has ended without an error, although nobody has stopped its unit',
+    message: `${UNIT} has ended, although nobody has stopped it`,
+    why: 'systemd takes this for a success, and does not restart it. Run `systemctl start`, and consider Restart=always. If it is a job, give it Type=oneshot; if it is no longer needed, disable it.',
+  },
   'unit-stuck': {
     ...hasProblem('systemd.unit', 'stuck'),
     words: 'A systemd unit has been starting or stopping for 2 min',
