@@ -64,8 +64,8 @@ ${breakProgram('consumer')}`,
   {
     name: 'unit-gets-a-stray-signal',
     kind: 'dead',
-    ...worker('scheduler', ''),
-    cause: `kill -HUP ${property('scheduler', 'MainPID')}`,
+    ...worker('dispatcher', ''),
+    cause: `kill -HUP ${property('dispatcher', 'MainPID')}`,
     symptom: /ActiveState=inactive/,
   },
   {
