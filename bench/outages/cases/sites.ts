@@ -20,7 +20,7 @@ const CASES: readonly Case[] = [
     symptom: /No connection to the database/,
   },
   { name: 'site-hangs', kind: 'stuck', ...site('search', 8203, 'push @waiting, $client; next'), symptom: NO_ANSWER },
-  { name: 'site-gets-sigterm', kind: 'dead', ...site('blog', 8205, 'kill "TERM", $$'), symptom: /connect/ },
+  { name: 'site-gets-sigterm', kind: 'dead', ...site('guestbook', 8205, 'kill "TERM", $$'), symptom: /connect/ },
   {
     // One of two servers behind a balancer is broken. Each visitor gets them in turn.
     name: 'site-fails-every-second-time',
