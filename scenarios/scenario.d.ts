@@ -118,8 +118,8 @@ export type Step = CommonFields &
       }
     | {
         readonly fault: 'acknowledge';
-        /** The brokers, agents or other parts that it affects */
-        readonly target: string | readonly string[];
+        /** The agents of the hosts; default: all alerts */
+        readonly target?: string | readonly string[];
         /** The rule whose alert about the host is acknowledged */
         readonly rule: string;
       }
@@ -396,8 +396,10 @@ export interface Scenario {
   };
   /** Alert rules by name, as in /api/v1/alerts/rules */
   readonly rules?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
-  /** Receivers by name, with match, after, repeat, during and rotation */
+  /** Receivers by name, with match, after, repeat, during, rotation and alertmanager */
   readonly receivers?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+  /** By name, as in /api/v1/alerts/routes */
+  readonly routes?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   /** By name, with source, target and equal */
   readonly inhibitions?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   /** By id, as in /api/v1/silences. `from` counts from the start */

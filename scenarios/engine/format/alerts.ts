@@ -1,4 +1,7 @@
-// The alert rules, receivers, inhibitions, silences and checks of a scenario. They are written as for the HTTP API, except that a receiver has no URL.
+// The alert rules, receivers, routes, inhibitions, silences and checks of a scenario. They are written as for the HTTP API, except that a
+// receiver has no URL.
+import { parseIntegration } from '../../../src/core/alerts/alertmanager/integration.ts';
+import { parseRouteTree } from '../../../src/core/alerts/alertmanager/route-tree.ts';
 import { withBuiltIn } from '../../../src/core/alerts/built-in.ts';
 import { parseRotation, type Rotation } from '../../../src/core/alerts/on-call/rotation.ts';
 import { parseRouting, type Routing, ROUTING_FIELDS } from '../../../src/core/alerts/routing.ts';
@@ -36,13 +39,23 @@ export const alertRules: Codec<Named<object>> = named((name, written) => {
 
 export const alertReceivers: Codec<Named<Routing & { readonly rotation?: Rotation }>> = named((name, written) => {
   checkName(name);
-  const json = checkFields(written, [...ROUTING_FIELDS, 'rotation'], 'receiver of a scenario');
-  return { ...parseRouting(json), ...('rotation' in json && { rotation: parseRotation(json['rotation']) }) };
+  const json = checkFields(written, [...ROUTING_FIELDS, 'rotation', 'alertmanager'], 'receiver of a scenario');
+  return {
+    ...parseRouting(json),
+    ...parseIntegration(json['alertmanager'], 'webhook'),
+    ...('rotation' in json && { rotation: parseRotation(json['rotation']) }),
+  };
 });
 
 export const inhibitions: Codec<Named<object>> = named((name, written) => {
   checkName(name);
   parseInhibition(written);
+  return written as object;
+});
+
+export const routes: Codec<Named<object>> = named((name, written) => {
+  checkName(name);
+  parseRouteTree(written);
   return written as object;
 });
 

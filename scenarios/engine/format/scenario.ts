@@ -16,7 +16,7 @@ import {
   text,
   whole,
 } from '../fields.ts';
-import { alertReceivers, alertRules, checks, inhibitions, silences } from './alerts.ts';
+import { alertReceivers, alertRules, checks, inhibitions, routes, silences } from './alerts.ts';
 import { expectation, type Expectation, stepNameOf } from './expectations.ts';
 import { checkState } from './state-names.ts';
 import { hits, step, type Step, targetsOf } from './steps.ts';
@@ -81,8 +81,9 @@ const fields = record({
     'receivers',
     alertReceivers,
     presetOf(alertReceivers),
-    'Receivers by name, with match, after, repeat, during and rotation',
+    'Receivers by name, with match, after, repeat, during, rotation and alertmanager',
   ),
+  routes: field('routes', routes, presetOf(routes), 'By name, as in /api/v1/alerts/routes'),
   inhibitions: field('inhibitions', inhibitions, presetOf(inhibitions), 'By name, with source, target and equal'),
   silences: field(
     'silences',

@@ -91,7 +91,12 @@ const shapes = {
   }),
   acknowledge: record({
     ...moment,
-    targets,
+    targets: field(
+      'target',
+      oneOrMore(target),
+      [] as readonly Target[],
+      'The agents of the hosts; default: all alerts',
+    ),
     rule: field('rule', text('rule', String, String), undefined, 'The rule whose alert about the host is acknowledged'),
   }),
   service: record({

@@ -6,7 +6,7 @@ import { HOUR_MS } from '../../../src/core/units.ts';
 import { createRandom, type Random } from '../../../src/streams/random.ts';
 import { pick } from '../draw.ts';
 import { QUIRKS } from '../format/workload.ts';
-import { drawAlerts } from './draw-alerts.ts';
+import { drawAcknowledgements, drawAlerts } from './draw-alerts.ts';
 
 /** The fields of a file, as YAML gives them. */
 export type Plain = Readonly<Record<string, unknown>>;
@@ -182,7 +182,10 @@ export function drawLife(seed: number): Life {
     },
     ...(hasInhibitions ? drawAlerts(random.fork('inhibitions')) : {}),
     for: `${FOR_MS / 1000}s`,
-    steps: drawSteps({ random: random.fork('steps'), brokers, shards, replicas, hosts, hasRedis, hasTargets }),
+    steps: [
+      ...drawSteps({ random: random.fork('steps'), brokers, shards, replicas, hosts, hasRedis, hasTargets }),
+      ...(hasInhibitions ? drawAcknowledgements(random.fork('acknowledgements')) : []),
+    ],
     expect: [
       { 'matches-model': true },
       ...(hasAlerts ? [{ 'alerts-match-model': true }] : []),

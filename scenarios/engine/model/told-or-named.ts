@@ -1,12 +1,19 @@
 // The expectation `alerts-told`: each firing alert with a receiver is soon sent, silenced, or named in a sent message, unless a user's
 // pending or silenced rule replaces it.
 //
-// It compares the brokers' list of alerts with the messages that have arrived, and knows nothing of inhibitions. A message names an alert
-// only for as long as its own alert lasts. So a held alert must also be sent soon after its cause has ended.
+// It compares the brokers' list of alerts with the messages that have arrived at each receiver, and knows nothing of what holds which alert.
+// A message names an alert only for as long as its own alert lasts. So a held alert must also be sent soon after its cause has ended.
 import type { Json } from '../../../src/actors/api/table/json.ts';
+import { isFromInhibitRules } from '../../../src/core/alerts/alertmanager/inhibit-rules.ts';
+import { isMuted, parseRouteTree, routesFor, TREE_NAME } from '../../../src/core/alerts/alertmanager/route-tree.ts';
+import { isDuring } from '../../../src/core/alerts/on-call/hours.ts';
+import { membersOf, turnAt } from '../../../src/core/alerts/on-call/rotation.ts';
+import { routeOf } from '../../../src/core/alerts/routing.ts';
+import type { Millis } from '../../../src/core/ids.ts';
 import { createClockView } from '../../../src/streams/clock-view.ts';
 import { sleep } from '../../../src/streams/sleep.ts';
-import type { SentAlert } from '../run/alerts.ts';
+import type { Scenario } from '../format/scenario.ts';
+import { managerId, type SentAlert } from '../run/alerts.ts';
 import { counted, type Facts, type Finding, met, missed } from '../run/facts.ts';
 import type { Stage } from '../run/stage.ts';
 
@@ -27,7 +34,13 @@ export async function askAlerts({ brokers, fetchJson }: Stage): Promise<Json<'Al
   return null;
 }
 
-function names({ holds, text }: SentAlert, { rule, hostId, labels }: Alert): boolean {
+const hasId = ({ id }: SentAlert, alert: Alert): boolean =>
+  id === alert.id || id === managerId(alert.rule, alert.labels['check'], alert.firedMs);
+
+function names({ holds, heldText, text }: SentAlert, alert: Alert): boolean {
+  const { rule, hostId, labels } = alert;
+  if (heldText !== undefined)
+    return [alert.text, hostId === 'cluster' ? rule : hostId].some((word) => heldText.includes(word));
   const places = ['systemd.unit.name', 'container.name'].flatMap((label) => labels[label] ?? []);
   const things = [`${'check' in labels ? 'check' : 'host'} ${hostId}`, `service ${labels['job']}`];
   return (
@@ -40,30 +53,53 @@ function names({ holds, text }: SentAlert, { rule, hostId, labels }: Alert): boo
 
 /** @param sent the firing alerts in the messages to one receiver. */
 function isTold(alert: Alert, active: readonly Alert[], sent: readonly SentAlert[]): boolean {
-  const isSent = ({ id }: Alert) => sent.some((each) => each.id === id);
-  const isNaming = (each: SentAlert) => names(each, alert) && active.some(({ id }) => id === each.id);
+  const isSent = (one: Alert) => sent.some((each) => hasId(each, one));
+  const isNaming = (each: SentAlert) => names(each, alert) && active.some((one) => hasId(each, one));
   const standIns = active.filter(({ rule }) => alert.replacedBy?.includes(rule));
   // A stand-in that is sent tells the same.
   const isReplaced = standIns.some((other) => ['pending', 'silenced'].includes(other.state) || isSent(other));
   return isSent(alert) || alert.silencedBy.length > 0 || sent.some(isNaming) || isReplaced;
 }
 
-/** `RECEIVER ID` for each alert that a receiver lacks. It checks the receiver of all alerts, and those that choose by severity alone. */
-function untold({ alerts, scenario }: Facts, active: readonly Alert[]): string[] {
-  const plain = Object.entries(scenario.receivers).flatMap(([name, { match, ...others }]) =>
-    match?.severity && Object.keys({ ...match, ...others }).length === 1 ? { name, severity: match.severity } : [],
-  );
-  const isSpared = ({ heldBy, host }: Alert) => heldBy.startsWith(`host-offline/${host}/`);
+/** Returns who must get the alert now because of this receiver. Those that choose by more than the severity are not judged. */
+function owedBy(name: string, alert: Alert, { receivers, routes, inhibitions }: Scenario, now: Millis): string[] {
+  const { match, during, after, rotation, alertmanager, fallback } = receivers[name] ?? {};
+  const { severity = [alert.severity], ...others } = match ?? {};
+  const isMember = Object.values(receivers).some((other) => other.rotation && membersOf(other.rotation).includes(name));
+  if (fallback || isMember || Object.keys(others).length > 0) return [];
+  if (!severity.includes(alert.severity) || !isDuring(during, now)) return [];
+  if ((during ?? after ?? rotation) && alert.acknowledged !== null) return [];
+  // An offline host spares the receivers of its less urgent alerts.
+  if (alert.heldBy.startsWith(`host-offline/${alert.host}/`)) return [];
+  if (rotation !== undefined) {
+    const { receiver = '' } = turnAt(rotation, now, (member) => member in receivers);
+    return receiver in receivers && Object.keys(receivers[receiver] ?? {}).length === 0 ? [receiver] : [];
+  }
+  if (alertmanager === undefined) return [name];
+  // The source of `inhibit_rules` goes only where the routes send it.
+  if (!routes[TREE_NAME] || (alert.heldBy !== '' && Object.keys(inhibitions).some(isFromInhibitRules))) return [];
+  const labels = { ...alert.labels, alertname: alert.rule, severity: alert.severity };
+  const own = routesFor(parseRouteTree(routes[TREE_NAME]).root, labels);
+  return own.some((route) => route.receiver === alertmanager.receiver && !isMuted(route, now)) ? [name] : [];
+}
+
+/** By `RECEIVER of ID`, for each alert that a receiver lacks: the seconds for which it may do so. */
+function untold({ alerts, scenario, stage }: Facts, active: readonly Alert[]): [string, number][] {
+  const now = stage.clock.now();
   return active
     .filter(({ state }) => state === 'firing')
-    .flatMap((alert) => {
-      const own = plain.filter(({ severity }) => severity.includes(alert.severity) && !isSpared(alert));
-      const to = alert.ruleNow?.to ?? [];
-      return ['scenario', ...own.map(({ name }) => name)]
-        .filter((name) => to.length === 0 || to.includes(name))
-        .filter((name) => !isTold(alert, active, alerts?.messages.get(name)?.flat() ?? []))
-        .map((name) => `${name} of ${alert.id}`);
-    });
+    .flatMap((alert) =>
+      ['scenario', ...Object.keys(scenario.receivers)]
+        .filter((name) => !alert.ruleNow?.to?.length || alert.ruleNow.to.includes(name))
+        .flatMap((name) =>
+          (name === 'scenario' ? [name] : owedBy(name, alert, scenario, now))
+            .filter((told) => !isTold(alert, active, alerts?.messages.get(told)?.flat() ?? []))
+            .map((told): [string, number] => [
+              `${told} of ${alert.id}`,
+              SOON_S + routeOf(scenario.receivers[name] ?? {}).afterMs / 1_000,
+            ]),
+        ),
+    );
 }
 
 /** Call it when all faults are healed. */
@@ -79,10 +115,10 @@ export async function alertsTold(facts: Facts): Promise<Finding> {
     for (const { id, heldBy } of list.alerts) if (heldBy !== '') held.add(id);
     const before = lacking;
     // What begins to lack later is not followed, because alerts that come and go would never let the run end.
-    const now = untold(facts, list.alerts).filter((key) => second < WATCHED_S || before.has(key));
-    lacking = new Map(now.map((key) => [key, (before.get(key) ?? 0) + 1]));
-    const [late] = [...lacking].find(([, seconds]) => seconds >= SOON_S) ?? [];
-    if (late !== undefined) return missed(`hidden alert: for ${SOON_S} s, no message has told ${late}`);
+    const now = untold(facts, list.alerts).filter(([key]) => second < WATCHED_S || before.has(key));
+    lacking = new Map(now.map(([key]) => [key, (before.get(key) ?? 0) + 1]));
+    const [late, seconds] = now.find(([key, most]) => (lacking.get(key) ?? 0) >= most) ?? [];
+    if (late !== undefined) return missed(`hidden alert: for ${seconds} s, no message has told ${late}`);
   }
   return met(`each firing alert was sent, silenced or named; ${counted(held.size, 'alert')} held back`);
 }

@@ -24,6 +24,37 @@ export interface SentAlert {
   readonly text: string;
   readonly occasion: string | null;
   readonly holds?: { readonly alerts: readonly Pick<SentAlert, 'rule' | 'host'>[]; readonly things: readonly string[] };
+  /** Takes the place of `holds` in Alertmanager's JSON. */
+  readonly heldText?: string | undefined;
+}
+
+interface ManagerAlert {
+  readonly status: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly annotations: Readonly<Record<string, string>>;
+  readonly startsAt: string;
+}
+
+/** Alertmanager's JSON has no ids. */
+export const managerId = (rule: string, check: string | undefined, firedMs: Millis): string =>
+  `${rule}/${check ?? ''}/${firedMs}`;
+
+/** @param known the alerts that the receiver has got. Each message of a group repeats them. */
+function fromManager(
+  { status, labels, annotations, startsAt }: ManagerAlert,
+  known: readonly Notification[],
+): SentAlert {
+  const { alertname: rule = '', check, instance } = labels;
+  const id = managerId(rule, check, Date.parse(startsAt));
+  return {
+    id,
+    rule,
+    host: check ?? instance ?? 'cluster',
+    state: status,
+    text: annotations['summary'] ?? '',
+    occasion: known.some(({ alert }) => alert === id) ? 'update' : null,
+    heldText: annotations['holds_back'],
+  };
 }
 
 export interface Notification {
@@ -63,11 +94,13 @@ export async function receiveAlerts(stage: Stage, scenario: Scenario): Promise<A
   function takeInto(name: string, list: Notification[]): (body: string) => boolean {
     const seen = new Set<string>();
     return (body) => {
-      const { id, alerts } = JSON.parse(body) as { id: string; alerts: SentAlert[] };
+      const { id, alerts } = JSON.parse(body) as { id?: string; alerts: (SentAlert | ManagerAlert)[] };
       // If a broker dies while it sends a message, the message may be repeated. It has the same id, so the receiver recognises it.
-      if (seen.has(id)) return true;
-      seen.add(id);
-      const firing = alerts.filter(({ state }) => state === 'firing');
+      if (id !== undefined && seen.has(id)) return true;
+      seen.add(id ?? '');
+      const firing = alerts
+        .map((alert) => ('id' in alert ? alert : fromManager(alert, list)))
+        .filter(({ state }) => state === 'firing');
       if (firing.length > 0) cached(messages, name, () => []).push(firing);
       for (const { id: alert, rule, host, occasion, text } of firing)
         if (occasion !== 'update') list.push({ at: clock.monotonic(), alert, rule, host, text });
@@ -81,7 +114,7 @@ export async function receiveAlerts(stage: Stage, scenario: Scenario): Promise<A
   }
 
   async function put(
-    what: 'rule' | 'receiver' | 'inhibition' | 'silence',
+    what: 'rule' | 'receiver' | 'route' | 'inhibition' | 'silence',
     name: string,
     document: object,
   ): Promise<void> {
@@ -110,7 +143,7 @@ export async function receiveAlerts(stage: Stage, scenario: Scenario): Promise<A
       if (routing.rotation === undefined) await open(name, takeInto(name, list), { ...routing, version: 0 });
       else await put('receiver', name, { ...routing, version: 0 });
     }
-    for (const what of ['inhibition', 'silence', 'rule'] as const)
+    for (const what of ['route', 'inhibition', 'silence', 'rule'] as const)
       for (const [name, body] of Object.entries(scenario[`${what}s`])) await put(what, name, { ...body, version: 0 });
   } catch (error) {
     stop();
@@ -134,14 +167,16 @@ export async function receiveAlerts(stage: Stage, scenario: Scenario): Promise<A
   };
 }
 
-/** Acknowledges the alerts of a rule about some hosts, at the first broker that does it. @throws Error if none does. */
+/** Acknowledges the alerts of a rule about some hosts, or all without any, at the first broker that does it. @throws Error if none does. */
 export async function acknowledge(stage: Stage, rule: string, hosts: readonly string[]): Promise<Effect> {
   let reason = 'no broker answers';
   for (const { http } of stage.brokers) {
     try {
       const { alerts } = (await stage.fetchJson(http, '/api/v1/alerts')).body as Json<'AlertList'>;
-      const meant = alerts.filter((alert) => alert.rule === rule && hosts.includes(alert.hostId));
-      if (meant.length === 0) throw new Error(`${rule} has no alert about ${hosts.join(', ')}`);
+      const meant = alerts.filter(
+        (alert) => alert.rule === rule && (hosts.length === 0 ? alert.firedMs > 0 : hosts.includes(alert.hostId)),
+      );
+      if (meant.length === 0) throw new Error(`${rule} has no alert about ${hosts.join(', ') || 'anything'}`);
       for (const { id } of meant) {
         const change = { method: 'POST', body: { id, by: 'the scenario' } } as const;
         const { status, body } = await stage.fetchJson(http, '/api/v1/alerts/acknowledge', change);
