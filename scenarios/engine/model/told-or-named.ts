@@ -78,7 +78,9 @@ function owedBy(name: string, alert: Alert, { receivers, routes, inhibitions }: 
   if (alertmanager === undefined) return [name];
   // The source of `inhibit_rules` goes only where the routes send it.
   if (!routes[TREE_NAME] || (alert.heldBy !== '' && Object.keys(inhibitions).some(isFromInhibitRules))) return [];
-  const labels = { ...alert.labels, alertname: alert.rule, severity: alert.severity };
+  // The alert of a rule of Prometheus has only its own labels, and so may have no severity.
+  const labels =
+    'alertname' in alert.labels ? alert.labels : { ...alert.labels, alertname: alert.rule, severity: alert.severity };
   const own = routesFor(parseRouteTree(routes[TREE_NAME]).root, labels);
   return own.some((route) => route.receiver === alertmanager.receiver && !isMuted(route, now)) ? [name] : [];
 }
