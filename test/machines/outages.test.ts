@@ -27,8 +27,8 @@ test('every outage and every harmless event has really happened', () => {
 
 test('95 % of the outages are told', () => {
   const missed = outcome.outages.flatMap(({ name, messages }) => (messages.length === 0 ? name : []));
-  if (missed.length > 0) process.stdout.write(`# not told: ${missed.join(', ')}\n`);
-  assert.ok(outcome.toldShare >= 0.95);
+  const ofMachine = [...new Set(outcome.aboutMachine.map(({ rule }) => rule))];
+  assert.ok(outcome.toldShare >= 0.95, `not told: ${missed.join(', ')}; about the machine: ${ofMachine.join(', ')}`);
 });
 
 test('there is no false alarm', () => {
