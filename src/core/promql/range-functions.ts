@@ -12,15 +12,15 @@ export interface Window {
   endMs: Millis;
   /** The time of the step. It differs from the window's end if the selector has an offset. */
   evalTimeMs: Millis;
-  /** Indexes of all samples that are lower than the one before. */
-  readonly drops: readonly number[];
+  /** Indexes of all samples that are lower than the one before. Null if each window is searched for them. */
+  readonly drops: readonly number[] | null;
 }
 
 /** `parameter` and `second` are the scalar arguments, if there are any. @returns undefined if the window has too few samples. */
 type WindowFunction = (window: Window, parameter: number, second: number) => number | undefined;
 
 const seconds = (ms: Millis): number => ms / 1000;
-const at = (numbers: Float64Array, index: number): number => numbers[index] ?? Number.NaN;
+const at = (numbers: Float64Array, index: number): number => numbers[index] as number;
 
 /** Growth from the first to the last sample, extended to each edge of the window if a sample is close to it, or else by half an interval. */
 function extrapolated(window: Window, isCounter: boolean, isRate: boolean): number | undefined {
@@ -43,6 +43,11 @@ function extrapolated(window: Window, isCounter: boolean, isRate: boolean): numb
 
 /** Adds what a counter has lost by its resets between samples of the window. */
 function withResets({ values, drops, from, to }: Window, growth: number): number {
+  let sum = growth;
+  if (drops === null) {
+    for (let i = from + 1; i < to; i++) if (at(values, i) < at(values, i - 1)) sum += at(values, i - 1);
+    return sum;
+  }
   let low = 0;
   let high = drops.length;
   while (low < high) {
@@ -50,14 +55,14 @@ function withResets({ values, drops, from, to }: Window, growth: number): number
     if ((drops[middle] ?? 0) <= from) low = middle + 1;
     else high = middle;
   }
-  let sum = growth;
   for (; low < drops.length && (drops[low] ?? 0) < to; low++) sum += at(values, (drops[low] ?? 0) - 1);
   return sum;
 }
 
 /** The sum with its rounding error, as in accumulators.ts. */
 function total({ values, from, to }: Window): number {
-  let [sum, error] = [0, 0];
+  let sum = 0;
+  let error = 0;
   for (let i = from; i < to; i++) {
     const value = at(values, i);
     const next = sum + value;
@@ -128,6 +133,19 @@ function extremeOf({ values, from, to }: Window, sign: number): number {
   return best;
 }
 
+/** The highest value, or the lowest if `sign` is -1. It is NaN only if all values are. Of 0 and -0, the first one wins. */
+function extreme({ values, from, to }: Window, sign: number): number {
+  let i = from;
+  while (i < to - 1 && Number.isNaN(at(values, i))) i++;
+  let best = at(values, i);
+  if (sign > 0) {
+    for (; i < to; i++) if (at(values, i) > best) best = at(values, i);
+  } else {
+    for (; i < to; i++) if (at(values, i) < best) best = at(values, i);
+  }
+  return best;
+}
+
 function reduceWindow(name: string): WindowFunction {
   return ({ values, from, to }, parameter) => {
     const accumulator = ACCUMULATORS[name]?.(1, Float64Array.of(parameter));
@@ -158,8 +176,8 @@ export const RANGE_FUNCTIONS: Readonly<Record<string, WindowFunction>> = {
     // If the sum overflows, use a running mean.
     return Number.isFinite(mean) ? mean : reduceWindow('avg')(window, parameter, parameter);
   },
-  min_over_time: reduceWindow('min'),
-  max_over_time: reduceWindow('max'),
+  min_over_time: (window) => extreme(window, -1),
+  max_over_time: (window) => extreme(window, 1),
   stddev_over_time: reduceWindow('stddev'),
   stdvar_over_time: reduceWindow('stdvar'),
   quantile_over_time: ({ values, from, to }, quantile) => quantileOf(quantile, values.slice(from, to)),

@@ -4,6 +4,7 @@ import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { SLICE, type Work } from '../work.ts';
 import type { Grouping } from './aggregate.ts';
+import { firstAfter } from './first-after.ts';
 import { RANGE_FUNCTIONS, unitsPerSample, type Window } from './range-functions.ts';
 import { type Samples, type Steps, timeOf, tooManySteps } from './samples.ts';
 import type { Matcher } from './syntax.ts';
@@ -102,7 +103,7 @@ export function* selectSteps(
     startMs: 0,
     endMs: 0,
     evalTimeMs: 0,
-    drops: dropsOf(fn, values),
+    drops: COUNTER_FUNCTIONS.has(fn) && windowsOverlap(selection) ? dropsOf(values) : null,
   };
   const progress = { step: firstStepWith(times[0] ?? 0, selection), units: 0 };
   do {
@@ -129,17 +130,20 @@ function computeSteps(
 ): void {
   const { times, values } = window;
   const compute = RANGE_FUNCTIONS[fn];
-  // `rate` and `increase` visit only the resets of a window.
-  const perSample = unitsPerSample(fn) + window.drops.length / (times.length + 1);
+  const perSample = unitsPerSample(fn) + (COUNTER_FUNCTIONS.has(fn) ? resetUnits(window) : 0);
   let { step } = progress;
   let { from, to } = window;
+  let stride = 0;
   let units = 0;
   for (; step < steps.count && units < SLICE; step++) {
     const evalTimeMs = timeOf(steps, step);
     const endMs = (atMs ?? evalTimeMs) - offsetMs;
     const startMs = endMs - rangeMs;
-    while (to < times.length && (times[to] ?? 0) <= endMs) to++;
-    while (from < to && (times[from] ?? 0) <= startMs) from++;
+    // A window usually moves as far as the one before did, and has as many samples.
+    const next = firstAfter(times, endMs, to + stride);
+    stride = next - to;
+    from = Math.min(next, firstAfter(times, startMs, from + stride));
+    to = next;
     units += 3 + perSample * (to - from);
     // The windows of all later steps are empty, too.
     if (from === times.length) step = steps.count - 1;
@@ -169,20 +173,24 @@ function computeSteps(
   progress.units = units;
 }
 
-function dropsOf(fn: string, values: Float64Array): number[] {
+/** These make up for the resets of a counter. */
+const COUNTER_FUNCTIONS: ReadonlySet<string> = new Set(['rate', 'increase']);
+
+/** True if most samples are in several windows. One pass over all samples then finds the resets with less work than a pass over each window. */
+const windowsOverlap = ({ steps, atMs, rangeMs }: Selection): boolean =>
+  steps.count > 1 && (atMs !== null || rangeMs > 2 * steps.stepMs);
+
+/** The units of work for each sample of a window, to find its resets. */
+const resetUnits = ({ drops, times }: Window): number => (drops === null ? 0.2 : drops.length / (times.length + 1));
+
+function dropsOf(values: Float64Array): number[] {
   const drops: number[] = [];
-  if (fn !== 'rate' && fn !== 'increase') return drops;
-  for (let i = 1; i < values.length; i++) if ((values[i] ?? 0) < (values[i - 1] ?? 0)) drops.push(i);
+  for (let i = 1; i < values.length; i++) if ((values[i] as number) < (values[i - 1] as number)) drops.push(i);
   return drops;
 }
 
 /** True if the series ended after this sample. */
 function hasEnded(ends: Float64Array, sampleMs: Millis, nowMs: Millis): boolean {
-  let [low, high] = [0, ends.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((ends[middle] ?? 0) <= sampleMs) low = middle + 1;
-    else high = middle;
-  }
-  return (ends[low] ?? Number.POSITIVE_INFINITY) <= nowMs;
+  const next = firstAfter(ends, sampleMs, 0);
+  return next < ends.length && (ends[next] as number) <= nowMs;
 }

@@ -1,5 +1,6 @@
 // Finds the end of a series. Prometheus marks the end when a scrape fails or lacks the series. Here it is inferred from the sample times.
 import type { Millis } from '../ids.ts';
+import { firstAfter } from './first-after.ts';
 import { timeOf as timeOfStep } from './samples.ts';
 import type { Selection } from './select.ts';
 
@@ -17,7 +18,7 @@ const INTERVALS = 4;
 export function endsOf(times: Float64Array, seenMs: Millis): Float64Array {
   const ends: Millis[] = [];
   const timeOf = (at: number): Millis => times[at] ?? Number.POSITIVE_INFINITY;
-  for (let at = 1; at < times.length; at++) {
+  for (let at = nextPause(times, 1); at < times.length; at = nextPause(times, at + 1)) {
     const gap = Math.min(timeOf(at + 1), Math.max(seenMs, timeOf(at))) - timeOf(at);
     if (gap <= AFTER_MS) continue;
     let longest = 0;
@@ -27,6 +28,16 @@ export function endsOf(times: Float64Array, seenMs: Millis): Float64Array {
     if (gap > staleAfterMs) ends.push(timeOf(at) + staleAfterMs);
   }
   return Float64Array.from(ends);
+}
+
+/** The first sample from `from` on that is the last one, or after which the series may have ended. Nearly all samples end in this loop. */
+function nextPause(times: Float64Array, from: number): number {
+  let at = from;
+  for (const last = times.length - 1; at < last; at++) {
+    const time = times[at] as number;
+    if ((times[at + 1] as number) - time > AFTER_SAMPLES * (time - (times[at - 1] as number))) break;
+  }
+  return at;
 }
 
 /**
@@ -40,9 +51,10 @@ export function endsFollowFromWindows(
   leadMs: Millis,
 ): boolean {
   const timeOf = (at: number): Millis => times[at] ?? Number.NaN;
-  for (let step = 0, last = -1; step < steps.count; step++) {
+  for (let step = 0, last = -1, stride = 0; step < steps.count; step++) {
     const endMs = timeOfStep(steps, step) - offsetMs;
-    while (timeOf(last + 1) <= endMs) last++;
+    stride = firstAfter(times, endMs, last + 1 + stride) - 1 - last;
+    last += stride;
     const [startMs, ageMs] = [endMs - rangeMs, endMs - timeOf(last)];
     if (!(ageMs >= AFTER_MS && ageMs < rangeMs)) continue;
     let [known, longest] = [0, 0];

@@ -1,0 +1,56 @@
+// A query over a long range reads the samples in its windows, and hardly any between them.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { firstAfter } from '../../src/core/promql/first-after.ts';
+import { type Selection, selectSteps } from '../../src/core/promql/select.ts';
+import { finish } from '../../src/core/work.ts';
+
+const test = suite('windows of PromQL');
+const SCRAPE_MS = 15_000;
+
+const rateOver = (rangeMs: number, stepMs: number, count: number): Selection => ({
+  matchers: [],
+  fn: 'rate',
+  parameters: [],
+  rangeMs,
+  offsetMs: 0,
+  atMs: null,
+  steps: { startMs: rangeMs, stepMs, count },
+});
+
+test('the edge of a window is found from any guess', () => {
+  for (let length = 0; length < 20; length++) {
+    const times = Float64Array.from({ length }, (_, at) => 2 * at);
+    for (let time = -1; time <= 2 * length; time++)
+      for (let guess = 0; guess < length + 3; guess++)
+        assert.is(firstAfter(times, time, guess), times.filter((one) => one <= time).length);
+  }
+});
+
+test('rate over a month with short windows reads a small part of the samples', () => {
+  const times = Float64Array.from({ length: 172_800 }, (_, at) => at * SCRAPE_MS);
+  const read = new Set<string | symbol>();
+  const watched = new Proxy(times, {
+    get(target, key) {
+      read.add(key);
+      return Reflect.get(target, key) as unknown;
+    },
+  });
+  const found = finish(selectSteps({ times: watched, values: watched }, rateOver(300_000, 5_400_000, 480)));
+  assert.ok(found?.values.every((value) => Math.abs(value - 1000) < 1e-6));
+  assert.ok(read.size < 480 * 25, `it has read ${read.size} samples`);
+});
+
+test('a window has the same rate whether or not it overlaps with others', () => {
+  const times = Float64Array.from({ length: 2000 }, (_, at) => at * SCRAPE_MS);
+  const values = times.map((_, at) => (at % 23) / 7);
+  const apart = finish(selectSteps({ times, values }, rateOver(300_000, 600_000, 40)));
+  const overlapping = finish(selectSteps({ times, values }, rateOver(300_000, 60_000, 400)));
+  assert.is(apart?.values.length, 40);
+  assert.equal(
+    apart?.values,
+    overlapping?.values.filter((_, step) => step % 10 === 0),
+  );
+});
+
+test.run();
