@@ -4,12 +4,13 @@
 // Brokers write a file when an hour ends. So their clocks begin some hours behind, and advance by one after each hour of samples, and after
 // the last sample. The processor time then includes the files of all samples, in their usual size.
 //
-// The second part is a whole day (support/exporter-day.ts).
+// The second part is a whole day (support/exporter-day.ts), and the third a month (month/month.ts).
 import { spawnSync } from 'node:child_process';
 import { DERIVED_FROM } from '../src/core/host-figures/derived.ts';
 import { HOUR_MS } from '../src/core/units.ts';
 import { limits } from '../src/core/limits.ts';
 import { benchFlags } from './flags.ts';
+import { measureMonth } from './month/month.ts';
 import { program, startBrokers } from './support/brokers.ts';
 import { sleep } from './support/children.ts';
 import { dashboardQueries, DEFAULT_MEMORY, PEER, post, startVictoria } from './support/exporter-client.ts';
@@ -23,8 +24,20 @@ import { readMetrics, type Store, whenStored } from './support/store.ts';
 
 const flags = benchFlags(
   'exporters',
-  { seconds: 5, hosts: 30, minutes: 120, hours: 24, churn: 0, shards: 16, port: 19_400, keep: '' },
-  ['minutes', 'hours'],
+  {
+    seconds: 5,
+    hosts: 30,
+    minutes: 120,
+    hours: 24,
+    days: 30,
+    record: 300,
+    queries: '',
+    churn: 0,
+    shards: 16,
+    port: 19_400,
+    keep: '',
+  },
+  ['minutes', 'hours', 'days'],
 );
 const PORT = flags.port;
 const SCRAPE_MS = 15_000;
@@ -52,6 +65,7 @@ report.row('series', (fleet.templates.length * fleet.hosts).toLocaleString('en')
 
 if (flags.minutes > 0) await measurePast();
 if (flags.hours > 0) await measureDay({ ...flags, templates: fleet.templates, port: PORT }, report);
+if (flags.days > 0) await measureMonth(flags, report);
 report.end();
 
 async function measurePast(): Promise<void> {

@@ -1,6 +1,7 @@
 // Three brokers, and perhaps VictoriaMetrics, that get the same day of a fleet. The clocks of the brokers follow the samples, so each hour
 // becomes a file.
 import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { relative } from 'node:path';
 import { HOUR_MS, MINUTE_MS } from '../../src/core/units.ts';
 import type { BenchFlags } from '../flags.ts';
 import { startBrokers } from './brokers.ts';
@@ -111,7 +112,7 @@ export async function openDay(options: DayOptions, report: Report): Promise<{ da
     mkdirSync(keep, { recursive: true });
     cpSync(directory, keep, { recursive: true });
     writeFileSync(`${keep}/day.json`, JSON.stringify({ ...day, stoppedMs: stores.now() }));
-  } else cpSync(keep, directory, { recursive: true });
+  } else cpSync(keep, directory, { recursive: true, filter: (path) => relative(keep, path) !== 'month' });
   const day = JSON.parse(readFileSync(`${keep}/day.json`, 'utf8')) as Day & { readonly stoppedMs: number };
   const stores = await startStores(options, day, day.stoppedMs);
   for (const store of stores.all) await whenQuiet(store, 1);

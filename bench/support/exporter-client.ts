@@ -1,4 +1,4 @@
-// Sends samples to a store and asks it queries, for both parts of `bench exporters`.
+// Sends samples to a store and asks it queries, for all parts of `bench exporters`.
 import { median } from '../flags.ts';
 import { startPeer, timeSeriesPeers, versionOf } from '../peers/time-series.ts';
 import { sleep } from './children.ts';
@@ -17,11 +17,15 @@ const QUIET_CORES = 0.06;
 const QUIET_ROUNDS_MAX = 24;
 
 /** Starts VictoriaMetrics without its cache of results. Returns null if it is not installed. */
-export async function startVictoria(directory: string, port: number): Promise<Store | null> {
+export async function startVictoria(
+  directory: string,
+  port: number,
+  more: readonly string[] = [],
+): Promise<Store | null> {
   const victoria = timeSeriesPeers.find(({ name }) => name === PEER);
   if (victoria === undefined || versionOf(victoria) === null) return null;
   const uncached = ['-search.disableCache', '-search.latencyOffset=0s', '-search.maxUniqueTimeseries=1000000'];
-  const flags = (data: string, address: string) => [...victoria.flags(data, address), ...uncached];
+  const flags = (data: string, address: string) => [...victoria.flags(data, address), ...uncached, ...more];
   return startPeer({ ...victoria, flags }, directory, port);
 }
 

@@ -29,6 +29,19 @@ const BUSY: Readonly<Record<string, number>> = {
   node_load1: 0.02,
 };
 
+/** The values of an exporter on loopback. The key of each is the text before it. */
+export async function scrapeValues(port: number): Promise<Map<string, number>> {
+  const page = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+  return new Map(
+    Array.from(page.matchAll(/^([a-z]\S*?(?:\{.*\})?) (\S+)$/gim), ([, key = '', value]) => [key, Number(value)]),
+  );
+}
+
+export function labelsOfKey(key: string): Record<string, string> {
+  const pairs = Array.from(key.matchAll(/(\w+)="([^"]+)"/g), ([, label = '', text = '']) => [label, text] as const);
+  return { __name__: key.replace(/\{.*/, ''), ...Object.fromEntries(pairs) };
+}
+
 /** The series of this machine's node_exporter, as a busy server with 32 cores would have them. */
 export async function scrapeTemplates(directory: string, port: number): Promise<Template[]> {
   const exporter = start(
@@ -37,20 +50,13 @@ export async function scrapeTemplates(directory: string, port: number): Promise<
     `${directory}/exporter.log`,
   );
   await listening(port);
-  async function scrape(): Promise<Map<string, number>> {
-    const page = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
-    return new Map(
-      Array.from(page.matchAll(/^([a-z]\S*?(?:\{.*\})?) (\S+)$/gim), ([, key = '', value]) => [key, Number(value)]),
-    );
-  }
-  const first = await scrape();
+  const first = await scrapeValues(port);
   await sleep(3_000);
-  const second = await scrape();
+  const second = await scrapeValues(port);
   await stop(exporter);
   return [...second].flatMap(([key, value]) => {
-    const name = key.replace(/\{.*/, '');
-    const pairs = Array.from(key.matchAll(/(\w+)="([^"]+)"/g), ([, label = '', text = '']) => [label, text] as const);
-    const labels: Record<string, string> = { __name__: name, ...Object.fromEntries(pairs) };
+    const labels = labelsOfKey(key);
+    const name = labels['__name__'] ?? '';
     if (!Number.isFinite(value) || (labels['cpu'] ?? '0') !== '0') return [];
     const measured = Math.abs(value - (first.get(key) ?? value)) / 3;
     const change = name === 'node_cpu_seconds_total' ? (BUSY_CPU[labels['mode'] ?? ''] ?? 0) : (BUSY[name] ?? measured);

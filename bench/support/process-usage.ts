@@ -18,7 +18,7 @@ export interface Usage {
   readonly childPeakBytes: number;
 }
 
-export function usageOf(servers: readonly ChildProcess[]): Usage {
+export function usageOf(servers: readonly Pick<ChildProcess, 'pid'>[]): Usage {
   const own = servers.map(({ pid }) => statOf(`${pid}`));
   const families = servers.map(({ pid }) => childrenOf(`${pid}`).map(statOf));
   const children = families.flat();
@@ -33,6 +33,25 @@ export function usageOf(servers: readonly ChildProcess[]): Usage {
     ),
     serverPeakBytes: Math.max(0, ...own.map(({ peakBytes }) => peakBytes)),
     childPeakBytes: Math.max(0, ...children.map(({ peakBytes }) => peakBytes)),
+  };
+}
+
+/**
+ * Returns a function that gives the processor milliseconds of servers and their children since now. The scheduler counts nanoseconds, but
+ * forgets a thread that ends. Ticks count that, too, but each of the two counters of a process may be a tick off.
+ */
+export function startCpuWatch(servers: readonly ChildProcess[]): () => number {
+  const processes = () => servers.flatMap(({ pid }) => [`${pid}`, ...childrenOf(`${pid}`)]);
+  const scheduledMs = () =>
+    processes()
+      .flatMap((pid) => threadsOf(pid).map((thread) => read(`/proc/${pid}/task/${thread}/schedstat`)))
+      .reduce((sum, text) => sum + Number(text.split(' ')[0]) / 1e6, 0);
+  const ticksMs = () => 1000 * usageOf(servers).cpuSeconds;
+  const ticksBefore = ticksMs();
+  const scheduledBefore = scheduledMs();
+  return () => {
+    const scheduled = scheduledMs() - scheduledBefore;
+    return Math.max(scheduled, ticksMs() - ticksBefore - (2000 / TICKS_PER_SECOND) * processes().length);
   };
 }
 

@@ -3,6 +3,7 @@
 //   BENCH_SMALL_FILES=1   files are written all the time, with the smallest size that there is
 //   BENCH_HOURS_BACK=N    the broker's clock is N hours behind, and SIGUSR2 advances it by one hour
 //   BENCH_CLOCK_FILE=F    the broker's clock is behind by the milliseconds in that file, which it reads again at SIGUSR2
+//   BENCH_USUAL_PACE=1    files are merged no more often than usual
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { limits } from '../../src/core/limits.ts';
@@ -15,6 +16,7 @@ const TIDY_MS = 2_000;
 const { tidyMs, scrubBytes, partValuesMin } = limits.history;
 
 for (const { history } of [limits, bundled.limits]) {
+  if (process.env['BENCH_USUAL_PACE'] !== undefined) break;
   // The search for damaged files keeps its usual pace.
   Object.assign(history, { tidyMs: TIDY_MS, scrubBytes: (scrubBytes * TIDY_MS) / tidyMs });
   if (process.env['BENCH_SMALL_FILES'] !== undefined) Object.assign(history, { partValuesMax: partValuesMin });

@@ -71,12 +71,18 @@ const PUSH_FLAGS: Flags = {
 const EXPORTER_FLAGS = {
   minutes: { value: 'N', help: 'exporters: length of the past that is sent (default 120; 0 leaves that part out)' },
   hours: { value: 'N', help: 'exporters, import: length of the day (default 24; 0 leaves it out)' },
+  days: { value: 'N', help: 'exporters: length of the month (default 30; 0 leaves it out)' },
+  record: { value: 'S', help: 'exporters: time for which this machine is recorded for the month (default 300)' },
   port: { value: 'N', help: 'exporters, import: the first of the ports that it uses (default 19400)' },
   churn: { value: 'PERCENT', help: 'exporters: series that get a new label every ten minutes (default 0)' },
 } satisfies Flags;
-const DAY_FLAGS: Flags = {
-  keep: { value: 'DIR', help: 'exporters, import: saves the day there; if it is there already, loads nothing' },
-};
+const DAY_FLAGS = {
+  keep: {
+    value: 'DIR',
+    help: 'exporters, import: saves the day and the month there; loads only what is not there yet',
+  },
+  queries: { value: 'REGEX', help: 'exporters: only the queries of the month with these titles' },
+} satisfies Flags;
 const EXPLAIN_FLAGS: Flags = {
   faults: { value: 'DIR', help: 'explain: the Sock Shop data set; see docs/benchmarks.md' },
 };
@@ -103,7 +109,7 @@ const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   scrape: { hosts: CLUSTER_FLAGS.hosts },
   import: {
     ...{ hosts: CLUSTER_FLAGS.hosts, shards: CLUSTER_FLAGS.shards, brokers: AGENT_FLAGS.brokers },
-    ...{ hours: EXPORTER_FLAGS.hours, port: EXPORTER_FLAGS.port, ...DAY_FLAGS },
+    ...{ hours: EXPORTER_FLAGS.hours, port: EXPORTER_FLAGS.port, keep: DAY_FLAGS.keep },
   },
   culprits: CULPRIT_FLAGS,
   containers: CONTAINER_FLAGS,
