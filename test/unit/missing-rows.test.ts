@@ -1,7 +1,9 @@
 // Which rules wait while the brokers delay rows.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { builtInRules } from '../../src/core/alerts/built-in.ts';
 import { firesOnMissingRows } from '../../src/core/alerts/missing-rows.ts';
+import type { Rule } from '../../src/core/alerts/rule.ts';
 import { parseRule, type RuleJson } from '../../src/core/alerts/rule.ts';
 
 const TABLE: readonly (readonly [RuleJson, boolean])[] = [
@@ -21,5 +23,18 @@ const TABLE: readonly (readonly [RuleJson, boolean])[] = [
 for (const [json, fires] of TABLE)
   test(`${JSON.stringify(json)} ${fires ? 'waits' : 'does not wait'}`, () =>
     assert.is(firesOnMissingRows(parseRule('r', json)), fires));
+
+test('a busy broker does not put off the alerts about a database, whose `unless` compares series of one reading', () => {
+  const names = [
+    'mysql-queries-blocked',
+    'mysql-replication-stopped',
+    'mysql-refuses-connections',
+    'postgresql-archiving-fails',
+  ];
+  assert.equal(
+    names.filter((name) => firesOnMissingRows(builtInRules.get(name) as Rule)),
+    [],
+  );
+});
 
 test.run();

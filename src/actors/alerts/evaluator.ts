@@ -174,7 +174,6 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
 
   async function evaluate(): Promise<void> {
     const rules = ports.rules();
-    ports.excuses.refresh();
     // This rule needs no query. It is recorded first, because an overloaded leader may not last until the queries are answered.
     const overloadRule = rules.get(OVERLOAD_RULE);
     if (overloadRule?.metric === OVERLOAD_METRIC && isDue(overloadRule)) {
@@ -239,6 +238,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
     }
     if (!wasLeading) for (const alert of recorded().values()) watch(alert.rule, alert.subject, alert);
     wasLeading = true;
+    ports.excuses.refresh();
     if (isBusy) return;
     isBusy = true;
     void evaluate().finally(() => {

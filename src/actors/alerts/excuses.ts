@@ -30,7 +30,7 @@ export interface ClusterTrouble {
 }
 
 export interface Excuses {
-  /** Call this before each round of evaluations. */
+  /** Call this whenever a round is due, also while the last one still runs. A slow round would otherwise look like a time without a leader. */
   refresh(): void;
   /** @param isPartial true if some shards are missing from the values of the rule. */
   isExcused(rule: Rule, isPartial: boolean): boolean;

@@ -1,5 +1,6 @@
 // Finds the rules that late or missing rows can breach.
 import type { Rule } from './rule.ts';
+import { asServiceRule } from './service-rules.ts';
 
 /** Label matchers, and strings. Their text could be taken for operators. */
 const NOT_CODE = /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`|\w+\s*(?:!=|=~?|!~)\s*(?=["'`])/g;
@@ -10,9 +11,12 @@ const ADDS_UP = /\b(?:count|count_values|sum|(?:count|sum|present)_over_time|rat
 const LOOKS_FOR_LESS = /<|==|!=/;
 
 /** For PromQL this is a guess from the words of the query. If it is wrong, an alert is late or early while the brokers are in trouble. */
-export function firesOnMissingRows({ promql, fn, together, when, metric }: Rule): boolean {
+export function firesOnMissingRows(rule: Rule): boolean {
+  const { promql, fn, together, when, metric } = rule;
   if (metric === 'vedette.job.silent') return true;
   if (promql === '') return when === 'below' && (together || ADDS_UP.test(fn));
-  const code = promql.replaceAll(NOT_CODE, ' ');
+  // In the built-in rules about services, both sides of an `unless` come from one reading of one server.
+  const own = asServiceRule(rule) === undefined ? promql : promql.replaceAll(' unless ', ' and ');
+  const code = own.replaceAll(NOT_CODE, ' ');
   return FINDS_GAPS.test(code) || (ADDS_UP.test(code) && (when === 'below' || LOOKS_FOR_LESS.test(code)));
 }
