@@ -2,12 +2,15 @@
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createEvaluator } from '../../src/actors/alerts/evaluator.ts';
+import type { Evidence } from '../../src/actors/alerts/evidence.ts';
 import { createAlertLog } from '../../src/core/alerts/alert-log.ts';
 import { parseRule } from '../../src/core/alerts/rule.ts';
 import { parseSilence, type Silence } from '../../src/core/alerts/silence.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
+import { type ClockView, createClockView } from '../../src/streams/clock-view.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
+import { sleep } from '../../src/streams/sleep.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { NO_SAMPLES, routerWithoutReceivers } from '../support/alert-router.ts';
 
@@ -19,11 +22,16 @@ interface Night {
   readonly minutes: number;
   readonly isGone?: (minute: number) => boolean;
   readonly silences?: readonly Silence[];
+  /** Runs between each query and its answer. */
+  readonly meanwhile?: (clock: ClockView) => unknown;
+  readonly evidence?: Evidence;
 }
 
 /** The minutes at which alerts were first recorded as firing, which is when receivers are notified. */
-async function night(ruleFields: object, { valueAt, minutes, isGone, silences }: Night): Promise<number[]> {
-  const clock = createVirtualClock({ startMs: 1_700_000_000_000 });
+async function night(ruleFields: object, options: Night): Promise<number[]> {
+  const { valueAt, minutes, isGone, silences, meanwhile, evidence = NO_SAMPLES } = options;
+  const time = createVirtualClock({ startMs: 1_700_000_000_000 });
+  const clock = createClockView(time);
   const began = clock.now();
   const minute = () => (clock.now() - began) / 60_000;
   const rule = parseRule('busy', ruleFields);
@@ -37,15 +45,16 @@ async function night(ruleFields: object, { valueAt, minutes, isGone, silences }:
     excuses: { refresh() {}, isExcused: () => false, mayLackRows: () => false },
     readings: {
       refresh: () => Promise.resolve(),
-      read() {
+      async read() {
         const value = valueAt(minute());
         const values = new Map(value === null ? [] : [['web-1', value]]);
-        return Promise.resolve({ values, isGone: () => isGone?.(minute()) ?? false });
+        await meanwhile?.(clock);
+        return { values, isGone: () => isGone?.(minute()) ?? false };
       },
     },
     rules: () => new Map([['busy', rule]]),
     router: () => routerWithoutReceivers(clock, silences),
-    evidence: NO_SAMPLES,
+    evidence,
     recorded: () => log.active,
     recordedMs: () => log.changedMs,
     record({ alertsChanged }) {
@@ -59,7 +68,7 @@ async function night(ruleFields: object, { valueAt, minutes, isGone, silences }:
     warn: () => {},
   });
   for (let at = 0; at < minutes * 20; at++) {
-    clock.advance(3_000);
+    time.advance(3_000);
     await new Promise((resolve) => setImmediate(resolve));
   }
   evaluator.stop();
@@ -92,6 +101,36 @@ test('a silenced alert notifies when the silence is over, if it still holds', as
   assert.equal(await night(BUSY, { valueAt: () => 0.95, minutes: 40, silences }), [30]);
   const recovers = (minute: number) => (minute < 15 ? 0.95 : 0.5);
   assert.equal(await night(BUSY, { valueAt: recovers, minutes: 40, silences }), []);
+});
+
+test('the sources of an alert are sought at the time of its last query, however late the answer was', async () => {
+  const asked = new Set<number | null>();
+  let troubledMs = 0;
+  const evidence: Evidence = {
+    ...NO_SAMPLES,
+    appliesTo: () => true,
+    async ofEnds(_, claims) {
+      for (const { doubt } of claims) asked.add(doubt.seenMs);
+      return [];
+    },
+  };
+  function valueAt(minute: number): number {
+    if (minute < 1) troubledMs = 1_700_000_000_000 + Math.round(minute * 60_000);
+    return minute < 1 ? 0.95 : 0;
+  }
+  await night({ ...BUSY, for: '0s' }, { valueAt, minutes: 3, evidence, meanwhile: (clock) => sleep(clock, 25_000) });
+  assert.equal([...asked], [troubledMs]);
+});
+
+test('an answer does not count if the clock jumps during its query, and the next one does', async () => {
+  for (const jumpMinutes of [120, -120]) {
+    let reads = 0;
+    const meanwhile = (clock: ClockView) => void (++reads === 1 && clock.jump(jumpMinutes * 60_000));
+    const rule = { ...BUSY, for: '0s' };
+    assert.equal(await night(rule, { valueAt: () => (reads === 0 ? 0.95 : null), minutes: 1, meanwhile }), []);
+    reads = 0;
+    assert.equal(await night(rule, { valueAt: () => 0.95, minutes: 1, meanwhile }), [jumpMinutes]);
+  }
 });
 
 test.run();

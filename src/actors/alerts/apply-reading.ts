@@ -63,8 +63,14 @@ function confirmOver(alert: WatchedAlert, { arrivedUntil }: Reading, now: Millis
   return arrived >= alert.seemsOverMs;
 }
 
-/** @param confirmed the alerts that may end. */
-function* apply(ports: ApplyPorts, rule: Rule, reading: Reading, confirmed: ReadonlySet<WatchedAlert>): Work<Claims> {
+/** @param readMs the time at which the query began. @param confirmed the alerts that may end. */
+function* apply(
+  ports: ApplyPorts,
+  rule: Rule,
+  reading: Reading,
+  readMs: Millis,
+  confirmed: ReadonlySet<WatchedAlert>,
+): Work<Claims> {
   const { values, series, isGone } = reading;
   const isPartial = reading.isPartial === true;
   const isExcused = ports.excuses.isExcused(rule, isPartial);
@@ -93,7 +99,7 @@ function* apply(ports: ApplyPorts, rule: Rule, reading: Reading, confirmed: Read
     updateAlert(watched, rule, finding, reading, at);
     observe(watched);
     watched.seemsOverMs = null;
-    watched.doubt = newDoubt(now);
+    watched.doubt = newDoubt(readMs);
     const forMs = isUsedUp(rule, builtInRules.get(rule.name), finding.value) ? USED_UP_MS : pendingMs(rule);
     const isFiring = type === 'breached' && phaseOfAlert(watched) === 'pending' && heldMs(watched, at) >= forMs;
     if (!isFiring || forMs <= rowsLateMs || !ports.evidence.appliesTo(rule)) watched.machine.send({ type, at, forMs });
@@ -142,11 +148,16 @@ function* apply(ports: ApplyPorts, rule: Rule, reading: Reading, confirmed: Read
 /** Evaluates a rule once. Returns the reason why it fails, although its values count. @throws VedetteError */
 export async function applyRule(ports: ApplyPorts, rule: Rule): Promise<string | undefined> {
   const { evidence, clock } = ports;
+  const leadMs = clock.now() - clock.monotonic();
+  // After a jump of the clock, an answer is about another time. An alert would get a time at which evidence.ts finds none of its sources.
+  const isActive = () => ports.isActive() && Math.abs(clock.now() - clock.monotonic() - leadMs) < rowsLateMs;
 
   async function read(confirmed: readonly WatchedAlert[]) {
     const alerted = Array.from(ports.alertsOf(rule), ({ facts }) => hostOrSubject(facts));
+    const readMs = clock.now();
     const reading = await ports.readings.read(rule, new Set(alerted));
-    const claims = ports.isActive() ? await runWork(apply(ports, rule, reading, new Set(confirmed)), clock) : null;
+    const work = apply({ ...ports, isActive }, rule, reading, readMs, new Set(confirmed));
+    const claims = isActive() ? await runWork(work, clock) : null;
     const isFull = claims !== null && claims.refused > 0;
     return {
       ends: claims?.ends ?? [],
@@ -158,7 +169,7 @@ export async function applyRule(ports: ApplyPorts, rule: Rule): Promise<string |
   const { ends, firing, problem } = await read([]);
   const forMs = pendingMs(rule);
   for (const { watched } of firing.length === 0 ? [] : await evidence.ofFiring(rule, firing, forMs))
-    if (ports.isActive()) watched.machine.send({ type: 'breached', at: clock.monotonic(), forMs });
+    if (isActive()) watched.machine.send({ type: 'breached', at: clock.monotonic(), forMs });
   const confirmed = ends.length === 0 ? [] : await evidence.ofEnds(rule, ends);
   if (confirmed.length > 0) await read(confirmed.map(({ watched }) => watched));
   return problem;

@@ -40,7 +40,7 @@ import { type Grouped, type Scope, type Source, sourcesOf, type TrackPorts, trac
 
 /** What is known about the end of one alert. It is replaced whenever the rule sees the problem. */
 export interface Doubt {
-  /** The last time at which the rule saw the problem; null if that was under another leader. */
+  /** The time of the last query that showed the problem; null if that was under another leader. */
   readonly seenMs: Millis | null;
   /** For each input of this rule, the sources that are not gone. */
   known: { readonly rule: Rule; readonly sources: (Source[] | undefined)[] } | null;
