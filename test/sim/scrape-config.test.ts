@@ -262,6 +262,25 @@ test('a page that is cut raises one alert, although its size changes at each scr
   agent.stop();
 });
 
+test('a timestamp that is replaced raises an alert, and a current one does not', async () => {
+  const cluster = await started(8, 1, 1);
+  const pages = { 'http://a:1/metrics': `orders_total 3 ${Math.floor(cluster.clock.now())}\n` };
+  const { agent } = agentOf(cluster, { [FILE]: file(job(listed('a:1'))) }, pages);
+  await cluster.advance(60_000);
+  assert.deepEqual(firing(cluster), []);
+  pages['http://a:1/metrics'] = 'orders_total 4 1395066363000\n';
+  await cluster.advance(60_000);
+  assert.match(
+    firing(cluster).join('|'),
+    /^The --scrape-config of scraper-1 [^|]* stored with the time of the scrape[^|]*honor_timestamps: false[^|]*$/,
+  );
+  assert.deepEqual(await ask(cluster, 'orders_total'), ['instance=a:1,job=shop 4']);
+  pages['http://a:1/metrics'] = 'orders_total 5\n';
+  await cluster.advance(100_000);
+  assert.deepEqual(firing(cluster), []);
+  agent.stop();
+});
+
 test('external labels reach templates and Alertmanager, but no series', async () => {
   const bodies: string[] = [];
   const sendMessage = (_: unknown, { body }: { readonly body: string }) => Promise.resolve(void bodies.push(body));
