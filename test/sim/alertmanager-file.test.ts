@@ -190,6 +190,18 @@ test('the source of inhibit_rules names the alerts of other receivers, also late
   assert.match((await told(120)).join('|'), /^ops: -Up Held back 1 alert: Short[^|]*$/);
 });
 
+test('if max_alerts cuts a cause, the last alert that is left names what it holds back', async () => {
+  const { fire, messages } = await brokerWith({
+    route: { receiver: 'ops', ...TIMES },
+    inhibit_rules: [{ source_match: { alertname: 'Up' }, target_match: { team: 'db' } }],
+    receivers: [hook('ops', { max_alerts: 1 })],
+  });
+  await Promise.all([fire('A'), fire('Up'), fire('Slow', { team: 'db' })]);
+  const sent = await messages(45_000);
+  assert.equal(sent.map(summaryOf), ['ops: +A']);
+  assert.match(sent[0]?.body ?? '', /"holds_back":"Holds back 1 alert: Slow.*"truncatedAlerts":1/);
+});
+
 test('a receiver shows the time intervals of its routes, and deleting one that is named warns', async () => {
   const night = {
     times: [{ start_time: '00:00', end_time: '06:00' }],

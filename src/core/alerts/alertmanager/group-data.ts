@@ -41,7 +41,7 @@ function groupAlert(receiver: Receiver, alert: NotifiedAlert): GroupAlert {
   const labels = cleaned(managerLabels({ ...alert, severityLabel: alert.severity }));
   // A template that lists the annotations would show those that vedette adds.
   const isAsWritten = isFromPrometheus(alert) && !alert.logLines;
-  const annotations = isAsWritten ? { ...heldDetail(alert), ...alert.annotations } : managerAnnotations(alert);
+  const annotations = isAsWritten ? { ...heldDetail([alert]), ...alert.annotations } : managerAnnotations(alert);
   return {
     status: endedMs === null ? 'firing' : 'resolved',
     labels,
@@ -51,6 +51,19 @@ function groupAlert(receiver: Receiver, alert: NotifiedAlert): GroupAlert {
     generatorURL: linkOf(receiver, alert),
     fingerprint: fingerprintOf(labels),
   };
+}
+
+/** The first `count` alerts. The last of them also names what the rest hold back, which no other message would name. */
+function listedAlerts(receiver: Receiver, notified: readonly NotifiedAlert[], count: number): GroupAlert[] {
+  const all = notified
+    .map((alert) => ({ alert, listed: groupAlert(receiver, alert) }))
+    .sort((a, b) => compareLabels(a.listed.labels, b.listed.labels));
+  const held = all.length > count ? heldDetail(all.slice(count - 1).map(({ alert }) => alert)) : {};
+  return all
+    .slice(0, count)
+    .map(({ listed }, at) =>
+      at < count - 1 ? listed : { ...listed, annotations: { ...listed.annotations, ...held } },
+    );
 }
 
 /** A test, and an alarm that cannot be recorded, come without a group. */
@@ -66,8 +79,7 @@ function groupOf({ routed }: Receiver, { receiver }: Integration, alert: Notifie
 
 export function groupData(receiver: Receiver, integration: Integration, notified: readonly NotifiedAlert[]): GroupData {
   const group = groupOf(receiver, integration, notified[0]);
-  const all = notified.map((alert) => groupAlert(receiver, alert)).sort((a, b) => compareLabels(a.labels, b.labels));
-  const alerts = all.slice(0, Number(integration['max_alerts']) || undefined);
+  const alerts = listedAlerts(receiver, notified, Number(integration['max_alerts']) || notified.length);
   return {
     // Alertmanager escapes the name for a regular expression.
     receiver: integration.receiver.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&'),
@@ -78,7 +90,7 @@ export function groupData(receiver: Receiver, integration: Integration, notified
     commonAnnotations: commonOf(alerts.map(({ annotations }) => annotations)),
     externalURL: receiver.dashboard,
     groupKey: group.key,
-    truncatedAlerts: all.length - alerts.length,
+    truncatedAlerts: notified.length - alerts.length,
   };
 }
 

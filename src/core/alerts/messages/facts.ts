@@ -58,7 +58,7 @@ export function managerAnnotations(alert: NotifiedAlert): NotifiedAlert['annotat
   const { text, why, annotations } = alert;
   return {
     ...(changesOf(alert) !== '' && { changes: changesOf(alert) }),
-    ...heldDetail(alert),
+    ...heldDetail([alert]),
     ...(alert.logLines && { log_lines: logTextsOf(alert).join('\n') }),
     ...(Object.keys(annotations).length > 0 || isFromPrometheus(alert)
       ? annotations

@@ -50,8 +50,8 @@ export function heldLines(alerts: Namings, length: number): string[] {
 }
 
 /** A field for services that take details by name. */
-export function heldDetail(alert: NotifiedAlert): { readonly holds_back?: string } {
-  const lines = heldLines([alert], limits.alerts.lineMax);
+export function heldDetail(alerts: Namings): { readonly holds_back?: string } {
+  const lines = heldLines(alerts, limits.alerts.lineMax);
   return lines.length === 0 ? {} : { holds_back: lines.join('\n') };
 }
 

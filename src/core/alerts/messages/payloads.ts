@@ -147,7 +147,7 @@ function pagerDutyEvent(receiver: Receiver, alert: NotifiedAlert): object {
       custom_details: {
         description: cut(descriptionOf(alert) || why, limits.alerts.lineMax),
         ...{ severity, value, labels: shortened(labels), annotations: shortened(annotations) },
-        ...heldDetail(alert),
+        ...heldDetail([alert]),
         ...(alert.logLines && { log_lines: cut(logTextsOf(alert).join('\n'), limits.alerts.lineMax) }),
       },
     },
