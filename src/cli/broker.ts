@@ -14,7 +14,8 @@ import { brokerRoutes } from '../actors/broker/broker-routes.ts';
 import { crc32c, nativeReduce } from '../actors/stores/native-functions.ts';
 import { checkRaftOptions } from '../actors/raft/options.ts';
 import { createEngineClient } from '../actors/history/engine-client.ts';
-import { createParquetStore } from '../actors/history/parquet-store.ts';
+import { blockTools } from '../actors/history/blocks/node-tools.ts';
+import { createHistoryStore } from '../actors/history/create-history-store.ts';
 import { historyDirectories } from '../actors/history/shard-files.ts';
 import { openBrokerDirectory } from '../actors/stores/broker-directory.ts';
 import { holdsIdentity, type Identity, readIdentity } from '../actors/stores/identity.ts';
@@ -259,7 +260,7 @@ async function runBroker(values: Values): Promise<number> {
     sendMessage,
     say,
     warn,
-    history: createParquetStore({
+    history: createHistoryStore({
       disk,
       ...historyDirectories(directory),
       engine: createEngineClient({
@@ -270,8 +271,11 @@ async function runBroker(values: Values): Promise<number> {
         warn,
         random: random.fork('history-process'),
       }),
+      tools: blockTools,
+      clock,
       retention,
-      crc32c,
+      usesBlocks: () => identity.identity.features.includes('blocks'),
+      keepsParquet: false,
       warn,
     }),
     ...remoteWriteTarget,

@@ -192,27 +192,20 @@ export const limits = {
     removedEarlyMs: 25 * 60 * 60_000,
     /** The size of a message with rows for the history process. Encoding one holds the broker for a few milliseconds. */
     chunkBytes: 1 * MIB,
-    /**
-     * The samples in one answer of the history process. They take 64 MB, and each process holds them about three times for a moment. PromQL
-     * reads slices of a quarter of this, but a series always as a whole.
-     */
-    samplesMax: 4_000_000,
-    /** The samples that one selector reads from files, in about 12 processor seconds. Beyond this, rollups give an estimate. */
-    exactSamplesMax: 30_000_000,
-    /** The lists of the series in files that the history process keeps (engine/catalog.ts). That is a day with 75,000 different sets of labels. */
-    catalogBytes: 120 * MIB,
-    /** The names and values of labels in files that the history process keeps (engine/label-texts.ts). That is a day of about 150 exporters. */
-    labelBytes: 32 * MIB,
-    /** The spans of time in files that the writing of old samples keeps (engine/file-spans.ts). That is a month of 30 exporters: 4,600 files of 15 KB. */
-    spanBytes: 70 * MIB,
-    /** The samples from files that the history process keeps, packed (engine/pieces.ts). That is a day of about 15 exporters. */
-    pieceBytes: 48 * MIB,
-    /** The definitions of series that a broker caches for packed samples (history/packed-samples.ts). That is about 7,000. */
-    answeredBytes: 8 * MIB,
-    /** A selector that has more samples in its files is read anew each time. So is one that would take most of `pieceBytes`. */
-    pieceSamplesMax: 8_000_000,
-    /** The rows that one statement reads for that. */
-    pieceBatchRows: 1_000_000,
+    /** The samples of one series that a query reads from files. They take 256 MB. That is seven years, a sample every 15 s. */
+    samplesMax: 16_000_000,
+    /** The samples that one selector reads from files in place of rollups, in about 5 processor seconds. Beyond this, rollups give an estimate. */
+    exactSamplesMax: 600_000_000,
+    /** The directories and pages of blocks that a broker keeps (history/blocks/block-cache.ts). That is a week of about 50 exporters. */
+    indexBytes: 32 * MIB,
+    /** The definitions of series in blocks that a broker keeps. That is about 25,000 different sets of labels. */
+    definitionBytes: 24 * MIB,
+    /** A query holds about this much of its chunks at a time. */
+    loadBytes: 2 * MIB,
+    /** Reads of blocks at the same time. They leave half of the threads of Node.js to the log. */
+    readsAtOnce: 2,
+    /** A query waits this long for the conversion of the Parquet files that it needs. Then it says that it is incomplete. */
+    conversionWaitMs: 5_000,
     /** Aggregates over at least this time are computed from the summaries of each minute (history/rollup.ts). */
     minutesFromMs: 60 * 60 * 1000,
     /** A query for rows that are older than this may have to read files, … */
@@ -228,10 +221,7 @@ export const limits = {
     scrubBytes: 64 * MIB,
     /** The process that writes files ends when it has been idle for this long. */
     idleMs: 60_000,
-    /** The same for the process that reads them. What it keeps should outlast the time between two refreshes of a dashboard. */
-    readerIdleMs: 6 * 60_000,
-    /** A process is killed if a query or a write takes longer. Nobody waits for writes, and on a busy host they come last. */
-    callMs: 60_000,
+    /** It is killed if a write takes longer. Nobody waits for writes, and on a busy host they come last. */
     writeMs: 10 * 60_000,
     restartBaseMs: 100,
     restartMaxMs: 10_000,
@@ -243,9 +233,8 @@ export const limits = {
     sectionValues: 32 * KIB,
     /** Memory for DuckDB. The whole process uses about 2.5 times as much. */
     writeMemoryBytes: 128 * MIB,
-    readMemoryBytes: 256 * MIB,
-    readThreads: 2,
-    /** Memory for `vedette sql`. */
+    /** Memory and threads for `vedette sql`. */
+    sqlThreads: 2,
     sqlMemoryBytes: 1024 * MIB,
     /** The size of one piece when a file is copied to another broker, and the timeout for it. */
     copyBytes: 1 * MIB,

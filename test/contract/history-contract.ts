@@ -6,7 +6,7 @@ import { parseFunction } from '../../src/core/compute/functions.ts';
 import { merge } from '../../src/core/compute/partial.ts';
 import type { ReduceRequest } from '../../src/core/compute/request.ts';
 import type { HostRows, SeriesDefinition } from '../../src/core/frame.ts';
-import type { Block } from '../../src/core/history/blocks.ts';
+import type { HostEntry } from '../../src/core/history/host-entries.ts';
 import { type Detail, minutesAt } from '../../src/core/history/detail.ts';
 import { identityOf } from '../../src/core/prometheus/selector.ts';
 import { STALE } from '../../src/core/series/sample-record.ts';
@@ -72,7 +72,7 @@ function samplesOf(blocks: readonly HostRows[], by: readonly string[]): Sample[]
   });
 }
 
-const oneChunk = (rows: readonly Block[]) => {
+const oneChunk = (rows: readonly HostEntry[]) => {
   const chunks = [rows, null];
   return async () => chunks.shift() ?? null;
 };

@@ -5,7 +5,7 @@ import { test } from 'uvu';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
 import type { HistoryStore } from '../../src/actors/history/history-store.ts';
-import { timesOf } from '../../src/core/history/blocks.ts';
+import { timesOf } from '../../src/core/history/host-entries.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
 import { outcomeOf, settled } from '../support/settled.ts';

@@ -5,7 +5,7 @@ import { strict as assert } from 'node:assert';
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import { valueCountOf } from '../../src/core/history/blocks.ts';
+import { valueCountOf } from '../../src/core/history/host-entries.ts';
 import type { BrokerId, HostId } from '../../src/core/ids.ts';
 import { shardOf } from '../../src/core/placement.ts';
 import { prometheus } from '../../src/core/proto.ts';

@@ -16,7 +16,7 @@ import { SeriesStore } from '../../src/actors/shard/series/series-store.ts';
 import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
 import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
 import type { SampleRecord, SeriesDefinition } from '../../src/core/frame.ts';
-import { type SeriesTest, timesOf } from '../../src/core/history/blocks.ts';
+import { type SeriesTest, timesOf } from '../../src/core/history/host-entries.ts';
 import { seriesRuns } from '../../src/core/history/series-runs.ts';
 import { STALE } from '../../src/core/series/sample-record.ts';
 import { finish } from '../../src/core/work.ts';

@@ -21,7 +21,7 @@ import { reduce } from '../../../src/core/compute/reduce.ts';
 import { stepsOf } from '../../../src/core/compute/request.ts';
 import { type HistoryFile, historyFile, parseHistoryFile } from '../../../src/core/history/files.ts';
 import type { HostRecord, HostRows, SampleRecord } from '../../../src/core/frame.ts';
-import { type Block, isRecord, temporarySchema, timesOf, valueCountOf } from '../../../src/core/history/blocks.ts';
+import { type HostEntry, isRecord, temporarySchema, timesOf, valueCountOf } from '../../../src/core/history/host-entries.ts';
 import { SampleCollector } from '../../../src/core/history/collect-samples.ts';
 import { touches } from '../../../src/core/history/detail.ts';
 import {
@@ -58,7 +58,7 @@ export interface StoredPart {
   readonly expiredMs?: Millis;
 }
 
-const blocksOf = ({ rows, samples }: StoredPart): Block[] => [...rows, ...samples];
+const blocksOf = ({ rows, samples }: StoredPart): HostEntry[] => [...rows, ...samples];
 
 const runsOfParts = new WeakMap<StoredPart, readonly SeriesRun[]>();
 
@@ -164,7 +164,7 @@ export function createMemoryHistory(
   /** A window keeps the later of two samples with the same series and time, so rows that were sent twice count once. */
   async function withWindow<T>(
     shards: readonly ShardId[],
-    recent: readonly Block[],
+    recent: readonly HostEntry[],
     act: (window: WritableWindow) => T | Promise<T>,
   ): Promise<T> {
     const window = createHotWindow(budget);
@@ -187,7 +187,7 @@ export function createMemoryHistory(
         const { rows, samples = [] } = decodeProposal(copy.raw.contents, createSchemaCache());
         return void parts.push({ shard, ...part, rows, samples });
       }
-      const blocks: Block[] = [];
+      const blocks: HostEntry[] = [];
       for (let some = await next(); some !== null; some = await next()) blocks.push(...some);
       const rows = blocks.flatMap((block) => (isRecord(block) ? [] : block));
       parts.push({ shard, ...part, rows, samples: blocks.filter(isRecord) });

@@ -14,6 +14,7 @@ import { repeat } from '../../streams/repeat.ts';
 import type { Directory } from '../shard/directory.ts';
 import type { ShardReaders } from '../shard/shard-readers.ts';
 import type { Shard } from '../shard/shard.ts';
+import { createCatchingUp } from './catching-up.ts';
 import { createFileExchange, type FileExchange } from './file-exchange.ts';
 import { createHistoryQueries, type HistoryQueries } from './history-queries.ts';
 import { createHistoryRoom, type HistoryRoom } from './history-room.ts';
@@ -131,6 +132,7 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
   let isTidying = false;
   let stopped = false;
   const queueWrite = createWriteQueue();
+  const catchingUp = createCatchingUp(store, queueWrite, ports.warn);
 
   /** False if the shard has moved away, or if its log lacks entries that are not stored, because this broker has received a snapshot. */
   function isCurrent({ shard, next }: ShardHistory): boolean {
@@ -234,6 +236,7 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
   });
   const tidying = repeat(ports.clock, limits.history.tidyMs, () => {
     followShards();
+    catchingUp.run();
     for (const history of histories.values()) {
       // A shard without new entries may still have some to read.
       history.follow();
@@ -248,10 +251,11 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
       });
   });
   followShards();
+  catchingUp.run();
 
   return {
     figures: () => ({
-      ...writingFigures([...histories.values()], tidyProblem),
+      ...writingFigures([...histories.values()], tidyProblem || catchingUp.problem()),
       ...gapFigures(gapsOf(store, directory, isPlanned)),
       isRemovingEarly: ports.clock.now() - store.usage().removedEarlyAtMs < removedEarlyMs,
       daysUntilFull: Math.round((10 * fullInMs) / DAY_MS) / 10,
@@ -268,6 +272,7 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
     answer: async (request) => room.answer(request) ?? exchange.answer(request),
     stop() {
       stopped = true;
+      catchingUp.stop();
       changes.unsubscribe();
       unlisten();
       tidying.cancel();
@@ -296,7 +301,10 @@ const writingFigures = (histories: readonly ShardHistory[], tidyProblem: string)
 async function allHostsIn(store: HistoryStore, shard: ShardId): Promise<readonly HostId[] | null> {
   const found = await store.hosts([shard], 0, Number.MAX_SAFE_INTEGER - 1).catch(() => null);
   const markers = HISTORY_LEVELS.map((level) => store.missing(shard, level));
-  return markers.some(({ damaged, accepted }) => damaged.length > accepted.length) ? null : (found?.hosts[0] ?? null);
+  const isConverted = store.unconverted() === 0;
+  return markers.some(({ damaged, accepted }) => damaged.length > accepted.length) || !isConverted
+    ? null
+    : (found?.hosts[0] ?? null);
 }
 
 /** True if the log begins after entries whose rows may not be in the files here. */

@@ -1,7 +1,5 @@
-// The history engine as a broker sees it: calls to child processes that start when they are needed, and end when they are idle. The
-// statechart is in machines/on-demand-process.ts.
-//
-// One process writes, at the lowest priority. Another one reads, so that a query waits neither for a write nor for a busy server.
+// The history engine as a broker sees it: calls to a child process that starts when it is needed, and ends when it is idle. The statechart
+// is in machines/on-demand-process.ts.
 import { unavailable } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { type OnDemandProcessEffect, onDemandProcessMachine } from '../../machines/on-demand-process.ts';
@@ -10,7 +8,6 @@ import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
 import { runMachine } from '../../streams/run-machine.ts';
-import { whenAborted } from '../../streams/run-work.ts';
 import { type EngineAnswer, type EngineCall, errorFromMessage } from './engine-messages.ts';
 import type { HistoryEngine } from './history-engine.ts';
 
@@ -19,14 +16,9 @@ export interface EngineProcess {
   kill(): void;
 }
 
-export type EngineRole = 'writer' | 'reader';
-
 /** Starts child processes. transports/engine-processes.ts implements it. */
 export interface EngineProcesses {
-  spawn(
-    on: { ready(): void; answer(answer: EngineAnswer): void; exited(reason: string): void },
-    role: EngineRole,
-  ): EngineProcess;
+  spawn(on: { ready(): void; answer(answer: EngineAnswer): void; exited(reason: string): void }): EngineProcess;
 }
 
 export interface EngineClientPorts {
@@ -44,36 +36,26 @@ export interface EngineClient extends HistoryEngine {
 
 interface PendingCall {
   readonly call: EngineCall;
-  readonly signal: AbortSignal | undefined;
   readonly timeout: Timer;
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: Error) => void;
 }
 
-const { idleMs, readerIdleMs, callMs, writeMs, restartBaseMs: baseMs, restartMaxMs: maxMs } = limits.history;
+const { idleMs, writeMs, restartBaseMs: baseMs, restartMaxMs: maxMs } = limits.history;
 
 export function createEngineClient(ports: EngineClientPorts): EngineClient {
-  const [writer, reader] = [
-    createCaller(ports, 'writer'),
-    createCaller({ ...ports, id: `${ports.id}/reader` }, 'reader'),
-  ];
-  const method = <M extends keyof HistoryEngine>(caller: typeof writer, name: M): HistoryEngine[M] =>
+  const caller = createCaller(ports);
+  const method = <M extends keyof HistoryEngine>(name: M): HistoryEngine[M] =>
     // The cast is safe because the child process implements the same interface.
     ((...args: readonly unknown[]) => caller.ask(name, args)) as HistoryEngine[M];
   return {
-    add: method(writer, 'add'),
-    write: method(writer, 'write'),
-    forget: method(writer, 'forget'),
-    merge: method(writer, 'merge'),
-    reduce: method(reader, 'reduce'),
-    read: method(reader, 'read'),
-    samples: (query, signal) => reader.ask('samples', [query], signal) as ReturnType<HistoryEngine['samples']>,
-    hosts: (groups) => reader.ask('hosts', [groups]) as ReturnType<HistoryEngine['hosts']>,
-    series: (query, signal) => reader.ask('series', [query], signal) as ReturnType<HistoryEngine['series']>,
-    stop() {
-      writer.stop();
-      reader.stop();
-    },
+    add: method('add'),
+    write: method('write'),
+    forget: method('forget'),
+    merge: method('merge'),
+    convert: method('convert'),
+    copy: method('copy'),
+    stop: caller.stop,
   };
 }
 
@@ -96,12 +78,7 @@ function failAll(calls: Map<number, PendingCall>, error: Error): void {
   calls.clear();
 }
 
-const ENDED = {
-  writer: 'files are written when it has started again',
-  reader: 'queries lack older rows until it has started again',
-};
-
-function createCaller({ id, processes, clock, random, inspector, warn }: EngineClientPorts, role: EngineRole) {
+function createCaller({ id, processes, clock, random, inspector, warn }: EngineClientPorts) {
   const calls = new Map<number, PendingCall>();
   let child: EngineProcess | null = null;
   let next = 1;
@@ -112,7 +89,7 @@ function createCaller({ id, processes, clock, random, inspector, warn }: EngineC
   const machine = runMachine<typeof onDemandProcessMachine, OnDemandProcessEffect>(onDemandProcessMachine, {
     id,
     kind: 'process',
-    input: { idleMs: role === 'reader' ? readerIdleMs : idleMs },
+    input: { idleMs },
     clock,
     inspector,
     onEffect(effect) {
@@ -122,13 +99,10 @@ function createCaller({ id, processes, clock, random, inspector, warn }: EngineC
         case 'kill':
           return kill();
         case 'sendWaiting':
-          for (const { call, signal } of calls.values()) {
-            child?.send(call);
-            if (signal?.aborted === true) cancel(call);
-          }
+          for (const { call } of calls.values()) child?.send(call);
           return;
         case 'failCalls':
-          warn(`the history process has ended (${reason}): ${ENDED[role]}`);
+          warn(`the history process has ended (${reason}): files are written when it has started again`);
           return failAll(calls, endedError());
         case 'scheduleRetry':
           restTimer = clock.after(backoffDelay(effect.params.failures, { baseMs, maxMs }, random), () =>
@@ -142,7 +116,6 @@ function createCaller({ id, processes, clock, random, inspector, warn }: EngineC
   });
   const sendEvent = (type: 'call' | 'ready' | 'quiet' | 'exited' | 'hung' | 'retry.due') =>
     machine.send({ type, at: clock.monotonic() });
-  const cancel = ({ number }: EngineCall) => child?.send({ number, method: 'cancel', args: [] });
   const endedError = () => unavailable(`the history process has ended: ${reason}`);
 
   function spawn(): void {
@@ -156,7 +129,7 @@ function createCaller({ id, processes, clock, random, inspector, warn }: EngineC
         sendEvent('exited');
       },
     };
-    const started: EngineProcess = processes.spawn(on, role);
+    const started: EngineProcess = processes.spawn(on);
     child = started;
   }
 
@@ -165,23 +138,19 @@ function createCaller({ id, processes, clock, random, inspector, warn }: EngineC
     child = null;
   }
 
-  function ask(method: keyof HistoryEngine, args: readonly unknown[], signal?: AbortSignal): Promise<unknown> {
+  function ask(method: keyof HistoryEngine, args: readonly unknown[]): Promise<unknown> {
     if (stopped || machine.snapshot.value === 'resting') return Promise.reject(endedError());
     const call = { number: next++, method, args };
-    const stopListening = whenAborted(signal, () => {
-      if (machine.snapshot.value === 'working') cancel(call);
-    });
     return new Promise((resolve, reject) => {
-      const timeoutMs = method === 'write' || method === 'merge' ? writeMs : callMs;
-      const timeout = clock.after(timeoutMs, () => {
-        reason = `no answer for ${timeoutMs / 1000} s`;
+      const timeout = clock.after(writeMs, () => {
+        reason = `no answer for ${writeMs / 1000} s`;
         sendEvent('hung');
       });
       const isWorking = machine.snapshot.value === 'working';
-      calls.set(call.number, { call, signal, timeout, resolve, reject });
+      calls.set(call.number, { call, timeout, resolve, reject });
       if (isWorking) child?.send(call);
       else sendEvent('call');
-    }).finally(stopListening);
+    });
   }
 
   return {

@@ -4,8 +4,7 @@ import type { HistoryEngine } from './history-engine.ts';
 
 export interface EngineCall {
   readonly number: number;
-  /** `cancel` aborts the signal of the call with this number, which still gets an answer. */
-  readonly method: keyof HistoryEngine | 'cancel';
+  readonly method: keyof HistoryEngine;
   readonly args: readonly unknown[];
 }
 

@@ -110,7 +110,7 @@ export function createFileExchange(
         try {
           const listings = await listingsAt(id, shard);
           isPending ||= listings.some(({ next }) => next > 0 && next <= through);
-          // Files of rollups are copied last, because they mark their entries as stored (see parquet-store.ts).
+          // Files of rollups are copied last, because they mark their entries as stored (see create-history-store.ts).
           for (const listing of listings) await copyFrom(id, shard, listing);
           copied.set(id, listings);
         } catch (error) {

@@ -1,11 +1,17 @@
-// The history files of one level (samples, or rollups of minutes) of one shard: a directory, and the list of its files.
+// The history files of one level of one shard. Each range of entries is in a block, or in a Parquet file that is not converted yet.
+//
+// Two kinds of files are derived from these, and may be removed at any time:
+//   a copy     a Parquet file beside the blocks that have its entries (parquet-copy.ts)
+//   a sidecar  the block of a Parquet file, for queries, while the cluster does not use the format `blocks` (conversion.ts)
 //
 // Invariants
 //   1. No log entry is in two files of the list.
 //   2. Files never change. A removed file leaves the list at once, and is deleted from disk when no query reads it any more.
+import type { BlockFile } from '../../core/blocks/format.ts';
 import { VedetteError } from '../../core/errors.ts';
 import {
   covers,
+  type FileFormat,
   type HistoryFile,
   historyFile,
   overlaps,
@@ -17,36 +23,74 @@ import { gapBetween, gapsIn } from '../../core/history/gaps.ts';
 import type { SizedFile } from '../../core/history/merge-plan.ts';
 import type { LogIndex, Millis } from '../../core/ids.ts';
 import type { Disk } from '../stores/disk.ts';
+import { draftName, type LevelDirectories, sidecarName } from './level-directories.ts';
 import { markedIn, MissingFileMarkers } from './missing-files.ts';
 
-export interface StoredFile extends SizedFile {
-  readonly path: string;
-}
+export interface StoredFile extends SizedFile, BlockFile {}
 
 export class HistoryFolder {
-  readonly path: string;
+  readonly directories: LevelDirectories;
   readonly missing: MissingFileMarkers;
-  /** In the order of their entries. The array is replaced, never changed. */
+  /** In the order of their entries. These two arrays are replaced, never changed. */
   files: readonly StoredFile[];
+  copies: readonly StoredFile[];
+  /** By the names of their Parquet files. */
+  readonly sidecars = new Map<string, StoredFile>();
   readonly #disk: Disk;
   readonly #afterReads: (act: () => void) => void;
 
-  /** Removes the files that a merge has left behind. @param afterReads calls a function once the running queries have ended. */
-  constructor(disk: Disk, path: string, afterReads: (act: () => void) => void) {
+  /**
+   * Removes the files that a merge has left behind.
+   * @param afterReads calls a function once the running queries have ended. @param split the shard's files of the format `block`, also lost ones.
+   */
+  constructor(
+    disk: Disk,
+    directories: LevelDirectories,
+    afterReads: (act: () => void) => void,
+    split: readonly Part[],
+  ) {
     this.#disk = disk;
     this.#afterReads = afterReads;
-    this.path = path;
-    const names = disk.list(path);
-    const { current, leftovers } = sortFiles(names.flatMap((name) => parseHistoryFile(name) ?? []));
-    for (const { name } of leftovers) disk.remove(`${path}/${name}`);
-    this.files = current.map((file) => {
-      const opened = disk.open(`${path}/${file.name}`, 'read');
-      const bytes = opened.size();
-      opened.close();
-      return { ...file, bytes, path: `${path}/${file.name}` };
-    });
-    this.missing = new MissingFileMarkers(disk, path);
-    this.missing.forgetReplaced(current);
+    this.directories = directories;
+    const names = directories.list();
+    const all = names.flatMap((name) => parseHistoryFile(name) ?? []);
+    const blocks = all.filter(({ format }) => format !== 'parquet');
+    const isCopy = (file: HistoryFile) =>
+      file.format === 'parquet' &&
+      blocks.length + split.length > 0 &&
+      (split.some((one) => overlaps(one, file)) || covers(blocks, file));
+    const copies = new Set(all.filter(isCopy));
+    this.files = this.#open(all.filter((file) => !copies.has(file)));
+    this.copies = this.#open([...copies]);
+    const sidecars = new Set(names.filter((name) => name.endsWith(sidecarName('.parquet'))));
+    for (const file of this.files)
+      if (sidecars.delete(sidecarName(file.name)))
+        this.sidecars.set(file.name, this.#stored(file, sidecarName(file.name)));
+    // An older release has merged or removed their files.
+    for (const name of sidecars) disk.remove(directories.pathOf(name));
+    this.missing = new MissingFileMarkers(disk, directories);
+    this.missing.forgetReplaced(this.files);
+  }
+
+  #open(files: readonly HistoryFile[]): StoredFile[] {
+    const { current, leftovers } = sortFiles(files);
+    for (const { name } of leftovers) this.#disk.remove(this.directories.pathOf(name));
+    return current.map((file) => this.#stored(file, file.name));
+  }
+
+  #stored(file: HistoryFile, name: string, bytes?: number): StoredFile {
+    const path = this.directories.pathOf(name);
+    const isLasting = this.directories.level === 'minute';
+    if (bytes !== undefined) return { ...file, bytes, path, isLasting };
+    const opened = this.#disk.open(path, 'read');
+    const size = opened.size();
+    opened.close();
+    return { ...file, bytes: size, path, isLasting };
+  }
+
+  /** The block in which queries find the contents of a file; undefined until it is converted. */
+  blockOf(file: StoredFile): StoredFile | undefined {
+    return file.format === 'parquet' ? this.sidecars.get(file.name) : file;
   }
 
   /** Marks the files that were here before, and are lost. @param names the earlier contents of this folder. */
@@ -72,8 +116,8 @@ export class HistoryFolder {
 
   /** Removes the drafts of interrupted writes, and marks the gaps before and between files as lost. */
   finishOpening(needsMarker: boolean): void {
-    for (const name of this.#disk.list(this.path))
-      if (name.endsWith('.part')) this.#disk.remove(`${this.path}/${name}`);
+    for (const name of this.directories.list())
+      if (name.endsWith('.part')) this.#disk.remove(this.directories.pathOf(name));
     const [oldest] = this.#known();
     if (oldest !== undefined && oldest.first > 1 && this.missing.expired === null && needsMarker)
       this.markLost(gapBetween({ ...oldest, last: 0, toMs: 0 }, oldest));
@@ -91,13 +135,17 @@ export class HistoryFolder {
 
   /** Marks all entries up to `last` that are not here. @param toMs the time of their newest row. */
   markLostThrough(last: LogIndex, toMs: Millis): void {
-    this.markLost(historyFile({ first: 1, last, fromMs: 0, toMs, checksum: 0 }), this.lastEntry() + 1);
+    // Every release can read this name.
+    const lost = historyFile({ first: 1, last, fromMs: 0, toMs, checksum: 0, format: 'parquet' });
+    this.markLost(lost, this.lastEntry() + 1);
   }
 
   /** Marks the files that are no longer in the directory. */
   setAsideGone(): void {
-    const present = new Set(this.#disk.list(this.path));
+    const present = new Set(this.directories.list());
     for (const file of this.files) if (!present.has(file.name)) this.setAside(file);
+    for (const name of this.sidecars.keys()) if (!present.has(sidecarName(name))) this.sidecars.delete(name);
+    this.copies = this.copies.filter(({ name }) => present.has(name));
   }
 
   /** The intact and the damaged files, in the order of their entries. */
@@ -105,8 +153,10 @@ export class HistoryFolder {
     return [...this.files, ...this.missing.damaged].sort((a, b) => a.first - b.first);
   }
 
-  hasDraftOf({ first, last }: Part): boolean {
-    return this.#disk.exists(`${this.path}/${first}-${last}.part`);
+  hasDraftOf(file: HistoryFile): boolean {
+    return (['parquet', 'block'] as const).some((format) =>
+      this.#disk.exists(this.directories.pathOf(draftName(file, format))),
+    );
   }
 
   /** The last entry in any file, including damaged ones; 0 if there is none. */
@@ -115,9 +165,8 @@ export class HistoryFolder {
   }
 
   /** Returns the path of a draft: a new file under a temporary name. Creates the directory if needed. */
-  draftOf({ first, last }: Part, kind = ''): string {
-    this.#disk.makeDirectory(this.path);
-    return `${this.path}/${first}-${last}${kind}.part`;
+  draftOf(part: Part, format: FileFormat, kind = ''): string {
+    return this.directories.newPath(draftName(part, format, kind));
   }
 
   /** True if some of these log entries are missing here, and they include all entries of each file here that they overlap. */
@@ -128,19 +177,38 @@ export class HistoryFolder {
 
   /** Gives a synced draft its final name. The new file replaces the files whose entries it contains. */
   async publish(draft: string, file: SizedFile): Promise<void> {
-    const path = `${this.path}/${file.name}`;
-    await new Promise<void>((resolve, reject) => {
-      this.#disk.publish(draft, path, (error) => (error === null ? resolve() : reject(error)));
-    });
-    const { current, leftovers } = sortFiles([{ ...file, path }, ...this.files.filter((old) => old.path !== path)]);
+    const stored = await this.#rename(draft, file, file.name);
+    const { current, leftovers } = sortFiles([stored, ...this.files.filter((old) => old.path !== stored.path)]);
     this.files = current;
     this.missing.forgetReplaced(current);
-    this.#discard(leftovers);
+    const copies = file.format === 'parquet' ? [] : leftovers.filter(({ format }) => format === 'parquet');
+    this.copies = [...this.copies.filter(({ path }) => path !== stored.path), ...copies];
+    for (const copy of copies) this.dropSidecar(copy.name);
+    this.#discard(leftovers.filter((old) => !copies.includes(old)));
+  }
+
+  async publishSidecar(draft: string, file: StoredFile, bytes: number): Promise<void> {
+    this.sidecars.set(file.name, await this.#rename(draft, { ...file, bytes }, sidecarName(file.name)));
+    if (!this.files.includes(file)) this.dropSidecar(file.name);
+  }
+
+  /** The copy replaces those with any of its entries. */
+  async publishCopy(draft: string, file: SizedFile): Promise<void> {
+    const stored = await this.#rename(draft, file, file.name);
+    this.removeCopies(this.copies.filter((old) => overlaps(old, file) && old.path !== stored.path));
+    this.copies = [...this.copies.filter(({ path }) => path !== stored.path), stored];
+  }
+
+  #rename(draft: string, file: SizedFile, name: string): Promise<StoredFile> {
+    const stored = this.#stored(file, name, file.bytes);
+    return new Promise((resolve, reject) => {
+      this.#disk.publish(draft, stored.path, (error) => (error === null ? resolve(stored) : reject(error)));
+    });
   }
 
   /** Stores the contents of a file that another broker has sent. */
   async adopt(file: SizedFile, contents: Uint8Array): Promise<void> {
-    const draft = this.draftOf(file, '.copy');
+    const draft = this.draftOf(file, file.format, '.copy');
     await this.#create(draft, contents);
     // Files may have been merged during the copy.
     if (this.lacks(file)) await this.publish(draft, file);
@@ -148,8 +216,8 @@ export class HistoryFolder {
   }
 
   /** Writes and syncs the usual draft of a part. */
-  writeDraft(part: Part, contents: Uint8Array): Promise<void> {
-    return this.#create(this.draftOf(part), contents);
+  writeDraft(file: HistoryFile, contents: Uint8Array): Promise<void> {
+    return this.#create(this.draftOf(file, file.format), contents);
   }
 
   #create(draft: string, contents: Uint8Array): Promise<void> {
@@ -179,6 +247,7 @@ export class HistoryFolder {
   setAside(file: StoredFile): void {
     this.files = this.files.filter((other) => other !== file);
     this.missing.addDamaged(file);
+    this.dropSidecar(file.name);
   }
 
   remove(files: readonly StoredFile[]): void {
@@ -186,8 +255,24 @@ export class HistoryFolder {
     this.#discard(files);
   }
 
+  /** No query reads copies, so they go at once. */
+  removeCopies(copies: readonly StoredFile[]): void {
+    const removed = new Set(copies);
+    this.copies = this.copies.filter((copy) => !removed.has(copy));
+    for (const { path } of copies) this.#disk.discard(path, () => {});
+  }
+
+  dropSidecar(name: string): void {
+    const sidecar = this.sidecars.get(name);
+    if (sidecar === undefined) return;
+    this.sidecars.delete(name);
+    // A new one may have taken its name by then.
+    this.#afterReads(() => this.sidecars.has(name) || this.#disk.discard(sidecar.path, () => {}));
+  }
+
   #discard(files: readonly StoredFile[]): void {
     if (files.length === 0) return;
+    for (const { name } of files) this.dropSidecar(name);
     this.#afterReads(() => {
       // If this fails, the file is found again at the next start.
       for (const { path } of files) this.#disk.discard(path, () => {});

@@ -2,12 +2,12 @@
 // those rows that have left memory.
 import type { PartialResult } from '../../core/compute/partial.ts';
 import { unavailable, VedetteError } from '../../core/errors.ts';
-import type { Block } from '../../core/history/blocks.ts';
-import type { FoundSamples, FoundSeries, TooMany } from '../../core/history/found-series.ts';
+import type { HostEntry } from '../../core/history/host-entries.ts';
+import type { FoundSamples, FoundSeries, Selection, TooMany } from '../../core/history/found-series.ts';
 import type { ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { matchSeries } from '../../core/names.ts';
-import { labelsOf, selectSeries } from '../../core/prometheus/selector.ts';
+import { labelsOf } from '../../core/prometheus/selector.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { createQueryQueue } from '../../streams/concurrency.ts';
 import { createPace, type Pace, runPaced } from '../../streams/run-work.ts';
@@ -40,14 +40,14 @@ export interface HistoryQueriesPorts {
 
 const { waitMs } = limits.history;
 
-/** The selected blocks that are neither stored nor in memory, and perhaps others. */
-async function evictedRows(history: ShardHistory, selection: Unstored, pace: Pace): Promise<readonly Block[]> {
+/** The selected host entries that are neither stored nor in memory, and perhaps others. */
+async function evictedRows(history: ShardHistory, selection: Unstored, pace: Pace): Promise<readonly HostEntry[]> {
   const endMs = Math.min(selection.endMs, floorOfHosts(history.shard, selection.hosts));
   return endMs < selection.startMs ? [] : history.recent({ ...selection, endMs }, pace);
 }
 
-/** The selected blocks that are not stored yet, and perhaps some that are. */
-async function unstoredRows(history: ShardHistory, selection: Unstored, pace: Pace): Promise<readonly Block[]> {
+/** The selected host entries that are not stored yet, and perhaps some that are. */
+async function unstoredRows(history: ShardHistory, selection: Unstored, pace: Pace): Promise<readonly HostEntry[]> {
   const floorMs = floorOfHosts(history.shard, selection.hosts);
   const startMs = Math.max(selection.startMs, floorMs + 1, history.unstoredFromMs());
   const newer =
@@ -71,13 +71,13 @@ export function createHistoryQueries({ store, histories, ...ports }: HistoryQuer
     }, signal);
   }
 
-  /** The selected blocks that are not stored yet. */
+  /** The selected host entries that are not stored yet. */
   async function recentRows(
     shards: readonly ShardId[],
     selection: Unstored,
     pace: Pace,
     read = unstoredRows,
-  ): Promise<Block[]> {
+  ): Promise<HostEntry[]> {
     const ofShard = async (shard: ShardId) => {
       const history = histories.get(shard);
       if (history !== undefined) return read(history, selection, pace);
@@ -90,15 +90,11 @@ export function createHistoryQueries({ store, histories, ...ports }: HistoryQuer
     return (await Promise.all(shards.map(ofShard))).flat();
   }
 
-  async function withRecent<Query extends Omit<HistorySeries, 'recent'>>(
-    query: Query,
-    pace: Pace,
-    read?: typeof unstoredRows,
-  ) {
-    const selector = await runPaced(selectSeries(query.matchers), pace);
+  function recentSeries(shards: readonly ShardId[], query: Selection, pace: Pace, read?: typeof unstoredRows) {
+    const { selector, startMs, endMs } = query;
     const hosts = new Set(query.hosts.map(({ host }) => host));
     const isWanted: Unstored['isWanted'] = (series) => selector.series(labelsOf(series));
-    return { ...query, recent: await recentRows(query.shards, { ...query, hosts, isWanted }, pace, read) };
+    return recentRows(shards, { hosts, startMs, endMs, isWanted, matchers: selector.matchers }, pace, read);
   }
 
   return {
@@ -107,16 +103,23 @@ export function createHistoryQueries({ store, histories, ...ports }: HistoryQuer
         const { startMs, metrics } = query.request;
         const hosts = new Set(query.hosts.map(({ host }) => host));
         const selection = { hosts, startMs, endMs: query.beforeMs - 1, isWanted: matchSeries(metrics) };
-        return store.reduce({ ...query, recent: await recentRows(query.shards, selection, pace) });
+        return store.reduce({ ...query, recent: await recentRows(query.shards, selection, pace) }, pace);
       }),
     read: (query) =>
       queueQuery(async (pace) => {
         const selection = { ...query, hosts: new Set([query.host]), isWanted: matchSeries(query.metrics) };
-        return store.read({ ...query, recent: await recentRows([query.shard], selection, pace) });
+        return store.read({ ...query, recent: await recentRows([query.shard], selection, pace) }, pace);
       }),
     samples: (query, signal) =>
-      queueQuery(async (pace) => store.samples(await withRecent(query, pace), signal), signal),
+      queueQuery(
+        async (pace) => store.samples({ ...query, recent: await recentSeries([query.shard], query, pace) }, pace),
+        signal,
+      ),
     series: (query, signal) =>
-      queueQuery(async (pace) => store.series(await withRecent(query, pace, evictedRows), signal), signal),
+      queueQuery(
+        async (pace) =>
+          store.series({ ...query, recent: await recentSeries(query.shards, query, pace, evictedRows) }, pace),
+        signal,
+      ),
   };
 }

@@ -1,4 +1,4 @@
-// The store that keeps rows after they have left a broker's memory. Implementations: parquet-store.ts, and one in memory for simulations.
+// The store that keeps rows after they have left a broker's memory. create-history-store.ts implements it.
 // A part is a range of a shard's log entries whose rows are stored together (core/history/part-cutter.ts).
 //
 // Invariants
@@ -8,7 +8,7 @@
 //   4. Of two values for one series and time, `samples` gives the later one. The other queries may keep the one that reached a file first.
 import type { PartialResult } from '../../core/compute/partial.ts';
 import type { ReduceRequest } from '../../core/compute/request.ts';
-import type { Block } from '../../core/history/blocks.ts';
+import type { HostEntry } from '../../core/history/host-entries.ts';
 import type { FileTimes, HistoryFile, Part } from '../../core/history/files.ts';
 import type {
   FoundSamples,
@@ -20,10 +20,11 @@ import type {
 import type { Retention, Usage } from '../../core/history/retention.ts';
 import type { HostId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
 import type { SeriesGroup } from '../../core/series/series-index.ts';
+import type { Pace } from '../../streams/run-work.ts';
 import type { WindowRead } from '../shard/shard.ts';
 
-/** Returns the next blocks of a part, in the order of the log; null at its end. */
-export type RowSource = () => Promise<readonly Block[] | null>;
+/** Returns the next host entries of a part, in the order of the log; null at its end. */
+export type RowSource = () => Promise<readonly HostEntry[] | null>;
 
 /** A host that a query selects. */
 export interface StoredHost {
@@ -41,9 +42,9 @@ export interface HistoryReduce {
   readonly beforeMs: Millis;
   readonly hosts: readonly StoredHost[];
   /** Rows that may not be stored yet. If some of them are stored after all, they count only once. */
-  readonly recent: readonly Block[];
+  readonly recent: readonly HostEntry[];
   /** For `increase`, the first sample of each series from `beforeMs` on. The result includes each counter's growth up to that sample. */
-  readonly next: readonly Block[];
+  readonly next: readonly HostEntry[];
 }
 
 export interface HistoryRead {
@@ -58,16 +59,18 @@ export interface HistoryRead {
   /** The result may lack the series of other groups. */
   readonly group?: SeriesGroup | undefined;
   /** Rows that may not be stored yet. */
-  readonly recent: readonly Block[];
+  readonly recent: readonly HostEntry[];
 }
 
 export interface HistorySeries extends SeriesSelection {
   readonly shards: readonly ShardId[];
-  /** Blocks that may not be stored yet, in the order of the log. */
-  readonly recent: readonly Block[];
+  /** Host entries that may not be stored yet, in the order of the log. */
+  readonly recent: readonly HostEntry[];
 }
 
-export interface HistorySamples extends SampleSelection, Pick<HistorySeries, 'shards' | 'recent'> {}
+export interface HistorySamples extends SampleSelection, Pick<HistorySeries, 'recent'> {
+  readonly shard: ShardId;
+}
 
 export interface FiledHosts {
   /** For each of the shards. */
@@ -76,7 +79,10 @@ export interface FiledHosts {
   readonly missingThroughMs: Millis | null;
 }
 
-/** The levels of detail: all samples, and rollups of minutes. The files of a part are stored in this order. */
+/**
+ * `raw` stays for `--retention`, and has samples. `minute` stays for `--retention-rollups`. It has their rollups of minutes, and the samples
+ * that are smaller than their rollups would be. The files of a part are stored in this order.
+ */
 export const HISTORY_LEVELS = ['raw', 'minute'] as const;
 export type HistoryLevel = (typeof HISTORY_LEVELS)[number];
 
@@ -125,19 +131,16 @@ export interface HistoryStore {
    * @throws VedetteError UNAVAILABLE if the files cannot be read now; INVALID_ARGUMENT if the result would be too large, or a quantile
    *   needs expired samples.
    */
-  reduce(query: HistoryReduce): Promise<PartialResult>;
+  reduce(query: HistoryReduce, pace: Pace): Promise<PartialResult>;
   /** @throws VedetteError UNAVAILABLE if the files cannot be read now. */
-  read(query: HistoryRead): Promise<WindowRead>;
-  /**
-   * The samples of the series that match. Their number is estimated first, so a query that has too many usually reads none.
-   * @throws VedetteError UNAVAILABLE if the files cannot be read now; the reason of `signal` once that is aborted.
-   */
-  samples(query: HistorySamples, signal?: AbortSignal): Promise<FoundSamples | TooMany>;
+  read(query: HistoryRead, pace: Pace): Promise<WindowRead>;
+  /** Finds the series that match. Their samples are read while the caller iterates. @throws like `read`. */
+  samples(query: HistorySamples, pace: Pace): Promise<FoundSamples | TooMany>;
   /**
    * The series that match and have samples in the range, and perhaps some that have samples on both sides of it. It reads no values, and
    * reaches back as far as rollups do. @throws like `samples`.
    */
-  series(query: HistorySeries, signal?: AbortSignal): Promise<FoundSeries | TooMany>;
+  series(query: HistorySeries, pace: Pace): Promise<FoundSeries | TooMany>;
   /** False if rows of the range have expired, or are in damaged files. Both ends are inclusive. */
   hasAll(shards: readonly ShardId[], startMs: Millis, endMs: Millis): boolean;
   /** The hosts in the files that overlap with a range. @throws like `read`. */
@@ -176,5 +179,9 @@ export interface HistoryStore {
    * @param stays false for a shard that moves away. Such shards have a size limit of their own, because they need their room only briefly.
    */
   tidy(now: Millis, latestMs?: Millis, stays?: (shard: ShardId) => boolean): Promise<void>;
+  /** Converts one Parquet file, or writes one file of the copy in Parquet. Returns false if there is nothing to do now. */
+  catchUp(): Promise<boolean>;
+  /** The number of Parquet files that wait for their conversion. */
+  unconverted(): number;
   stop(): void;
 }

@@ -6,7 +6,7 @@ import type { RowSource } from './history-store.ts';
 
 type Log = Pick<Shard, 'readEntries' | 'firstReadable' | 'appliedIndex' | 'hideDeleted'>;
 
-/** Reads the blocks of a range of entries, a chunk at a time. Skips entries that have left the log, and the blocks of deleted hosts. */
+/** Reads the rows and records of a range of entries, a chunk at a time. Skips entries that have left the log, and deleted hosts. */
 export function rowsOfPart(shard: Log, { first, last }: Part): RowSource {
   let next = first;
   return () =>

@@ -6,6 +6,7 @@
 //   NAME.expired   an empty file. NAME has the last entry and the newest row that retention has removed.
 import { covers, type HistoryFile, type Part, parseHistoryFile, historyFile } from '../../core/history/files.ts';
 import type { Disk } from '../stores/disk.ts';
+import type { LevelDirectories } from './level-directories.ts';
 import type { MissingFiles } from './history-store.ts';
 import type { Millis } from '../../core/ids.ts';
 import { isImpossible } from '../../core/trusted-time.ts';
@@ -14,18 +15,18 @@ import { isImpossible } from '../../core/trusted-time.ts';
 export const markedIn = (names: readonly string[], kind: keyof MissingFiles): HistoryFile[] =>
   names.flatMap((name) => (name.endsWith(`.${kind}`) ? (parseHistoryFile(name.slice(0, -kind.length - 1)) ?? []) : []));
 
-/** The missing files of one directory. */
+/** The missing files of one level of a shard. */
 export class MissingFileMarkers implements MissingFiles {
   damaged: readonly HistoryFile[];
   accepted: readonly HistoryFile[] = [];
   expired: HistoryFile | null = null;
   readonly #disk: Disk;
-  readonly #folder: string;
+  readonly #folder: LevelDirectories;
 
-  constructor(disk: Disk, folder: string) {
+  constructor(disk: Disk, folder: LevelDirectories) {
     this.#disk = disk;
     this.#folder = folder;
-    const names = disk.list(folder);
+    const names = folder.list();
     this.damaged = markedIn(names, 'damaged');
     for (const file of markedIn(names, 'expired').sort((a, b) => a.toMs - b.toMs)) this.#replaceExpired(file);
     this.accept(markedIn(names, 'accepted'));
@@ -103,9 +104,9 @@ export class MissingFileMarkers implements MissingFiles {
   /** Replaces a file with a marker. Renaming also works on a full disk. After an error, `save` tries again and reports it. */
   #put(old: string | null, marker: string | null): void {
     try {
-      const path = `${this.#folder}/${old}`;
+      const path = this.#folder.pathOf(old ?? '');
       if (marker === null) this.#disk.remove(path);
-      else if (old !== null && this.#disk.exists(path)) this.#disk.rename(path, `${this.#folder}/${marker}`);
+      else if (old !== null && this.#disk.exists(path)) this.#disk.rename(path, this.#folder.newPath(marker));
       else this.#create(marker);
     } catch {
       // This process still knows what is missing.
@@ -113,12 +114,10 @@ export class MissingFileMarkers implements MissingFiles {
   }
 
   #create(name: string): void {
-    if (this.#disk.exists(`${this.#folder}/${name}`)) return;
-    this.#disk.makeDirectory(this.#folder);
-    this.#disk.open(`${this.#folder}/${name}`, 'create').close();
+    if (!this.#disk.exists(this.#folder.pathOf(name))) this.#disk.open(this.#folder.newPath(name), 'create').close();
   }
 
   #discard(name: string): void {
-    this.#disk.discard(`${this.#folder}/${name}`, () => {});
+    this.#disk.discard(this.#folder.pathOf(name), () => {});
   }
 }

@@ -1,7 +1,7 @@
 // Reads rows and samples from memory, and returns them in a form that they may have in the log.
 import { cached } from '../../core/cached.ts';
 import type { Schema, SeriesDefinition } from '../../core/frame.ts';
-import { type Block, type SeriesTest, temporarySchema } from '../../core/history/blocks.ts';
+import { type HostEntry, type SeriesTest, temporarySchema } from '../../core/history/host-entries.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import { identityOf } from '../../core/prometheus/selector.ts';
 import { resolved } from '../../core/promql/matchers.ts';
@@ -34,15 +34,25 @@ export function floorOfHosts({ window, series }: Memory, hosts: ReadonlySet<Host
 }
 
 /** The selected samples in memory. Null if samples that are newer than `storedMs` have left it. */
-export function* rowsSinceStored(shard: Memory, selection: Unstored, storedMs: Millis): Work<readonly Block[] | null> {
+export function* rowsSinceStored(
+  shard: Memory,
+  selection: Unstored,
+  storedMs: Millis,
+): Work<readonly HostEntry[] | null> {
   const { hosts, startMs, endMs, isWanted, matchers = [] } = selection;
   const { window, series: store } = shard;
-  const blocks: Block[] = [];
+  const entries: HostEntry[] = [];
   const schemas = new Map<SeriesDefinition, Schema>();
   const add = (host: HostId, definition: SeriesDefinition, { times, values }: TimesAndValues) => {
     if (times.length === 0) return 50;
     const schema = cached(schemas, definition, () => temporarySchema([definition]));
-    blocks.push({ host, schema, times: times.slice(), columns: new Uint16Array(times.length), values: values.slice() });
+    entries.push({
+      host,
+      schema,
+      times: times.slice(),
+      columns: new Uint16Array(times.length),
+      values: values.slice(),
+    });
     return 200 + 5 * times.length;
   };
   const wanted = new Map<Schema, number[]>();
@@ -66,5 +76,5 @@ export function* rowsSinceStored(shard: Memory, selection: Unstored, storedMs: M
         yield add(series.host.id, definition, store.samples(series, startMs, endMs));
   }
   // This comes last, because samples may have left memory during a pause.
-  return shard.series !== store || floorOfHosts(shard, hosts) > storedMs ? null : blocks;
+  return shard.series !== store || floorOfHosts(shard, hosts) > storedMs ? null : entries;
 }

@@ -1,7 +1,7 @@
-// The history files of one shard: a folder of samples, a folder of rollups, and the list of both (file-list.ts). Finds out which are lost:
+// The history files of one shard: a folder for each level, and the list of both (file-list.ts). Finds out which are lost:
 //
 //   the list names it · the other folder has its entries · it is between two files   ─▶ a marker (missing-files.ts)
-import type { HistoryFile, Part } from '../../core/history/files.ts';
+import { type HistoryFile, overlaps, type Part, parseHistoryFile } from '../../core/history/files.ts';
 import { rangeText, timesOfFiles } from '../../core/history/gaps.ts';
 import type { LogIndex, Millis, ShardId } from '../../core/ids.ts';
 import type { Crc32c } from '../../core/log/log-format.ts';
@@ -10,6 +10,7 @@ import type { Disk } from '../stores/disk.ts';
 import { FileListStore } from './file-list.ts';
 import { HistoryFolder, type StoredFile } from './history-folder.ts';
 import { HISTORY_LEVELS as LEVELS, type HistoryLevel, type PartCopy, type ShardProgress } from './history-store.ts';
+import { LevelDirectories } from './level-directories.ts';
 
 export interface ShardFilesPorts {
   readonly disk: Disk;
@@ -39,11 +40,17 @@ export class ShardFiles implements ShardProgress {
   #isCopying: boolean;
 
   constructor(shard: ShardId, { disk, directory, lists, hasSizeLimit, logStart, afterReads, warn }: ShardFilesPorts) {
-    const open = (level: HistoryLevel) => new HistoryFolder(disk, `${directory}/${level}/shard-${shard}`, afterReads);
-    const [raw, minute] = [open('raw'), open('minute')];
-    [this.raw, this.minute, this.#warn] = [raw, minute, warn];
+    this.#warn = warn;
     this.#list = new FileListStore(disk, `${lists}/shard-${shard}`);
     const list = this.#list.read(warn);
+    const directoriesOf = (level: HistoryLevel) => new LevelDirectories(disk, directory, level, shard);
+    const split = LEVELS.flatMap((level) => [...directoriesOf(level).list(), ...(list?.[level] ?? [])])
+      .flatMap((name) => parseHistoryFile(name.replace(/\.(?:damaged|expired)$/, '')) ?? [])
+      .filter(({ format }) => format === 'block');
+    const raw = new HistoryFolder(disk, directoriesOf('raw'), afterReads, split);
+    const minute = new HistoryFolder(disk, directoriesOf('minute'), afterReads, split);
+    this.raw = raw;
+    this.minute = minute;
     const wasBeingWritten = ({ name, first, last }: HistoryFile) =>
       logStart !== undefined && (list === null ? first >= logStart : last >= logStart && !list.raw.includes(name));
     const interrupted = raw.files.filter(
@@ -69,10 +76,12 @@ export class ShardFiles implements ShardProgress {
   #warnOfLosses(find: () => void): void {
     const before = new Set(LEVELS.flatMap((level) => this[level].missing.damaged));
     find();
-    for (const { path, missing } of [this.raw, this.minute]) {
+    for (const { directories, missing } of [this.raw, this.minute]) {
       const lost = missing.damaged.filter((file) => !before.has(file));
-      if (lost.length > 0)
-        this.#warn(`history files are missing in ${path}, with rows ${rangeText(timesOfFiles(lost))}`);
+      if (lost[0] !== undefined)
+        this.#warn(
+          `history files are missing in ${directories.directoryOf(lost[0].name)}, with rows ${rangeText(timesOfFiles(lost))}`,
+        );
     }
   }
 
@@ -100,6 +109,15 @@ export class ShardFiles implements ShardProgress {
     return oldest.first > 1 ? oldest.fromMs : 0;
   }
 
+  /**
+   * False if the other level has some of the file's entries in a form that does not go with it. Around the switch to the format `blocks`, two
+   * brokers may have stored one part in different forms. One file of each would lack some samples.
+   */
+  fits(level: HistoryLevel, file: HistoryFile): boolean {
+    const others = this[level === 'raw' ? 'minute' : 'raw'].files;
+    return !others.some((other) => overlaps(other, file) && (other.format === 'block') !== (file.format === 'block'));
+  }
+
   /** Stores the next part in the same steps as one that is written here. Returns false if the copy is damaged, or begins elsewhere. */
   async storeCopy(copy: PartCopy, crc32c: Crc32c): Promise<boolean> {
     const isGood = ({ file, contents }: PartCopy[HistoryLevel]) =>
@@ -108,7 +126,7 @@ export class ShardFiles implements ShardProgress {
     for (const level of LEVELS) await this[level].writeDraft(copy[level].file, copy[level].contents);
     for (const level of LEVELS) {
       const { file, contents } = copy[level];
-      await this[level].publish(this[level].draftOf(file), { ...file, bytes: contents.length });
+      await this[level].publish(this[level].draftOf(file, file.format), { ...file, bytes: contents.length });
     }
     await this.trySave();
     return true;
@@ -167,6 +185,7 @@ export class ShardFiles implements ShardProgress {
   drop(): void {
     for (const folder of [this.raw, this.minute]) {
       folder.remove(folder.files);
+      folder.removeCopies(folder.copies);
       folder.missing.clear();
     }
     this.#through = 0;

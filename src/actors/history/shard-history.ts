@@ -5,7 +5,7 @@
 // A part is a range of entries that becomes one file (core/history/part-cutter.ts).
 // All replicas cut the log at the same entries, so they store the same parts. A follower copies the leader's files if it can (part-copy.ts).
 import { describeError, unavailable } from '../../core/errors.ts';
-import { type Block, createBlockFilter, timesOf } from '../../core/history/blocks.ts';
+import { type HostEntry, createEntryFilter, timesOf } from '../../core/history/host-entries.ts';
 import type { Part } from '../../core/history/files.ts';
 import { LogSections } from '../../core/history/log-sections.ts';
 import { PartCutter } from '../../core/history/part-cutter.ts';
@@ -59,8 +59,8 @@ export interface ShardHistory {
   follow(): void;
   /** Only an entry can end a part. If the hour of the current one is over and none has come, this makes the leader add one. */
   endHour(): void;
-  /** The selected blocks that are not stored yet, in the order of the log. */
-  recent(selection: Unstored, pace: Pace): Promise<readonly Block[]>;
+  /** The selected host entries that are not stored yet, in the order of the log. */
+  recent(selection: Unstored, pace: Pace): Promise<readonly HostEntry[]>;
   stop(): void;
 }
 
@@ -205,15 +205,15 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
       // Entries that the reader has not seen yet may have old rows, too.
       if (reader?.isBehind === true) toRead.push({ first: reader.position + 1, last: shard.appliedIndex });
       // Sending all series to the child process would block this one for seconds if many parts are waiting.
-      const select = createBlockFilter(isWanted);
-      const found: Block[] = [];
+      const select = createEntryFilter(isWanted);
+      const found: HostEntry[] = [];
       for (const part of toRead) {
         const next = rowsOfPart(shard, part);
-        for (let blocks = await next(); blocks !== null; blocks = await next())
-          for (const block of blocks) {
-            const times = timesOf(block);
+        for (let entries = await next(); entries !== null; entries = await next())
+          for (const entry of entries) {
+            const times = timesOf(entry);
             const isInRange = (times[0] ?? 0) <= endMs && (times[times.length - 1] ?? 0) >= startMs;
-            const selected = isInRange && hosts.has(block.host) ? await runPaced(select(block), pace) : null;
+            const selected = isInRange && hosts.has(entry.host) ? await runPaced(select(entry), pace) : null;
             if (selected !== null) found.push(selected);
             const wait = pace(100);
             if (wait !== null) await wait;

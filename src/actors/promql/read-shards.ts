@@ -64,7 +64,7 @@ function createReadOnce({ clock, reader }: ReadShardsPorts): ReadShards {
     const ofHosts = await addHostSeries(request, results);
     const read: SeriesSet<HostSeries> & Partial<Pick<SampleSet, 'isEstimate'>> = results.listsOnly
       ? await reader.series(shards, { selector, signal, ...rangeOf(selection) }, pace)
-      : await reader.samples(shards, { selector, signal, ...samplesFor(selection) }, pace);
+      : await reader.samples(shards, { selector, signal, mayBorrow: true, ...samplesFor(selection) }, pace);
     for await (const batch of read.batches) await runPaced(addAll(batch), pace);
     const missingThroughMs = read.missingThroughMs();
     const isThinned = ofHosts.isEstimate || read.isEstimate?.() === true;

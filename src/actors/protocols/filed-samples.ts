@@ -1,8 +1,13 @@
 // Reads the samples of a shard from the files, for the time whose entries left the log before remote write could send them. It reads slices of
 // time, oldest first, because a receiver takes the samples of a series only in order.
-import type { FoundSamples } from '../../core/history/found-series.ts';
+import type { FoundSamples, SentSamples } from '../../core/history/found-series.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { selectSeries } from '../../core/prometheus/selector.ts';
+import { STALE } from '../../core/series/sample-record.ts';
+import { overlaid } from '../../core/series/sorted-samples.ts';
+import { finish } from '../../core/work.ts';
+import { type Pace, runPaced } from '../../streams/run-work.ts';
 import type { BrokerHistory } from '../history/broker-history.ts';
 import { withGone } from '../reader/gone-targets.ts';
 import { storedHosts } from '../reader/sources.ts';
@@ -11,7 +16,7 @@ import type { ReadableShard } from '../reader/reader.ts';
 
 export interface Slice {
   /** Null if the slice could not be read. */
-  readonly found: FoundSamples | null;
+  readonly found: readonly SentSamples[] | null;
   /** Its last millisecond. */
   readonly endMs: Millis;
   /** A part of it whose samples are missing; null if none are. */
@@ -31,6 +36,7 @@ export interface FiledSamplesPorts {
   /** The time of the first sample to read. It is before the gap, because a sample is older than its entry. */
   readonly startMs: Millis;
   readonly signal: AbortSignal;
+  readonly pace: Pace;
 }
 
 const { sliceSamples, sliceMinMs, sliceMaxMs } = limits.remoteWrite;
@@ -49,21 +55,39 @@ export function readFiledSamples({ history, shard, gap, signal, ...ports }: File
     const hosts = storedHosts(shards, []);
     const isShortest = lengthMs <= sliceMinMs;
     const max = isShortest ? limits.history.samplesMax : sliceSamples;
-    const query = { shards: [shard.id], hosts, matchers: [], startMs, endMs, seriesMax: max, samplesMax: max };
-    const found = await history.samples(query, signal);
-    if (found.kind === 'tooMany' && !isShortest) {
+    const query = { shard: shard.id, hosts, selector: finish(selectSeries([])), startMs, endMs, seriesMax: max };
+    const filed = await history.samples(query, signal);
+    const found = filed.kind === 'tooMany' ? null : await readAll(filed, max, ports.pace);
+    if (found === null && !isShortest) {
       lengthMs = Math.max(sliceMinMs, Math.floor(lengthMs / 4));
       return next();
     }
     const fromMs = startMs;
     startMs = endMs + 1;
-    if (found.kind === 'tooMany')
+    if (found === null)
       return { found: null, endMs, lost: { fromMs, toMs: endMs, reason: `there are more than ${max} samples` } };
-    if (found.times.length < sliceSamples / 4) lengthMs = Math.min(sliceMaxMs, 2 * lengthMs);
+    if (found.count < sliceSamples / 4) lengthMs = Math.min(sliceMaxMs, 2 * lengthMs);
     const toMs = Math.min(found.missingThroughMs ?? 0, endMs);
     const reason = 'their files have expired or are damaged';
-    return { found, endMs, lost: toMs < Math.max(fromMs, gap.fromMs) ? null : { fromMs, toMs, reason } };
+    return { found: found.all, endMs, lost: toMs < Math.max(fromMs, gap.fromMs) ? null : { fromMs, toMs, reason } };
   }
 
   return { gap, next };
+}
+
+/** Returns null if there are more than about `max` samples. */
+async function readAll(found: FoundSamples, max: number, pace: Pace) {
+  const all: SentSamples[] = [];
+  try {
+    if (found.sampleCount > max) return null;
+    for await (const batch of found.batches)
+      for (const { host, definition, read } of batch) {
+        const { times, values, ends } = await runPaced(read(), pace);
+        const markers = { times: ends, values: new Float64Array(ends.length).fill(STALE) };
+        all.push({ host, definition, ...overlaid({ times: times.slice(), values: values.slice() }, markers) });
+      }
+    return { all, count: found.sampleCount, missingThroughMs: found.missingThroughMs() };
+  } finally {
+    found.close();
+  }
 }

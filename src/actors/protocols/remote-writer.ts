@@ -11,6 +11,7 @@
 //   3. After a failure, the same request is sent again. A receiver may have stored it, and would refuse new samples along with the repeated ones.
 import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
 import type { LogIndex, Millis, Term } from '../../core/ids.ts';
+import type { SentSamples } from '../../core/history/found-series.ts';
 import { limits } from '../../core/limits.ts';
 import {
   type FilteredLabels,
@@ -194,8 +195,8 @@ export function createRemoteWriter(ports: RemoteWriterPorts): LedShardWriter {
     if (slice !== null) {
       const { found, endMs } = slice;
       if (found !== null)
-        while (current.at < found.series.length && draft.samples < samplesPerRequest)
-          sent.addFiled(found, current.at++, draft);
+        while (current.at < found.length && draft.samples < samplesPerRequest)
+          sent.addFiled(found[current.at++] as SentSamples, draft);
       if (draft.samples > 0) return sendEvent('taken');
       current.slice = null;
       waitingSince = Math.min(Math.max(endMs, files.gap.fromMs), files.gap.toMs);

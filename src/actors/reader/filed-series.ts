@@ -15,15 +15,8 @@ import type { HistorySeries } from '../history/history-store.ts';
 import type { ReadableShard, SeriesQuery, TimeRange } from './reader.ts';
 import { cutAfter, storedHosts } from './sources.ts';
 
-export interface FiledSeries {
-  readonly definition: SeriesDefinition;
-  /** Its positions in the answer of the files: among the flat series, and among the packed ones. One of them may be -1. */
-  readonly at: number;
-  readonly packedAt: number;
-}
-
 /** For each host, its series by identity. */
-export type FiledByHost = ReadonlyMap<HostId, Map<string, FiledSeries>>;
+export type FiledByHost = ReadonlyMap<HostId, ReadonlyMap<string, SeriesDefinition>>;
 
 export function* selectFiles(
   shards: readonly ReadableShard[],
@@ -35,7 +28,7 @@ export function* selectFiles(
   return {
     shards: shards.map(({ id }) => id),
     hosts: all.filter(({ host }) => matching.has(host) && selector.hosts(host)),
-    matchers: selector.matchers,
+    selector,
     startMs,
     // Samples go on leaving memory while the files are read, so both sides overlap.
     endMs: Math.min(endMs, cutAfter(cutAfter(evictedMs)) - 1),
@@ -56,18 +49,10 @@ export const leftForMemory = ({ endMs }: TimeRange, filed: TimeRange): TimeRange
   endMs,
 });
 
-export function* byHostAndIdentity(
-  series: FoundSeries['series'],
-  packed: Iterable<FoundSeries['series'][number]> = [],
-): Work<FiledByHost> {
-  const found = new Map<HostId, Map<string, FiledSeries>>();
-  yield* each(series.entries(), 200, ([at, { host, definition }]) =>
-    cached(found, host, () => new Map()).set(identityOf(definition), { definition, at, packedAt: -1 }),
+export function* byHostAndIdentity(series: FoundSeries['series']): Work<FiledByHost> {
+  const found = new Map<HostId, Map<string, SeriesDefinition>>();
+  yield* each(series, 50, ({ host, definition }) =>
+    cached(found, host, () => new Map()).set(identityOf(definition), definition),
   );
-  let packedAt = 0;
-  yield* each(packed, 200, ({ host, definition }) => {
-    const [own, identity] = [cached(found, host, () => new Map()), identityOf(definition)];
-    own.set(identity, { definition, at: own.get(identity)?.at ?? -1, packedAt: packedAt++ });
-  });
   return found;
 }

@@ -3,7 +3,7 @@
 import { cached } from '../../core/cached.ts';
 import type { ReduceRequest } from '../../core/compute/request.ts';
 import type { SampleRecord, SeriesDefinition } from '../../core/frame.ts';
-import { temporarySchema } from '../../core/history/blocks.ts';
+import { temporarySchema } from '../../core/history/host-entries.ts';
 import { firstAtLeast } from '../../core/history/series-runs.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import { seriesKey } from '../../core/names.ts';

@@ -108,7 +108,7 @@ export async function listSeries(
 
 function* inFiles(filed: FiledByHost): Iterable<HostSeries> {
   for (const [host, series] of filed)
-    for (const { definition } of series.values()) yield { host, labels: labelsOf(definition) };
+    for (const definition of series.values()) yield { host, labels: labelsOf(definition) };
 }
 
 /** @param name null for the names of the labels. */

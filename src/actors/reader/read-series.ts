@@ -1,34 +1,25 @@
 // The samples of the series that a PromQL selector matches. Files and memory both give their samples, and each series is joined by time.
-import type { SeriesDefinition } from '../../core/frame.ts';
-import { countsAt } from '../../core/history/collect-samples.ts';
+import { invalidArgument } from '../../core/errors.ts';
 import { minuteOf } from '../../core/history/detail.ts';
-import { type FoundSamples, isInSlice, type SelectedHost } from '../../core/history/found-series.ts';
-import { PackedReader } from '../../core/history/packed-samples.ts';
+import type { FiledSeries, FoundSamples, TooMany } from '../../core/history/found-series.ts';
 import { hostMetrics } from '../../core/host-metrics.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
+import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
 import { identityOf, labelsOf } from '../../core/prometheus/selector.ts';
-import type { TimesAndValues } from '../../core/series/sorted-samples.ts';
+import { between } from '../../core/series/sorted-samples.ts';
+import { each, type Work } from '../../core/work.ts';
 import { type Pace, runPaced } from '../../streams/run-work.ts';
-import { byHostAndIdentity, type FiledSeries, leftForMemory, selectFiles } from './filed-series.ts';
-import { type FiledSlice, readSlices } from './filed-slices.ts';
-import { BATCH_SERIES, type ColumnsOf, findSelected, type FoundHost, foundHost, later } from './find-series.ts';
+import type { HistorySamples } from '../history/history-store.ts';
+import type { StoredSeries } from '../shard/series/series-store.ts';
+import { leftForMemory, selectFiles } from './filed-series.ts';
+import { BATCH_SERIES, findSelected, type FoundHost, foundHost, later } from './find-series.ts';
 import { missingAt, partsOf, type SeriesParts, storedSeriesOf } from './find-series.ts';
-import { mergeByTime, promqlSamplesOf } from './join-samples.ts';
-import type {
-  HostSamples,
-  ReadableShard,
-  ReadFigures,
-  SampleQuery,
-  SampleSet,
-  SeriesSet,
-  TimeRange,
-} from './reader.ts';
-import { evictedThrough, type Files, type Sources, storedHosts } from './sources.ts';
+import { copyOf, promqlSamplesOf, withGuessedEnds } from './join-samples.ts';
+import type { HostSamples, ReadableShard, ReadFigures, SampleQuery, SampleSet, TimeRange } from './reader.ts';
+import { evictedThrough, type Files, filesOrMemory, type Sources } from './sources.ts';
 
 /** A batch also ends with this many samples, which take about 2 ms to unpack. */
 const BATCH_SAMPLES = 100_000;
-
-const samplesIn = ({ times }: HostSamples): number => times.length;
 
 export async function readSamples(
   { files, admit, figures }: Sources,
@@ -37,174 +28,218 @@ export async function readSamples(
   pace: Pace,
 ): Promise<SampleSet> {
   const evictedMs = evictedThrough(shards, query.selector.hosts, query);
-  if (files !== null && evictedMs !== null) {
-    admit(query);
-    return withFiles({ files, figures }, evictedMs, shards, query, pace);
-  }
-  const range = withLead(query);
-  const read = (host: FoundHost) => samplesAt(host, range, query.selector.columnsOf, null, figures);
-  const hosts = await runPaced(findSelected(shards, query), pace);
-  return { ...fromMemory(hosts, query, pace, read, samplesIn), isEstimate: () => false };
+  const read = new SampleRead(query, figures, pace);
+  if (files !== null && evictedMs !== null) admit(query);
+  const batches =
+    files === null || evictedMs === null
+      ? read.fromMemory(await runPaced(findSelected(shards, query), pace))
+      : await read.withFiles(files, evictedMs, shards);
+  return { batches, missingThroughMs: () => read.missingThroughMs, isEstimate: () => read.isEstimate };
 }
 
-const withLead = ({ startMs, endMs, leadMs = 0 }: SampleQuery): TimeRange => ({ startMs: startMs - leadMs, endMs });
-
-async function withFiles(
-  { files, figures }: { readonly files: Files; readonly figures: ReadFigures },
-  evictedMs: Millis,
-  shards: readonly ReadableShard[],
-  query: SampleQuery,
-  pace: Pace,
-): Promise<SampleSet> {
-  // The record of a target may be dropped during the query.
-  const shardOf = new Map(
-    shards.flatMap((shard) => storedHosts([shard], []).map(({ host }) => [host, shard] as const)),
-  );
-  const selection = await runPaced(selectFiles(shards, query, evictedMs), pace);
-  const inMemory = new Map((await runPaced(findSelected(shards, query), pace)).map((host) => [host.id, host]));
-  const hostOf = (id: HostId, shard = shardOf.get(id)): FoundHost[] =>
-    shard === undefined ? [] : [inMemory.get(id) ?? foundHost(shard, id)];
-  const detail = query.detail?.();
-  const startMs = detail === undefined ? query.startMs : minuteOf(withLead(query).startMs);
-  const slices = readSlices({
-    ...{ files, pace, signal: query.signal },
-    query: { ...selection, startMs, detail, mayPack: true },
-    shardsOf: (hosts) =>
-      shards.filter((shard) => hosts.some(({ host }) => shardOf.get(host) === shard)).map(({ id }) => id),
-  });
-  const inRange = (time: Millis | null = null) => (time !== null && time >= query.startMs ? time : null);
-  let missing: Millis | null = null;
-  let isEstimate = false;
-
-  async function* join(hosts: readonly FoundHost[], slice: FiledSlice | null): AsyncIterable<readonly HostSamples[]> {
-    const found = slice?.found ?? null;
-    const packed = found?.packed === undefined ? null : new PackedReader(found.packed);
-    const filed = await runPaced(byHostAndIdentity(found?.series ?? [], packed?.series()), pace);
-    const parts = new Map(slice?.hosts.map((part) => [part.host, part]));
-    const rest = found === null ? query : leftForMemory(query, selection);
-    // Summaries stand for all samples of their time, so memory must not add any to them.
-    const summarizedMs = detail?.rollups === 'uncut' ? found && selection.endMs : found?.estimatedThroughMs;
-    const range = { ...query, startMs: (summarizedMs ?? withLead(query).startMs - 1) + 1 };
-    function read(host: FoundHost): Iterable<HostSamples> {
-      const [own, columnsOf] = narrowed(host, query.selector.columnsOf, parts.get(host.id));
-      // The ends of a series that came as rows are guessed from its rows, so those are all read.
-      const needed = found?.missingThroughMs === null && !host.isWindowed ? rest : range;
-      return samplesAt(
-        own,
-        needed,
-        columnsOf,
-        found && { found, packed, series: filed.get(host.id) ?? new Map() },
-        figures,
-      );
-    }
-    const set = fromMemory(hosts, rest, pace, read, samplesIn);
-    yield* set.batches;
-    missing = later(missing, later(set.missingThroughMs(), inRange(found?.missingThroughMs)));
-    isEstimate ||= inRange(found?.estimatedThroughMs) !== null;
-  }
-
-  async function* batches(): AsyncIterable<readonly HostSamples[]> {
-    for await (const slice of slices)
-      yield* join(
-        slice.hosts.flatMap(({ host }) => hostOf(host)),
-        slice,
-      );
-    for (const { host } of selection.hosts) inMemory.delete(host);
-    yield* join([...inMemory.values()], null);
-  }
-  return { batches: batches(), missingThroughMs: () => missing, isEstimate: () => isEstimate };
+/** The series in memory of a host that is read from files, by their identities. Each leaves when it is joined. */
+interface Unjoined {
+  readonly host: FoundHost;
+  readonly range: TimeRange;
+  readonly rows: Map<string, SeriesParts>;
+  readonly stored: Map<string, StoredSeries>;
 }
 
-/** Keeps the series of a host that are in a slice. */
-function narrowed(host: FoundHost, columnsOf: ColumnsOf, part: SelectedHost | undefined): [FoundHost, ColumnsOf] {
-  if (part === undefined || (part.from === undefined && part.before === undefined)) return [host, columnsOf];
-  return [
-    { ...host, stored: host.stored.filter(({ indexed }) => isInSlice(part, indexed.definition)) },
-    (schema) => columnsOf(schema).filter((column) => isInSlice(part, schema.series[column] as SeriesDefinition)),
-  ];
-}
+class SampleRead {
+  missingThroughMs: Millis | null = null;
+  isEstimate = false;
+  readonly #query: SampleQuery;
+  readonly #range: TimeRange;
+  readonly #figures: ReadFigures;
+  readonly #pace: Pace;
 
-/** Reads host by host. Samples can leave memory during each pause, so each batch is checked for that. */
-function fromMemory<Series>(
-  hosts: readonly FoundHost[],
-  range: TimeRange,
-  pace: Pace,
-  read: (host: FoundHost) => Iterable<Series>,
-  samplesOf: (series: Series) => number = () => 0,
-): SeriesSet<Series> {
-  let missing: Millis | null = null;
-  async function* batches(): AsyncIterable<readonly Series[]> {
-    let batch: Series[] = [];
+  constructor(query: SampleQuery, figures: ReadFigures, pace: Pace) {
+    this.#query = query;
+    this.#range = { startMs: query.startMs - (query.leadMs ?? 0), endMs: query.endMs };
+    this.#figures = figures;
+    this.#pace = pace;
+  }
+
+  /**
+   * Reads host by host. Samples can leave memory during each pause, so each host is checked for that.
+   * @param owed the range that no other source has given.
+   */
+  async *fromMemory(
+    hosts: readonly FoundHost[],
+    owed: TimeRange = this.#query,
+    read = (host: FoundHost) => partsOf(host, this.#range, this.#query.selector.columnsOf),
+  ): AsyncIterable<readonly HostSamples[]> {
+    let batch: HostSamples[] = [];
     let samples = 0;
     for (const host of hosts) {
-      const wait = pace(1);
+      const wait = this.#pace(1);
       if (wait !== null) await wait;
-      for (const series of read(host)) {
-        samples += samplesOf(series);
-        if (batch.push(series) < BATCH_SERIES && samples < BATCH_SAMPLES) continue;
+      for (const parts of read(host)) {
+        const { times, values, ends } = promqlSamplesOf(this.#counted(parts));
+        if (times.length === 0) continue;
+        const { definition } = parts;
+        const labels = labelsOf(definition);
+        batch.push(
+          ends === undefined
+            ? { host: host.id, definition, labels, times, values }
+            : { host: host.id, definition, labels, times, values, ends },
+        );
+        samples += times.length;
+        if (batch.length < BATCH_SERIES && samples < BATCH_SAMPLES) continue;
         yield batch;
-        [batch, samples] = [[], 0];
+        batch = [];
+        samples = 0;
       }
-      missing = later(missing, missingAt(host, range));
+      this.missingThroughMs = later(this.missingThroughMs, missingAt(host, owed));
     }
     if (batch.length > 0) yield batch;
   }
-  return { batches: batches(), missingThroughMs: () => missing };
-}
 
-/** The answer of the files, and a host's series in it. */
-interface FiledAtHost {
-  readonly found: FoundSamples;
-  readonly packed: PackedReader | null;
-  readonly series: Map<string, FiledSeries>;
-}
-
-/** The arrays are valid only until the next call. */
-function samplesInFiles({ found, packed }: FiledAtHost, { at, packedAt }: FiledSeries): TimesAndValues {
-  const own = (all: Float64Array) => all.subarray(found.ends[at - 1] ?? 0, found.ends[at]);
-  const flat = at < 0 ? null : { times: own(found.times), values: own(found.values) };
-  return mergeByTime(packedAt < 0 ? null : (packed?.read(packedAt) ?? null), flat);
-}
-
-/** @param filed the series that memory has, too, are removed from it. */
-function* samplesAt(
-  host: FoundHost,
-  range: TimeRange,
-  columnsOf: ColumnsOf,
-  filed: FiledAtHost | null,
-  figures: ReadFigures,
-): Iterable<HostSamples> {
-  function joined(parts: SeriesParts, inFiles: FiledSeries | undefined): HostSamples {
-    const { definition } = parts;
-    const labels = labelsOf(definition);
-    figures.memorySamples += (parts.rows?.times.length ?? 0) + (parts.stored?.times.length ?? 0);
-    if (filed === null || inFiles === undefined) {
-      const { times, values, ends } = promqlSamplesOf(parts, null, false);
-      return ends === undefined
-        ? { host: host.id, definition, labels, times, values }
-        : { host: host.id, definition, labels, times, values, ends };
+  async withFiles(
+    files: Files,
+    evictedMs: Millis,
+    shards: readonly ReadableShard[],
+  ): Promise<AsyncIterable<readonly HostSamples[]>> {
+    const query = this.#query;
+    const detail = query.detail?.();
+    const startMs = detail === undefined ? query.startMs : minuteOf(this.#range.startMs);
+    const reads: ShardRead[] = [];
+    // The hosts are noted first, because the record of a target may be dropped during the query.
+    for (const shard of shards) {
+      const selection = await runPaced(selectFiles([shard], query, evictedMs), this.#pace);
+      const inMemory = await runPaced(findSelected([shard], query), this.#pace);
+      reads.push({ shard, inMemory, selection: { ...selection, shard: shard.id, startMs, detail } });
     }
-    const { ends, counts: all } = filed.found;
-    const older = samplesInFiles(filed, inFiles);
-    figures.fileSamples += older.times.length;
-    const samples = promqlSamplesOf(parts, older, hasMarkers(host, parts));
-    const counts =
-      all && countsAt(samples.times, older.times, all.subarray(ends[inFiles.at - 1] ?? 0, ends[inFiles.at]));
-    return { host: host.id, definition, labels, ...samples, ...(counts === null ? {} : { counts }) };
+    return this.#fromShards(files, reads);
   }
-  const estimatedThroughMs = filed?.found.estimatedThroughMs ?? null;
-  const marked = (series: HostSamples) => (estimatedThroughMs === null ? series : { ...series, estimatedThroughMs });
-  for (const parts of range.startMs > range.endMs ? [] : partsOf(host, range, columnsOf)) {
-    const inFiles = filed?.series.get(identityOf(parts.definition));
-    filed?.series.delete(identityOf(parts.definition));
-    const series = joined(parts, inFiles);
-    if (series.times.length > 0) yield marked(series);
+
+  async *#fromShards(files: Files, reads: readonly ShardRead[]): AsyncIterable<readonly HostSamples[]> {
+    const hostCount = reads.reduce((sum, { selection }) => sum + selection.hosts.length, 0);
+    for (const read of reads) {
+      const { selection } = read;
+      const workMax = (limits.history.exactSamplesMax * selection.hosts.length) / hostCount;
+      const ask = () => files.samples({ ...selection, workMax }, this.#query.signal);
+      const found =
+        selection.hosts.length === 0
+          ? null
+          : await filesOrMemory<FoundSamples | TooMany | null>(files, 0, ask, () => null);
+      if (found?.kind === 'tooMany') throw refusal(found, selection.seriesMax);
+      try {
+        yield* found === null ? this.fromMemory(read.inMemory) : this.#joined(read, found);
+      } finally {
+        found?.close();
+      }
+    }
   }
-  for (const inFiles of filed?.series.values() ?? []) {
-    const series = joined({ definition: inFiles.definition, rows: null, stored: null }, inFiles);
-    if (series.times.length > 0) yield marked(series);
+
+  async *#joined(
+    { shard, inMemory, selection }: ShardRead,
+    found: FoundSamples,
+  ): AsyncIterable<readonly HostSamples[]> {
+    const rest = leftForMemory(this.#query, selection);
+    const left = new Map(inMemory.map((host) => [host.id, host]));
+    const leftovers = ({ host, range, rows, stored }: Unjoined) =>
+      this.fromMemory([host], rest, function* () {
+        yield* rows.values();
+        yield* partsOf({ ...host, isWindowed: false, stored: [...stored.values()] }, range, () => []);
+      });
+    let current: Unjoined | null = null;
+    for await (const batch of found.batches) {
+      const { host: id } = batch[0] as FiledSeries;
+      if (current?.host.id !== id) {
+        if (current !== null) yield* leftovers(current);
+        const host = left.get(id) ?? foundHost(shard, id);
+        left.delete(id);
+        // The ends of a series that came as rows are guessed from its rows, so those are all read.
+        const needsAll = found.missingThroughMs() !== null || host.isWindowed;
+        current = await runPaced(this.#unjoined(host, needsAll ? this.#range : rest), this.#pace);
+      }
+      yield await runPaced(this.#join(batch, current), this.#pace);
+    }
+    if (current !== null) yield* leftovers(current);
+    // The files have nothing of these hosts, or were not asked for them.
+    const asked = new Set(selection.hosts.map(({ host }) => host));
+    yield* this.fromMemory(
+      [...left.values()].filter(({ id }) => asked.has(id)),
+      rest,
+    );
+    yield* this.fromMemory([...left.values()].filter(({ id }) => !asked.has(id)));
+    this.missingThroughMs = later(this.missingThroughMs, this.#inRange(found.missingThroughMs()));
+  }
+
+  *#unjoined(host: FoundHost, range: TimeRange): Work<Unjoined> {
+    const all: Unjoined = { host, range, rows: new Map(), stored: new Map() };
+    if (range.startMs > range.endMs) return all;
+    yield* each(host.stored, 10, (series) => all.stored.set(identityOf(series.indexed.definition), series));
+    for (const parts of partsOf({ ...host, stored: [] }, range, this.#query.selector.columnsOf)) {
+      const identity = identityOf(parts.definition);
+      all.stored.delete(identity);
+      all.rows.set(identity, { ...parts, stored: parts.stored && copyOf({ ...parts, rows: null }) });
+      yield 100 + (parts.rows?.times.length ?? 0);
+    }
+    return all;
+  }
+
+  *#join(batch: readonly FiledSeries[], { host, range, rows, stored }: Unjoined): Work<HostSamples[]> {
+    const joined: HostSamples[] = [];
+    for (const filed of batch) {
+      const identity = identityOf(filed.definition);
+      const series = stored.get(identity);
+      const parts = rows.get(identity) ?? {
+        definition: series?.indexed.definition ?? filed.definition,
+        rows: null,
+        stored: series === undefined ? null : host.store.samples(series, range.startMs, range.endMs),
+      };
+      rows.delete(identity);
+      stored.delete(identity);
+      const storedFromMs = parts.stored?.times[0] ?? Number.POSITIVE_INFINITY;
+      const inMemory = copyOf(this.#counted(parts));
+      const { ends: markers, ...samples } = yield* filed.read(inMemory);
+      if (samples.times.length === 0) continue;
+      this.#figures.fileSamples += between(
+        samples,
+        0,
+        (inMemory.times[0] ?? Number.POSITIVE_INFINITY) - 1,
+      ).times.length;
+      this.isEstimate ||= this.#inRange(samples.estimatedThroughMs ?? null) !== null;
+      const hasEnds = markers.length > 0 || Number.isFinite(storedFromMs) || hasMarkers(host, parts);
+      const olderTimes = () => between(samples, 0, storedFromMs - 1).times;
+      joined.push({
+        host: host.id,
+        definition: parts.definition,
+        labels: labelsOf(parts.definition),
+        ...samples,
+        values: this.#query.mayBorrow === true ? samples.values : samples.values.slice(),
+        ...(hasEnds && { ends: parts.rows === null ? markers : withGuessedEnds(markers, olderTimes(), storedFromMs) }),
+      });
+      yield 200;
+    }
+    return joined;
+  }
+
+  #counted(parts: SeriesParts): SeriesParts {
+    this.#figures.memorySamples += (parts.rows?.times.length ?? 0) + (parts.stored?.times.length ?? 0);
+    return parts;
+  }
+
+  #inRange(time: Millis | null): Millis | null {
+    return time !== null && time >= this.#query.startMs ? time : null;
   }
 }
+
+interface ShardRead {
+  readonly shard: ReadableShard;
+  readonly inMemory: readonly FoundHost[];
+  readonly selection: Omit<HistorySamples, 'recent'>;
+}
+
+const refusal = ({ of }: TooMany, seriesMax: number) =>
+  invalidArgument(
+    'query',
+    of === 'series'
+      ? `the query needs more than ${seriesMax} series from disk: add matchers, or query a shorter time`
+      : 'the range is too long to read from disk: use a shorter one',
+  );
 
 /** True if the sender of a series would mark its end. Files do not say whether samples came as rows, so the host and the metric decide. */
 function hasMarkers(host: FoundHost, { definition, rows }: SeriesParts): boolean {

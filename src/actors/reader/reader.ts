@@ -54,6 +54,8 @@ export interface SampleQuery extends SeriesQuery {
   readonly leadMs?: Millis;
   /** Called only if files are read. Without it, the result has all samples or says that they are missing, and has no summaries. */
   readonly detail?: () => Detail;
+  /** True if the caller is done with the values of a batch when it asks for the next one. That saves copying them. */
+  readonly mayBorrow?: boolean;
 }
 
 export interface HostSeries {

@@ -1,4 +1,4 @@
-// Starts the engine: the child processes that write and read a broker's history with DuckDB (history/engine).
+// Starts the engine: the child process that writes a broker's history (history/engine).
 import { fork } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { rm, rmSync } from 'node:fs';
@@ -13,12 +13,12 @@ const program = fileURLToPath(new URL(`../history/engine/main.${isSource ? 'ts' 
 const OUTPUT_KEPT = 4_000;
 
 export const engineProcesses: EngineProcesses = {
-  spawn(on, role) {
+  spawn(on) {
     const temporary = join(tmpdir(), `vedette-history-${randomUUID()}`);
     // A broker that stops does not wait for the end of the child.
     const removeNow = () => rmSync(temporary, { recursive: true, force: true, maxRetries: 3 });
     process.on('exit', removeNow);
-    const child = fork(program, [temporary, role], {
+    const child = fork(program, [temporary], {
       // Sends typed arrays as binary data. JSON would be much slower.
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],

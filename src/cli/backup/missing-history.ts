@@ -1,7 +1,7 @@
 // Finds the history that the copy of a broker's data lacks.
 import { basename, join } from 'node:path';
 import type { RecoveryPlan } from '../../actors/control/recovery.ts';
-import { checkFile } from '../../actors/history/engine/check-files.ts';
+import { checkFile } from '../../actors/history/parquet/check-files.ts';
 import { HISTORY_LEVELS } from '../../actors/history/history-store.ts';
 import { historyDirectories, ShardFiles } from '../../actors/history/shard-files.ts';
 import type { Disk } from '../../actors/stores/disk.ts';

@@ -20,6 +20,7 @@ import { VedetteError } from '../errors.ts';
  * `cron`: paused checks; and the schedules, failures and secret URLs of jobs. Release 0.2.0 would ignore such a check, and take a failure for a success.
  * `status-pages`: status pages and their notes. A broker of release 0.2.0 would tell a dashboard that there are none.
  * `release-0.4`: all that release 0.4.0 adds to the control group, such as built-in rules. Release 0.3.0 would end their alerts.
+ * `blocks`: history files that are blocks, and not Parquet. Release 0.3.0 would take their rows for lost.
  */
 export const FEATURES = [
   'samples',
@@ -40,6 +41,7 @@ export const FEATURES = [
   'cron',
   'status-pages',
   'release-0.4',
+  'blocks',
 ] as const;
 export type Feature = (typeof FEATURES)[number];
 

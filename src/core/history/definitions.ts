@@ -21,6 +21,11 @@ export class TextDefinition implements SeriesDefinition {
   }
 }
 
+export const definitionOf = (metric: string, labels: string, unit: string, kind: string) => ({
+  series: new TextDefinition(metric, labels, unit, kind === 'counter' ? 'counter' : 'gauge'),
+  labels,
+});
+
 /** The labels as JSON, sorted by name. */
 export function labelsText(series: SeriesDefinition): string {
   if (series instanceof TextDefinition) return series.text;

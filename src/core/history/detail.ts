@@ -4,9 +4,8 @@
 //   minutes        ├───┼───┼───┼───┼───┼───┼───┼───┼───┼───┤
 //   `expired`        s   s   s   s   s   s   s   s   s   s             s: samples
 //   `uncut`          r   r   s   r   r   r   r   r   s   r             r: rollups. Those between two cuts become one summary
-//   `all`            r   r   r   r   r   r   r   r   r   r
 //
-// Minutes whose samples have expired are always read from rollups. The result is then an estimate, as it is with `all`.
+// Minutes whose samples have expired are always read from rollups, and the result is then an estimate. A series without rollups is exact.
 import type { Millis } from '../ids.ts';
 import { MINUTE_MS } from '../units.ts';
 import { firstAtLeast } from './series-runs.ts';
@@ -15,7 +14,7 @@ import { firstAtLeast } from './series-runs.ts';
 export type Minutes = Float64Array;
 
 export interface Detail {
-  readonly rollups: 'expired' | 'uncut' | 'all';
+  readonly rollups: 'expired' | 'uncut';
   /** The result may lack the samples of other minutes. */
   readonly needed: Minutes;
   /** The value of a summary. `counter` is like `last`, but earlier values are lowered by what resets have taken since. */
@@ -45,14 +44,18 @@ export function touches(minutes: Minutes, fromMs: Millis, toMs: Millis = fromMs)
   return fromMs <= toMs && (next % 2 === 1 || (minutes[next] ?? Number.POSITIVE_INFINITY) <= toMs);
 }
 
-/** The start of each minute that touches the time from `fromMs` to `toMs`. */
-export function eachMinute(minutes: Minutes, fromMs: Millis, toMs: Millis): Millis[] {
-  const starts: Millis[] = [];
-  for (let at = 0; at < minutes.length; at += 2) {
-    const lastMs = Math.min(toMs, (minutes[at + 1] ?? 0) - 1);
-    for (let time = Math.max(minuteOf(fromMs), minutes[at] ?? 0); time <= lastMs; time += MINUTE_MS) starts.push(time);
+/** Adds the minutes that touch some ranges, whose ends are inclusive. */
+export function withRanges(minutes: Minutes, ranges: readonly (readonly [Millis, Millis])[]): Minutes {
+  if (ranges.length === 0) return minutes;
+  const all = ranges.map(([fromMs, toMs]): [Millis, Millis] => [minuteOf(fromMs), minuteOf(toMs) + MINUTE_MS]);
+  for (let at = 0; at < minutes.length; at += 2) all.push([minutes[at] ?? 0, minutes[at + 1] ?? 0]);
+  const bounds: Millis[] = [];
+  for (const [fromMs, beforeMs] of all.sort((a, b) => a[0] - b[0])) {
+    const end = bounds.at(-1);
+    if (end === undefined || fromMs > end) bounds.push(fromMs, beforeMs);
+    else bounds[bounds.length - 1] = Math.max(end, beforeMs);
   }
-  return starts;
+  return Float64Array.from(bounds);
 }
 
 /** The share that the minutes have of the time from the first to the last one. */

@@ -1,11 +1,12 @@
 // Names of history files. Each file has the rows of consecutive log entries of one shard, and its name has the first and last index:
 //
-//   1-8123.20261217T060000Z-20261217T070002Z.9f8e7d6c.parquet
-//   └ entries  └ oldest and newest sample      └ CRC-32C of the contents
+//   1-8123.20261217T060000Z-20261217T070002Z.9f8e7d6c.block
+//   └ entries  └ oldest and newest sample      │        └ format
+//                                              └ CRC-32C of the contents
 //
 // A file with both imported and live samples has two ranges of time, so that queries of the time between them need not read it:
 //
-//   8124-8190.20261120T060000Z-20261120T080000Z.20261217T070002Z-20261217T070009Z.1a2b3c4d.parquet
+//   8124-8190.20261120T060000Z-20261120T080000Z.20261217T070002Z-20261217T070009Z.1a2b3c4d.block
 //
 // Invariant: a file whose entries are all in another file of the same directory is left over from a merge, and is never read.
 import type { LogIndex, Millis } from '../ids.ts';
@@ -30,12 +31,21 @@ export interface FileTimes {
   readonly gap?: TimeGap | undefined;
 }
 
+/**
+ * `block`: each series is in the files of one level, or in both (history/engine/write-part.ts). So the two files of a part belong together.
+ * `parquet`: what releases up to 0.3.0 read. One level has all samples, and the other all rollups.
+ * `converted.block`: the contents of one such file as a block.
+ */
+export type FileFormat = 'block' | 'parquet' | 'converted.block';
+
 export interface HistoryFile extends Part, FileTimes {
+  readonly format: FileFormat;
   readonly name: string;
   readonly checksum: number;
 }
 
-const NAME = /^(\d+)-(\d+)\.(\d{8}T\d{6}Z)-(?:(\d{8}T\d{6}Z)\.(\d{8}T\d{6}Z)-)?(\d{8}T\d{6}Z)\.([0-9a-f]{8})\.parquet$/;
+const NAME =
+  /^(\d+)-(\d+)\.(\d{8}T\d{6}Z)-(?:(\d{8}T\d{6}Z)\.(\d{8}T\d{6}Z)-)?(\d{8}T\d{6}Z)\.([0-9a-f]{8})\.(block|parquet|converted\.block)$/;
 
 const timeText = (ms: Millis): string => new Date(ms).toISOString().replace(/[-:]|\.\d+/g, '');
 const timeOf = (text: string): Millis =>
@@ -45,15 +55,24 @@ const secondBefore = (ms: Millis): Millis => Math.floor(ms / 1000) * 1000;
 const secondAfter = (ms: Millis): Millis => Math.ceil(ms / 1000) * 1000;
 
 /** Keeps the gap only if it is long, and has samples on both sides. */
-export function historyFile({ first, last, fromMs, toMs, gap, checksum }: Omit<HistoryFile, 'name'>): HistoryFile {
+export function historyFile({
+  first,
+  last,
+  fromMs,
+  toMs,
+  gap,
+  checksum,
+  format,
+}: Omit<HistoryFile, 'name'>): HistoryFile {
   const [from, to] = [secondBefore(fromMs), secondAfter(toMs)];
   const [afterMs, beforeMs] = [secondAfter(gap?.afterMs ?? 0), secondBefore(gap?.beforeMs ?? 0)];
   const hasGap = afterMs >= from && beforeMs <= to && beforeMs - afterMs > HOUR_MS;
   const middle = hasGap ? `${timeText(afterMs)}.${timeText(beforeMs)}-` : '';
   const sum = (checksum >>> 0).toString(16).padStart(8, '0');
-  const name = `${first}-${last}.${timeText(from)}-${middle}${timeText(to)}.${sum}.parquet`;
+  const name = `${first}-${last}.${timeText(from)}-${middle}${timeText(to)}.${sum}.${format}`;
   return {
     name,
+    format,
     first,
     last,
     fromMs: from,
@@ -71,10 +90,11 @@ export const mayHave = (file: FileTimes, fromMs: Millis, beforeMs: Millis): bool
 
 /** Returns null if the name is not that of a history file. */
 export function parseHistoryFile(name: string): HistoryFile | null {
-  const [, first = '', last = '', from = '', after, before = '', to = '', sum = ''] = NAME.exec(name) ?? [];
+  const [, first = '', last = '', from = '', after, before = '', to = '', sum = '', format] = NAME.exec(name) ?? [];
   if (first === '') return null;
   return {
     name,
+    format: format as FileFormat,
     first: Number(first),
     last: Number(last),
     fromMs: timeOf(from),

@@ -39,7 +39,14 @@ export function timesOfFiles(files: readonly HistoryFile[]): Pick<HistoryFile, '
 /** Returns the entries between two files. Their rows are usually from the time between them. */
 export function gapBetween(before: HistoryFile, after: HistoryFile): HistoryFile {
   const [fromMs, toMs] = [Math.min(before.toMs, after.fromMs), Math.max(before.toMs, after.fromMs)];
-  return historyFile({ first: before.last + 1, last: after.first - 1, fromMs, toMs, checksum: 0 });
+  return historyFile({
+    first: before.last + 1,
+    last: after.first - 1,
+    fromMs,
+    toMs,
+    checksum: 0,
+    format: after.format,
+  });
 }
 
 /**

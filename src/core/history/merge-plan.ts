@@ -3,11 +3,16 @@
 // Invariant: the plan follows from the files alone, so replicas with equal files merge them alike.
 import type { Millis } from '../ids.ts';
 import { DAY_MS } from '../units.ts';
-import type { FileTimes, HistoryFile, TimeGap } from './files.ts';
+import { type FileTimes, type HistoryFile, historyFile, type TimeGap } from './files.ts';
 
 export interface SizedFile extends HistoryFile {
   readonly bytes: number;
 }
+
+export const sizedFile = (
+  file: Omit<HistoryFile, 'name' | 'checksum'>,
+  { checksum, bytes }: Pick<SizedFile, 'checksum' | 'bytes'>,
+): SizedFile => ({ ...historyFile({ ...file, checksum }), bytes });
 
 /** The number of files that are merged into one. */
 const WIDTH = 8;

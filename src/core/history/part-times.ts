@@ -1,7 +1,7 @@
 // The times and the number of the samples in some entries of a shard's log.
 import type { AppliedEntry } from '../frame.ts';
 import type { Millis } from '../ids.ts';
-import { timesOf, valueCountOf } from './blocks.ts';
+import { timesOf, valueCountOf } from './host-entries.ts';
 import type { TimeGap } from './files.ts';
 import { fileBytesAtMost, isBackfill } from './old-samples.ts';
 
@@ -23,10 +23,10 @@ export const NO_TIMES: PartTimes = {
 
 export function timesOfEntry({ rows, samples, imported, stampMs }: AppliedEntry): PartTimes {
   let [values, oldestMs, newestMs] = [0, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
-  for (const blocks of [rows, imported ?? samples])
-    for (const block of blocks) {
-      const times = timesOf(block);
-      values += valueCountOf(block);
+  for (const ofHosts of [rows, imported ?? samples])
+    for (const entry of ofHosts) {
+      const times = timesOf(entry);
+      values += valueCountOf(entry);
       oldestMs = Math.min(oldestMs, times[0] ?? oldestMs);
       newestMs = Math.max(newestMs, times[times.length - 1] ?? newestMs);
     }

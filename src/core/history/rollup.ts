@@ -1,4 +1,5 @@
 // A rollup summarises the samples of a series in one minute, or any other interval. Rollups can be combined without the samples.
+import { decimalsOf, roundTo } from '../decimals.ts';
 import type { Millis } from '../ids.ts';
 import type { SeriesRun } from './series-runs.ts';
 
@@ -35,7 +36,20 @@ export function rollUp({ times, values }: Pick<SeriesRun, 'times' | 'values'>, e
     setRollup(times, values, from, starts[row + 1] ?? times.length, into, row);
     into.times[row] = Math.floor((times[from] ?? 0) / every) * every;
   }
+  roundSums(into, decimalsOf(values));
   return into;
+}
+
+/** Sums have as many decimals as their samples. More digits are rounding errors, and would take most of the room in a file. */
+function roundSums({ counts, sums, squares, increases }: Rollup, decimals: ReturnType<typeof decimalsOf>): void {
+  if (decimals === null) return;
+  const power = 10 ** (2 * decimals);
+  for (let row = 0; row < counts.length; row++) {
+    const count = counts[row] ?? 1;
+    sums[row] = roundTo(sums[row] ?? 0, decimals);
+    increases[row] = roundTo(increases[row] ?? 0, decimals);
+    squares[row] = Math.round((squares[row] ?? 0) * count * power) / power / count;
+  }
 }
 
 /** The columns share one buffer, because allocating one takes longer than filling it. */

@@ -1,10 +1,10 @@
-// Turns blocks of hosts into samples of series: sorted by metric, labels and host, and in order of time.
+// Turns host entries into samples of series: sorted by metric, labels and host, and in order of time.
 import { cached } from '../cached.ts';
 import type { Schema, SeriesDefinition } from '../frame.ts';
 import type { HostId, Millis } from '../ids.ts';
 import { unpack } from '../series-codec.ts';
 import { isMeasured, timeAt } from '../series/sample-record.ts';
-import { type Block, isRecord } from './blocks.ts';
+import { type HostEntry, isRecord } from './host-entries.ts';
 import { compareNames, compareTexts, labelsText } from './definitions.ts';
 
 export interface RunDefinition {
@@ -23,14 +23,14 @@ export interface SeriesRun extends RunDefinition {
 
 /**
  * The runs have the NaN and `STALE` of records, but not the gaps of rows. If a series has two samples with the same time, the one that comes
- * later in `blocks` wins. There may be hundreds of thousands of runs, so each becomes an object only when it is asked for.
- * @param blocks in the order of the log.
+ * later in `entries` wins. There may be hundreds of thousands of runs, so each becomes an object only when it is asked for.
+ * @param entries in the order of the log.
  */
-export function eachRun(blocks: readonly Block[]): Iterable<SeriesRun> {
-  const { definitions, texts, numbersOf } = sortDefinitions(new Set(blocks.map(({ schema }) => schema)));
-  const hosts = [...new Set(blocks.map(({ host }) => host))].sort();
-  const { keys, columnsOf } = numberRuns(blocks, hosts, numbersOf);
-  const { starts, ends, times, values } = gather(blocks, columnsOf, keys.length);
+export function eachRun(entries: readonly HostEntry[]): Iterable<SeriesRun> {
+  const { definitions, texts, numbersOf } = sortDefinitions(new Set(entries.map(({ schema }) => schema)));
+  const hosts = [...new Set(entries.map(({ host }) => host))].sort();
+  const { keys, columnsOf } = numberRuns(entries, hosts, numbersOf);
+  const { starts, ends, times, values } = gather(entries, columnsOf, keys.length);
   return (function* () {
     for (let run = 0; run < keys.length; run++) {
       const [from, to, key = 0] = [starts[run], ends[run], keys[run]];
@@ -42,7 +42,7 @@ export function eachRun(blocks: readonly Block[]): Iterable<SeriesRun> {
   })();
 }
 
-export const seriesRuns = (blocks: readonly Block[]): SeriesRun[] => [...eachRun(blocks)];
+export const seriesRuns = (entries: readonly HostEntry[]): SeriesRun[] => [...eachRun(entries)];
 
 /** Numbers the series of all schemas in sorted order. Definitions of the same series get the number of the first one. */
 function sortDefinitions(schemas: ReadonlySet<Schema>) {
@@ -69,10 +69,14 @@ function sortDefinitions(schemas: ReadonlySet<Schema>) {
   };
 }
 
-/** The key of a run is made of the numbers of its definition and its host. Returns the keys in order, and the run of each column of each block. */
-function numberRuns(blocks: readonly Block[], hosts: readonly HostId[], numbersOf: ReadonlyMap<Schema, Uint32Array>) {
+/** The key of a run is made of the numbers of its definition and its host. Returns the keys in order, and the run of each column of each host entry. */
+function numberRuns(
+  entries: readonly HostEntry[],
+  hosts: readonly HostId[],
+  numbersOf: ReadonlyMap<Schema, Uint32Array>,
+) {
   const ofHosts = new Map(hosts.map((host, number) => [host, { number, columns: new Map<Schema, Float64Array>() }]));
-  const columnsOf = blocks.map(({ host, schema }) => {
+  const columnsOf = entries.map(({ host, schema }) => {
     const { number = 0, columns = new Map<Schema, Float64Array>() } = ofHosts.get(host) ?? {};
     return cached(columns, schema, () =>
       new Float64Array(numbersOf.get(schema) ?? []).map((at) => at * hosts.length + number),
@@ -85,14 +89,14 @@ function numberRuns(blocks: readonly Block[], hosts: readonly HostId[], numbersO
   return { keys, columnsOf };
 }
 
-/** Copies the samples of each run side by side, in the order of the blocks. */
-function gather(blocks: readonly Block[], columnsOf: readonly Float64Array[], runs: number) {
+/** Copies the samples of each run side by side, in the order of the host entries. */
+function gather(entries: readonly HostEntry[], columnsOf: readonly Float64Array[], runs: number) {
   const starts = new Uint32Array(runs + 1);
   const reserve = (run: number, samples: number) => (starts[run + 1] = (starts[run + 1] ?? 0) + samples);
   columnsOf.forEach((runOf, number) => {
-    const block = blocks[number] as Block;
-    if (isRecord(block)) for (const column of block.columns) reserve(runOf[column] ?? 0, 1);
-    else for (const run of runOf) reserve(run, block.timestamps.length);
+    const entry = entries[number] as HostEntry;
+    if (isRecord(entry)) for (const column of entry.columns) reserve(runOf[column] ?? 0, 1);
+    else for (const run of runOf) reserve(run, entry.timestamps.length);
   });
   for (let run = 0; run < runs; run++) reserve(run, starts[run] ?? 0);
   const ends = starts.slice();
@@ -104,17 +108,17 @@ function gather(blocks: readonly Block[], columnsOf: readonly Float64Array[], ru
     ends[run] = at + 1;
   };
   columnsOf.forEach((runOf, number) => {
-    const block = blocks[number] as Block;
-    if (isRecord(block)) {
-      for (let at = 0; at < block.values.length; at++)
-        add(runOf[block.columns[at] ?? 0] ?? 0, timeAt(block, at), block.values[at] ?? Number.NaN);
+    const entry = entries[number] as HostEntry;
+    if (isRecord(entry)) {
+      for (let at = 0; at < entry.values.length; at++)
+        add(runOf[entry.columns[at] ?? 0] ?? 0, timeAt(entry, at), entry.values[at] ?? Number.NaN);
       return;
     }
-    const [unpacked, rows] = [unpack(block.packed), block.timestamps.length];
+    const [unpacked, rows] = [unpack(entry.packed), entry.timestamps.length];
     for (let column = 0; column < runOf.length; column++)
       for (let row = 0; row < rows; row++) {
         const value = unpacked[column * rows + row] ?? Number.NaN;
-        if (!Number.isNaN(value)) add(runOf[column] ?? 0, block.timestamps[row] ?? 0, value);
+        if (!Number.isNaN(value)) add(runOf[column] ?? 0, entry.timestamps[row] ?? 0, value);
       }
   });
   return { starts, ends, times, values };
@@ -132,7 +136,7 @@ export function firstAtLeast(sorted: Float64Array, least: number): number {
 }
 
 /** Sorts the samples by time. Of those with one time, the last one stays. */
-export function ascending(run: SeriesRun): SeriesRun {
+export function ascending<Run extends Pick<SeriesRun, 'times' | 'values'>>(run: Run): Run {
   const { times } = run;
   let at = 1;
   while (at < times.length && (times[at] ?? 0) > (times[at - 1] ?? 0)) at++;
@@ -143,7 +147,7 @@ export function ascending(run: SeriesRun): SeriesRun {
   return pick(run, order);
 }
 
-const pick = (run: SeriesRun, positions: readonly number[]): SeriesRun => ({
+const pick = <Run extends Pick<SeriesRun, 'times' | 'values'>>(run: Run, positions: readonly number[]): Run => ({
   ...run,
   times: new Float64Array(positions.map((at) => run.times[at] ?? 0)),
   values: new Float64Array(positions.map((at) => run.values[at] ?? 0)),
@@ -166,7 +170,7 @@ export function filterRuns(
 }
 
 /** Like `seriesRuns`, but without NaN and `STALE`. */
-export const measuredRuns = (blocks: readonly Block[]): SeriesRun[] => filterRuns(seriesRuns(blocks), isMeasured);
+export const measuredRuns = (entries: readonly HostEntry[]): SeriesRun[] => filterRuns(seriesRuns(entries), isMeasured);
 
 /** The samples from `fromMs` to `toMs`, both inclusive. */
 export function clipRun(run: SeriesRun, fromMs: Millis, toMs: Millis): SeriesRun {
@@ -207,7 +211,7 @@ export const joinRuns = (runs: Iterable<SeriesRun>): SeriesRun[] =>
 export const concatenated = (runs: readonly SeriesRun[], column: 'times' | 'values'): Float64Array =>
   joined(runs.map((run) => run[column]));
 
-function joined(pieces: readonly Float64Array[]): Float64Array {
+export function joined(pieces: readonly Float64Array[]): Float64Array {
   const all = new Float64Array(pieces.reduce((sum, { length }) => sum + length, 0));
   let at = 0;
   for (const piece of pieces) {

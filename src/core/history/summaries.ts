@@ -13,9 +13,6 @@ export const ROLLUP_FIELDS = {
   counter: ['lastTimes', 'lasts', 'increases', 'firsts', 'firstTimes'],
 } as const;
 
-/** A column for each of the `ROLLUP_FIELDS`. */
-export type RollupColumns = readonly ArrayLike<number>[];
-
 const [TIME, VALUE, TOTAL, FIRST, FIRST_TIME] = [0, 1, 2, 3, 4];
 
 export class Summaries {

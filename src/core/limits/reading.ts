@@ -187,8 +187,8 @@ export const promql = {
   answerValuesMax: 1_000_000,
   /** Bytes in one answer, with its labels. A gRPC message has at most 64 MiB. */
   answerBytesMax: 60 * MIB,
-  /** Samples that one selector may read on one broker. */
-  samplesMax: 100_000_000,
+  /** Samples that one selector may read on one broker. Unpacking them takes about half of `deadlineMs`. */
+  samplesMax: 4_000_000_000,
   /** Units of work (core/work.ts) for the windows of one function such as `quantile_over_time`. They take about as long as `deadlineMs`. */
   windowUnitsMax: 3_000_000_000,
   /**

@@ -5,7 +5,7 @@
 //     older sample, so the overlap must be left out.
 import { cached } from '../cached.ts';
 import type { AppliedEntry, HostRows, SampleRecord, SeriesDefinition } from '../frame.ts';
-import type { FoundSamples } from '../history/found-series.ts';
+import type { SentSamples } from '../history/found-series.ts';
 import { isDerived } from '../host-figures/derived.ts';
 import type { HostId, Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
@@ -78,12 +78,10 @@ export class SentSeries {
     return this.#filedFromMs;
   }
 
-  /** Adds the samples of `found.series[at]` that were not sent yet. */
-  addFiled({ series: all, ends, times, values }: FoundSamples, at: number, draft: WriteRequestDraft): void {
-    const found = all[at];
-    if (found === undefined) return;
-    const series = this.#seriesOf(this.#hostOf(found.host), seriesKey(found.definition), found.definition);
-    for (let sample = ends[at - 1] ?? 0; sample < (ends[at] ?? 0); sample++) {
+  /** Adds the samples from files that were not sent yet. */
+  addFiled({ host, definition, times, values }: SentSamples, draft: WriteRequestDraft): void {
+    const series = this.#seriesOf(this.#hostOf(host), seriesKey(definition), definition);
+    for (let sample = 0; sample < times.length; sample++) {
       const time = times[sample] ?? 0;
       if (time <= series.newestMs) continue;
       put(series, time, values[sample] ?? Number.NaN, draft);

@@ -20,6 +20,30 @@ export function clip(samples: TimesAndValues, startMs: Millis, endMs: Millis): T
   return to - from === times.length ? samples : { times: times.subarray(from, to), values: values.subarray(from, to) };
 }
 
+/** Like `clip`, for long series. */
+export function between(samples: TimesAndValues, startMs: Millis, endMs: Millis): TimesAndValues {
+  const { times, values } = samples;
+  if ((times[0] ?? startMs) >= startMs && (times[times.length - 1] ?? endMs) <= endMs) return samples;
+  const from = firstAtLeast(times, startMs);
+  const to = firstAtLeast(times, Math.floor(endMs) + 1);
+  return from >= to ? NO_SAMPLES : { times: times.subarray(from, to), values: values.subarray(from, to) };
+}
+
+/** Returns its argument if all samples stay. */
+export function filtered(samples: TimesAndValues, keep: (value: number, time: Millis) => boolean): TimesAndValues {
+  const { times, values } = samples;
+  let count = 0;
+  while (count < values.length && keep(values[count] ?? 0, times[count] ?? 0)) count++;
+  if (count === values.length) return samples;
+  const kept = { times: times.slice(), values: values.slice() };
+  for (let at = count + 1; at < values.length; at++) {
+    if (!keep(values[at] ?? 0, times[at] ?? 0)) continue;
+    kept.times[count] = times[at] ?? 0;
+    kept.values[count++] = values[at] ?? 0;
+  }
+  return { times: kept.times.subarray(0, count), values: kept.values.subarray(0, count) };
+}
+
 /** The samples of both. Of two with the same time, the one in `later` stays. */
 export function overlaid(earlier: TimesAndValues, later: TimesAndValues): TimesAndValues {
   if (later.times.length === 0) return earlier;

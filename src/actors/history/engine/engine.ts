@@ -1,84 +1,84 @@
-// The history engine over DuckDB.
-import type { DuckDBConnection, DuckDBInstance } from '@duckdb/node-api';
+// The history engine: writes and merges blocks, and leaves Parquet to parquet/, which it loads on demand.
+import type { WrittenFile } from '../../../core/blocks/block-writer.ts';
+import { type BlockFile, type BlockTools, MARKS, SAMPLES } from '../../../core/blocks/format.ts';
 import { unavailable } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
-import { whenAborted } from '../../../streams/run-work.ts';
+import type { Disk } from '../../stores/disk.ts';
+import { allSeries } from '../blocks/all-series.ts';
+import { BlockCache } from '../blocks/block-cache.ts';
 import type { HistoryEngine } from '../history-engine.ts';
-import { blocksOf, type PartChunk } from '../part-chunks.ts';
-import { checkFile } from './check-files.ts';
-import { openDatabase } from './database.ts';
-import { listHosts } from './hosts.ts';
-import { mergeFiles } from './merge.ts';
-import { readFiles } from './read.ts';
-import { reduceFiles } from './reduce.ts';
-import { listSeries, selectSamples } from './select.ts';
+import type { HistoryLevel } from '../history-store.ts';
+import { entriesOf, type PartChunk } from '../part-chunks.ts';
+import { type FreshRun, freshRuns } from './fresh-runs.ts';
+import { writeBlock } from './write-block.ts';
 import { writePart } from './write-part.ts';
 
-const { writeMemoryBytes, readMemoryBytes, readThreads } = limits.history;
-
-/**
- * Our queries join files with small tables, and have conditions of their own. Left to itself, DuckDB may hash the rows of the files, and
- * compares the texts of each row once more. That takes two to four times as long.
- */
-async function openReader(temporary: string): Promise<DuckDBInstance> {
-  const database = await openDatabase(readThreads, readMemoryBytes, temporary);
-  const connection = await database.connect();
-  await connection.run(
-    `set global disabled_optimizers = 'join_filter_pushdown, join_order, build_side_probe_side'; set global parquet_metadata_cache = true`,
-  );
-  connection.closeSync();
-  return database;
+/** See `HistoryEngine`. */
+export interface ParquetEngine {
+  write(
+    batches: AsyncIterable<readonly FreshRun[]>,
+    paths: Readonly<Record<HistoryLevel, string>>,
+  ): Promise<Record<HistoryLevel, WrittenFile>>;
+  merge(paths: readonly string[], path: string): Promise<WrittenFile>;
+  readonly convert: HistoryEngine['convert'];
+  readonly copy: HistoryEngine['copy'];
 }
 
-/** @param temporary see `openDatabase`. */
-export function createEngine(temporary: string): HistoryEngine {
-  const parts = new Map<string, PartChunk[]>();
-  let writer: Promise<DuckDBInstance> | null = null;
-  let reader: Promise<DuckDBInstance> | null = null;
+export interface EnginePorts {
+  readonly disk: Disk;
+  readonly tools: BlockTools;
+  readonly parquet: () => Promise<ParquetEngine>;
+}
 
-  async function withConnection<T>(
-    database: Promise<DuckDBInstance>,
-    act: (connection: DuckDBConnection) => Promise<T>,
-    signal?: AbortSignal,
-  ) {
-    const connection = await (await database).connect();
-    const stopListening = whenAborted(signal, () => connection.interrupt());
-    try {
-      return await act(connection);
-    } finally {
-      stopListening();
-      connection.closeSync();
-    }
-  }
-  // The writer has one thread. With several, the order of rows in a file could differ between brokers.
-  const withWriter = <T>(act: (connection: DuckDBConnection) => Promise<T>) =>
-    withConnection((writer ??= openDatabase(1, writeMemoryBytes, temporary)), act);
-  const withReader = <T>(act: (connection: DuckDBConnection) => Promise<T>, signal?: AbortSignal) =>
-    withConnection((reader ??= openReader(temporary)), act, signal);
+export function createEngine(ports: EnginePorts): HistoryEngine {
+  const { disk, tools } = ports;
+  const parts = new Map<string, PartChunk[]>();
+  /** Live samples overlap with the last block or two, and those of an import with the same few again and again. */
+  const stored = new BlockCache(disk, tools);
+  let loaded: Promise<ParquetEngine> | undefined;
+  const parquet = () => (loaded ??= ports.parquet());
 
   return {
     async add(part, chunk, rows) {
       if (chunk === 0) parts.set(part, []);
       parts.get(part)?.push(rows);
     },
-    async write({ name, chunks }, paths, stored) {
+    async write({ name, chunks }, target, blocks) {
       const added = parts.get(name) ?? [];
       parts.delete(name);
       if (added.length !== chunks) throw unavailable('the history process has ended while it received the rows');
-      return withWriter((connection) => writePart(connection, blocksOf(added.splice(0)), paths, stored));
+      const { batches, times } = await freshRuns(stored, entriesOf(added.splice(0)), blocks);
+      const written =
+        target.format === 'block'
+          ? await writePart(ports, batches, target)
+          : await (await parquet()).write(batches, target);
+      if (times.fromMs <= times.toMs) return { ...written, ...times };
+      // The draft of rollups marks the other file as unfinished, so it goes last.
+      for (const path of [target.raw, target.minute]) disk.remove(path);
+      return null;
     },
     async forget(part) {
       parts.delete(part);
     },
-    async merge(paths, path) {
-      // Earlier checks do not count: the merged file would give damaged rows a valid checksum.
-      for (const source of paths) await checkFile(source);
-      return withWriter((connection) => mergeFiles(connection, paths, path));
-    },
-    reduce: (query) => withReader((connection) => reduceFiles(connection, query)),
-    read: (query) => withReader((connection) => readFiles(connection, query)),
-    hosts: (groups) => withReader((connection) => listHosts(connection, groups)),
-    samples: (query, signal) => withReader((connection) => selectSamples(connection, query, signal), signal),
-    series: (query, signal) => withReader((connection) => listSeries(connection, query, signal), signal),
+    merge: async (files, format, path) =>
+      format === 'parquet'
+        ? (await parquet()).merge(
+            files.map((file) => file.path),
+            path,
+          )
+        : mergeBlocks(ports, files, path),
+    convert: async (...args) => (await parquet()).convert(...args),
+    copy: async (...args) => (await parquet()).copy(...args),
   };
+}
+
+/** Every piece is checked as it is read, so the new file cannot give damaged samples a valid checksum. */
+function mergeBlocks(ports: EnginePorts, blocks: readonly BlockFile[], path: string): Promise<WrittenFile> {
+  return writeBlock(ports, path, async (writer) => {
+    for await (const series of allSeries(new BlockCache(ports.disk, ports.tools), blocks)) {
+      const { host, definition } = series;
+      writer.addSamples(host, definition, SAMPLES, series.samples());
+      writer.addSamples(host, definition, MARKS, series.marks());
+      writer.addRollups(host, definition, series.rollups());
+    }
+  });
 }

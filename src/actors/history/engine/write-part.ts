@@ -1,106 +1,36 @@
-// Writes two Parquet files: one with all samples, and one with a rollup of each minute. Equal samples give equal files.
-import { closeSync, fsyncSync, openSync, statSync } from 'node:fs';
-import { resolve } from 'node:path';
-import type { DuckDBConnection } from '@duckdb/node-api';
-import { type Block, isRecord, valueCountOf } from '../../../core/history/blocks.ts';
-import { eachRun, type SeriesRun } from '../../../core/history/series-runs.ts';
-import { limits } from '../../../core/limits.ts';
+// Writes the two blocks of a part. Equal samples give equal files.
+//
+//                     raw        minute
+//   a dense series    samples    rollups, marks
+//   any other                    samples, marks      its rollups would take more room than its samples
+import type { WrittenFile } from '../../../core/blocks/block-writer.ts';
+import { MARKS, SAMPLES } from '../../../core/blocks/format.ts';
+import { compareTexts } from '../../../core/history/definitions.ts';
+import { rollUp } from '../../../core/history/rollup.ts';
 import { MINUTE_MS } from '../../../core/units.ts';
-import type { WrittenFile, WrittenPart } from '../history-engine.ts';
-import { checksumOf } from './check-files.ts';
-import { ask, CHUNK_ROWS, quoted } from './database.ts';
-import { rowsAndMarks } from './late-rows.ts';
-import { loadRuns } from './load.ts';
-import { marksMetadata, type PackedMarks, packMarks } from './marks.ts';
-import { shortened } from './short-values.ts';
+import type { HistoryLevel } from '../history-store.ts';
+import type { EnginePorts } from './engine.ts';
+import type { FreshRun } from './fresh-runs.ts';
+import { writeBlock } from './write-block.ts';
 
-/**
- * The levels of Zstandard. Agents have few series with many samples, and the high level makes their files a tenth smaller. The files of other
- * programs have much more text and rollups for each sample, and level 9 makes them only 1 % smaller than level 3.
- */
-const ZSTD = { small: 18, quick: 3 } as const;
-/** The key in the metadata of files with the quick level. */
-export const QUICK_KEY = 'vedette.quick';
+const byMetricThenHost = ({ run: a }: FreshRun, { run: b }: FreshRun): number =>
+  compareTexts(a.series.metric, b.series.metric) || compareTexts(a.host, b.host);
 
-/** The runs that are objects at the same time. They take about 10 MB. */
-const BATCH_RUNS = 20_000;
-
-/**
- * When this returns, the contents of both files are synced to disk, but their directories are not. Returns null if there is nothing to write.
- * @param blocks is emptied, to free its memory early. @param stored see `HistoryEngine.write`.
- */
 export async function writePart(
-  connection: DuckDBConnection,
-  blocks: Block[],
-  paths: { readonly raw: string; readonly minute: string },
-  stored: readonly string[],
-): Promise<WrittenPart | null> {
-  const isQuick = blocks.reduce((sum, block) => sum + (isRecord(block) ? 1 : -1) * valueCountOf(block), 0) > 0;
-  const marks: PackedMarks[] = [];
-  let [fromMs, toMs] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
-  async function* newRows(): AsyncIterable<readonly SeriesRun[]> {
-    for (const batch of inBatches(eachRun(blocks.splice(0)))) {
-      const fresh = await rowsAndMarks(connection, batch, stored);
-      for (const packed of packMarks(fresh.marks)) marks.push(packed);
-      for (const { times } of [...fresh.rows, ...fresh.marks]) {
-        fromMs = Math.min(fromMs, times[0] ?? fromMs);
-        toMs = Math.max(toMs, times.at(-1) ?? toMs);
-      }
-      yield fresh.rows;
-    }
-  }
-  await loadRuns(connection, { raw: null, minute: MINUTE_MS }, newRows());
-  if (fromMs > toMs) return null;
-  await makeRoomForLabels(connection, 'raw_runs');
-  const raw = await copyTo(connection, shortened('raw'), paths.raw, { isQuick, marks });
-  await connection.run('drop table raw_rows');
-  const minute = await copyTo(connection, shortened('minute'), paths.minute, { isQuick, marks: [] });
-  return { raw, minute, fromMs, toMs };
-}
-
-function* inBatches(runs: Iterable<SeriesRun>): Iterable<readonly SeriesRun[]> {
-  let batch: SeriesRun[] = [];
-  for (const run of runs) {
-    if (batch.push(run) < BATCH_RUNS) continue;
-    yield batch;
-    batch = [];
-  }
-  yield batch;
-}
-
-/**
- * A row group has at least one chunk of rows, and DuckDB may need two copies of their labels at once. With the longest labels that are
- * allowed, that exceeds its usual memory, and the file could never be written.
- */
-export async function makeRoomForLabels(connection: DuckDBConnection, table: string): Promise<void> {
-  const [longest = 0] = (
-    await ask(connection, `select coalesce(max(strlen(labels)), 0)::double from ${table}`)
-  ).numbers(0);
-  await connection.run(`set memory_limit = '${limits.history.writeMemoryBytes + 2 * CHUNK_ROWS * longest}B'`);
-}
-
-/** Writes the result of a query, in its order. When this returns, the contents of the file are synced to disk. */
-export async function copyTo(
-  connection: DuckDBConnection,
-  query: string,
-  path: string,
-  { isQuick, marks }: { readonly isQuick: boolean; readonly marks: readonly PackedMarks[] },
-): Promise<WrittenFile> {
-  const metadata = Object.entries({ ...marksMetadata(marks), ...(isQuick ? { [QUICK_KEY]: '1' } : {}) });
-  const pairs = metadata.map(([key, value]) => `${quoted(key)}: ${quoted(value)}`);
-  const options = [
-    `format parquet, parquet_version v2, compression zstd, compression_level ${isQuick ? ZSTD.quick : ZSTD.small}`,
-    // DuckDB holds a row group in memory, with the labels of each row.
-    `row_group_size 122880, row_group_size_bytes '${isQuick ? 16 : 32}MB'`,
-    'dictionary_size_limit 1000, write_bloom_filter false',
-    ...(pairs.length === 0 ? [] : [`kv_metadata {${pairs.join(', ')}}`]),
-  ];
-  // The limit in bytes needs this setting. A single thread keeps the order anyway.
-  await connection.run(
-    `set preserve_insertion_order = false; copy (${query}) to ${quoted(resolve(path))} (${options.join(', ')})`,
-  );
-  const descriptor = openSync(path, 'r');
-  fsyncSync(descriptor);
-  closeSync(descriptor);
-  return { checksum: await checksumOf(path), bytes: statSync(path).size };
+  ports: EnginePorts,
+  batches: AsyncIterable<readonly FreshRun[]>,
+  paths: Readonly<Record<HistoryLevel, string>>,
+): Promise<Record<HistoryLevel, WrittenFile>> {
+  let minute: WrittenFile | undefined;
+  const raw = await writeBlock(ports, paths.raw, async (brief) => {
+    minute = await writeBlock(ports, paths.minute, async (lasting) => {
+      for await (const batch of batches)
+        for (const { run, isDense, rows, marks } of batch.toSorted(byMetricThenHost)) {
+          (isDense ? brief : lasting).addSamples(run.host, run, SAMPLES, rows);
+          lasting.addSamples(run.host, run, MARKS, marks);
+          if (isDense) lasting.addRollups(run.host, run, rollUp(rows, MINUTE_MS));
+        }
+    });
+  });
+  return { raw, minute: minute as WrittenFile };
 }

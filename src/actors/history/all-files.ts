@@ -1,0 +1,92 @@
+// The history files of all shards of a broker, and the reads of them that are in progress.
+import { cached } from '../../core/cached.ts';
+import { VedetteError } from '../../core/errors.ts';
+import type { ShardId } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { createActiveReads } from '../shard/active-reads.ts';
+import type { HistoryFolder } from './history-folder.ts';
+import { levelRoots } from './level-directories.ts';
+import { ShardFiles, type ShardFilesPorts } from './shard-files.ts';
+
+export interface FilesInUse {
+  /** Marks the file that this error names as damaged, so that it is no longer read. */
+  readonly setAside: (error: VedetteError) => void;
+  readonly end: () => void;
+}
+
+export class AllFiles {
+  readonly #shards = new Map<ShardId, ShardFiles>();
+  readonly #readers = createActiveReads();
+  readonly #ports: ShardFilesPorts;
+
+  constructor(ports: Omit<ShardFilesPorts, 'afterReads'>) {
+    this.#ports = { ...ports, afterReads: (act) => this.#readers.afterCurrentReads(act) };
+  }
+
+  of(shard: ShardId): ShardFiles {
+    return cached(this.#shards, shard, () => new ShardFiles(shard, this.#ports));
+  }
+
+  /** The shards that were opened. */
+  shards(isWanted: (shard: ShardId) => boolean = () => true): ShardFiles[] {
+    return [...this.#shards].flatMap(([shard, files]) => (isWanted(shard) ? files : []));
+  }
+
+  folders(): HistoryFolder[] {
+    return this.shards().flatMap(({ raw, minute }) => [raw, minute]);
+  }
+
+  /** Opens the shards that have files, and returns them. */
+  onDisk(): ShardId[] {
+    const { disk, directory } = this.#ports;
+    const names = Object.values(levelRoots(directory, 'minute')).flatMap((root) => disk.list(root));
+    return [...new Set(names)]
+      .map((name) => Number(name.replace('shard-', '')))
+      .filter((shard) => Number.isInteger(shard) && this.of(shard).storedThrough > 0);
+  }
+
+  bytes(of: 'files' | 'copies' | 'sidecars' = 'files'): number {
+    let sum = 0;
+    for (const folder of this.folders()) for (const { bytes } of folder[of].values()) sum += bytes;
+    return sum;
+  }
+
+  /** The room on the disk beyond the reserve of the log. */
+  freeBytes(): number {
+    const { disk, directory } = this.#ports;
+    return disk.exists(directory) ? disk.free(directory) - limits.log.reserveBytes : Number.POSITIVE_INFINITY;
+  }
+
+  /** The files that are listed now stay on the disk until the read ends. */
+  use(shards: readonly ShardFiles[] = this.shards()): FilesInUse {
+    const listed = shards
+      .flatMap(({ raw, minute }) => [raw, minute])
+      .map((folder) => ({ folder, files: folder.files }));
+    return {
+      end: this.#readers.begin(),
+      setAside: (error) => {
+        for (const { folder, files } of listed) {
+          for (const [name, { path }] of folder.sidecars) if (path === error.field) folder.dropSidecar(name);
+          const file = files.find(({ path }) => path === error.field);
+          // An intact copy with the same name may have arrived since the read began.
+          if (file === undefined || !folder.files.includes(file)) continue;
+          this.#ports.warn(`${error.message}; its rows are missing until another broker has sent a copy`);
+          folder.setAside(file);
+        }
+      },
+    };
+  }
+
+  /** Runs `read`, which must choose its files before its first `await`. A damaged file is set aside, and the error is thrown. */
+  async reading<T>(read: () => Promise<T>): Promise<T> {
+    const used = this.use();
+    try {
+      return await read();
+    } catch (error) {
+      if (error instanceof VedetteError && error.code === 'DATA_LOSS') used.setAside(error);
+      throw error;
+    } finally {
+      used.end();
+    }
+  }
+}

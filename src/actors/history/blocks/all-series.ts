@@ -1,0 +1,102 @@
+// Reads everything in some blocks, a few metrics at a time: for merging, for Parquet and for SQL. Any damage ends the read.
+import { type BlockFile, MARKS, ROLLUPS, SAMPLES } from '../../../core/blocks/format.ts';
+import { ROLLUP_COLUMNS, type Rollups } from '../../../core/blocks/rollup-chunk.ts';
+import { byFirstTime, Unpacker } from '../../../core/blocks/unpacker.ts';
+import { compareTexts } from '../../../core/history/definitions.ts';
+import type { SeriesChunks } from '../../../core/history/found-series.ts';
+import type { RunDefinition } from '../../../core/history/series-runs.ts';
+import type { HostId } from '../../../core/ids.ts';
+import type { TimesAndValues } from '../../../core/series/sorted-samples.ts';
+import { finish } from '../../../core/work.ts';
+import type { BlockCache } from './block-cache.ts';
+import { BlockRead, type SeriesFilter, SeriesTable } from './block-read.ts';
+
+/** A series with one unit and kind. Call the functions before the next series is asked for. Their results are valid until then. */
+export interface WholeSeries {
+  readonly host: HostId;
+  readonly definition: RunDefinition;
+  samples(): TimesAndValues;
+  /** Of marks with one time, that of the later block. */
+  marks(): TimesAndValues;
+  rollups(): Rollups;
+}
+
+export type SeriesOrder = (a: SeriesChunks, b: SeriesChunks) => number;
+
+/** The metrics that are found together have about this many pages in all blocks. */
+const PAGES_AT_ONCE = 32;
+
+export const EVERYTHING: SeriesFilter = {
+  sinceOf: () => Number.NEGATIVE_INFINITY,
+  startMs: Number.NEGATIVE_INFINITY,
+  endMs: Number.POSITIVE_INFINITY,
+  metric: () => true,
+  series: () => true,
+};
+
+export const byHostThenLabels: SeriesOrder = (a, b) =>
+  compareTexts(a.host, b.host) || compareTexts(a.definition.labels, b.definition.labels);
+
+/** A read that does not pause, and throws VedetteError DATA_LOSS at any damage. */
+export const strictRead = (cache: BlockCache): BlockRead =>
+  new BlockRead(
+    cache,
+    () => null,
+    (error) => {
+      throw error;
+    },
+  );
+
+const exactKey = ({ series, labels }: RunDefinition): string =>
+  JSON.stringify([series.metric, series.unit, series.kind]) + labels;
+
+/** @param blocks in the order of the log. @param order within a metric; the metrics ascend by their names. */
+export async function* allSeries(
+  cache: BlockCache,
+  blocks: readonly BlockFile[],
+  order = byHostThenLabels,
+  filter = EVERYTHING,
+): AsyncIterable<WholeSeries> {
+  const read = strictRead(cache);
+  const samples = new Unpacker();
+  const others = new Unpacker();
+  for (const names of await metricGroups(read, blocks)) {
+    const metric: SeriesFilter['metric'] = (one) => names.has(one.metric) && filter.metric(one);
+    const { all } = await read.find(blocks, { ...filter, metric }, new SeriesTable(exactKey));
+    all.sort((a, b) => compareTexts(a.definition.series.metric, b.definition.series.metric) || order(a, b));
+    for await (const [some, loaded] of read.load(all))
+      for (const { host, definition, chunks } of some) {
+        const ofKind = (wanted: number) => chunks.filter(({ kind }) => kind === wanted);
+        samples.reuse();
+        others.reuse();
+        yield {
+          host,
+          definition,
+          samples: () => finish(samples.samples(loaded, ofKind(SAMPLES).sort(byFirstTime))),
+          marks: () => finish(others.samples(loaded, ofKind(MARKS))),
+          rollups: () => finish(others.rollups(loaded, ofKind(ROLLUPS), ROLLUP_COLUMNS)),
+        };
+      }
+  }
+}
+
+async function metricGroups(read: BlockRead, blocks: readonly BlockFile[]): Promise<Set<string>[]> {
+  const pagesOf = new Map<string, number>();
+  for (const block of blocks) {
+    const { pages = [], metrics = [] } = (await read.directory(block)) ?? {};
+    for (const { firstMetric, lastMetric } of pages)
+      for (const { metric } of metrics.slice(firstMetric, lastMetric + 1))
+        pagesOf.set(metric, (pagesOf.get(metric) ?? 0) + 1 / (lastMetric - firstMetric + 1));
+  }
+  const groups: Set<string>[] = [];
+  let pages = Number.POSITIVE_INFINITY;
+  for (const name of [...pagesOf.keys()].sort()) {
+    if (pages >= PAGES_AT_ONCE) {
+      groups.push(new Set());
+      pages = 0;
+    }
+    groups.at(-1)?.add(name);
+    pages += pagesOf.get(name) ?? 0;
+  }
+  return groups;
+}

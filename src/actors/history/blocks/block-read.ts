@@ -1,0 +1,282 @@
+// One read of blocks: finds the chunks of some series in their indexes, and loads them a few megabytes at a time.
+//
+//   directory ─ hosts and metrics ─▶ pages ─ labels and times ─▶ chunks ─▶ loaded and checked ─▶ core/blocks/unpacker.ts
+//
+// Invariant: the rest of a damaged block is left out, and the owner of the read hears of it. So the other blocks still answer.
+import { labelsIn, type Page, type PagePlace } from '../../../core/blocks/block-index.ts';
+import { Malformed } from '../../../core/blocks/bytes.ts';
+import {
+  type BlockFile,
+  checkPiece,
+  type Chunk,
+  type ChunkKind,
+  damaged,
+  type Piece,
+  PieceReader,
+  type Timeline,
+} from '../../../core/blocks/format.ts';
+import type { StoredDefinition, StoredMetric } from '../../../core/blocks/stored-definitions.ts';
+import type { LoadedChunks } from '../../../core/blocks/unpacker.ts';
+import { cached } from '../../../core/cached.ts';
+import { VedetteError } from '../../../core/errors.ts';
+import type { SeriesChunks } from '../../../core/history/found-series.ts';
+import { firstAtLeast, type RunDefinition } from '../../../core/history/series-runs.ts';
+import type { HostId, Millis } from '../../../core/ids.ts';
+import { limits } from '../../../core/limits.ts';
+import { identityOf } from '../../../core/prometheus/selector.ts';
+import { NO_SAMPLES } from '../../../core/series/sorted-samples.ts';
+import { each, SLICE, type Work } from '../../../core/work.ts';
+import { type Pace, runPaced } from '../../../streams/run-work.ts';
+import { type BlockCache, type OpenBlock, rangesOf } from './block-cache.ts';
+
+/** The tests are called for every block, so slow ones should remember their answers. */
+export interface SeriesFilter {
+  /** The time from which the samples of a host are wanted; undefined if none are. */
+  sinceOf(host: HostId): Millis | undefined;
+  /** Both inclusive. */
+  readonly startMs: Millis;
+  readonly endMs: Millis;
+  metric(metric: StoredMetric): boolean | Work<boolean>;
+  series(definition: RunDefinition): boolean | Work<boolean>;
+  /** The labels of every wanted series have these texts in their JSON. Looking for them is quicker than parsing it. */
+  readonly needles?: readonly string[];
+}
+
+/** Gets a row of a page: a chunk of a wanted series. */
+export type VisitRow = (host: HostId, definition: StoredDefinition, page: Page, row: number) => void;
+
+/** The pages that are parsed without a pause, in about two milliseconds. */
+const PAGES_AT_ONCE = 16;
+const NO_HOST = Number.POSITIVE_INFINITY;
+
+/** Series by host and definition. */
+export class SeriesTable {
+  readonly all: SeriesChunks[] = [];
+  readonly #byKey = new Map<string, Map<HostId, SeriesChunks>>();
+  readonly #keyOf: (definition: RunDefinition) => string;
+
+  /** @param keyOf is equal for the definitions of one series. */
+  constructor(keyOf = ({ series }: RunDefinition) => identityOf(series)) {
+    this.#keyOf = keyOf;
+  }
+
+  get(host: HostId, definition: RunDefinition): SeriesChunks | undefined {
+    return this.#byKey.get(this.#keyOf(definition))?.get(host);
+  }
+
+  add(host: HostId, definition: RunDefinition, sinceMs: Millis): SeriesChunks {
+    const byHost = cached(this.#byKey, this.#keyOf(definition), () => new Map());
+    const known = byHost.get(host);
+    if (known !== undefined) return known;
+    const added = { host, definition, sinceMs, chunks: [], recent: NO_SAMPLES };
+    byHost.set(host, added);
+    this.all.push(added);
+    return added;
+  }
+}
+
+export class BlockRead {
+  readonly cache: BlockCache;
+  readonly pace: Pace;
+  readonly #onDamage: (error: VedetteError) => void;
+  readonly #damaged = new Set<BlockFile>();
+
+  /** @param onDamage gets DATA_LOSS with the path as its field. If it throws, the read ends. */
+  constructor(cache: BlockCache, pace: Pace, onDamage: (error: VedetteError) => void) {
+    this.cache = cache;
+    this.pace = pace;
+    this.#onDamage = onDamage;
+  }
+
+  isDamaged(block: BlockFile): boolean {
+    return this.#damaged.has(block);
+  }
+
+  /** Returns null if the block is damaged. */
+  async directory(block: BlockFile): Promise<OpenBlock | null> {
+    try {
+      return await this.cache.directory(block, this.pace);
+    } catch (error) {
+      return this.#failed(block, error);
+    }
+  }
+
+  /** Visits the chunks that have a time in the range, or times on both sides of it. */
+  async scan(block: BlockFile, filter: SeriesFilter, visit: VisitRow): Promise<void> {
+    const directory = await this.directory(block);
+    if (directory === null) return;
+    const sinces = directory.hosts.map((host) => Math.max(filter.sinceOf(host) ?? NO_HOST, filter.startMs));
+    if (sinces.every((sinceMs) => sinceMs === NO_HOST)) return;
+    const wanted = await runPaced(wantedMetrics(directory, filter), this.pace);
+    const hasWanted = ({ firstMetric, lastMetric }: PagePlace) =>
+      wanted.subarray(firstMetric, lastMetric + 1).includes(1);
+    const places = directory.pages.filter(hasWanted);
+    const scan = { directory, filter, sinces, wanted, visit };
+    try {
+      for (let at = 0; at < places.length; at += PAGES_AT_ONCE)
+        for (const page of await this.cache.pages(block, directory, places.slice(at, at + PAGES_AT_ONCE)))
+          await runPaced(scanPage(this.cache, page, scan), this.pace);
+    } catch (error) {
+      this.#failed(block, error);
+    }
+  }
+
+  /** Adds the wanted series to the table. It stops after a block with which they are more than `seriesMax`. */
+  async find(
+    blocks: readonly BlockFile[],
+    filter: SeriesFilter,
+    table = new SeriesTable(),
+    seriesMax = Number.POSITIVE_INFINITY,
+  ): Promise<SeriesTable> {
+    for (const block of blocks) {
+      if (table.all.length > seriesMax) break;
+      await this.scan(block, filter, (host, definition, page, row) => {
+        const series = table.add(host, definition, filter.sinceOf(host) ?? 0);
+        const timeline = page.timelines[page.timelineNumbers[row] ?? 0] as Timeline;
+        const offset = page.offsets[row] ?? 0;
+        if (timeline.lastMs >= (series.chunks.at(-1)?.timeline.lastMs ?? 0)) series.definition = definition;
+        series.chunks.push({
+          block,
+          kind: page.kinds[row] as ChunkKind,
+          offset,
+          length: (page.offsets[row + 1] ?? 0) - offset,
+          timeline,
+        });
+      });
+    }
+    return table;
+  }
+
+  /** Gives the items in order, some at a time, with their chunks. */
+  async *load<Item extends { readonly chunks: readonly Chunk[] }>(
+    items: readonly Item[],
+  ): AsyncIterable<readonly [readonly Item[], LoadedChunks]> {
+    for (let from = 0, to = 0; from < items.length; from = to) {
+      const byBlock = new Map<BlockFile, Map<number, Piece>>();
+      for (let bytes = 0; to < items.length && bytes < limits.history.loadBytes; to++)
+        for (const chunk of items[to]?.chunks ?? []) {
+          const pieces = cached(byBlock, chunk.block, () => new Map()).set(chunk.offset, chunk);
+          const { timeline } = chunk;
+          // Small chunks count for more, because each takes time.
+          bytes += 200 + chunk.length + (pieces.has(timeline.offset) ? 0 : timeline.length);
+          if (timeline.length > 0) pieces.set(timeline.offset, timeline);
+        }
+      const loaded = new Loaded(this.cache);
+      await Promise.all(Array.from(byBlock, ([block, pieces]) => this.#loadFrom(block, [...pieces.values()], loaded)));
+      yield [items.slice(from, to), loaded];
+    }
+  }
+
+  async #loadFrom(block: BlockFile, pieces: Piece[], loaded: Loaded): Promise<void> {
+    if (this.#damaged.has(block)) return;
+    const ranges = rangesOf(pieces.sort((a, b) => a.offset - b.offset));
+    try {
+      const starts = Float64Array.from(ranges, ({ offset }) => offset);
+      const file = { starts, contents: await this.cache.read(block, ranges) };
+      const check = ({ offset, length }: Piece) => {
+        const number = firstAtLeast(starts, offset + 1) - 1;
+        checkPiece(
+          file.contents[number] as Uint8Array,
+          offset - (starts[number] ?? 0),
+          length,
+          this.cache.tools.crc32c,
+        );
+      };
+      await runPaced(
+        each(pieces, ({ length }) => 20 + length / 16, check),
+        this.pace,
+      );
+      loaded.files.set(block, file);
+    } catch (error) {
+      this.#failed(block, error);
+    }
+  }
+
+  #failed(block: BlockFile, cause: unknown): null {
+    const error = cause instanceof Malformed ? damaged(block, `is damaged: ${cause.message}`) : cause;
+    if (!(error instanceof VedetteError && error.code === 'DATA_LOSS')) throw error;
+    this.#damaged.add(block);
+    this.#onDamage(error);
+    return null;
+  }
+}
+
+class Loaded implements LoadedChunks {
+  readonly files = new Map<BlockFile, { readonly starts: Float64Array; readonly contents: readonly Uint8Array[] }>();
+  readonly #cache: BlockCache;
+
+  constructor(cache: BlockCache) {
+    this.#cache = cache;
+  }
+
+  has({ block }: Chunk): boolean {
+    return this.files.has(block);
+  }
+
+  open(block: BlockFile, { offset, length }: Piece): PieceReader {
+    const file = this.files.get(block);
+    const number = file === undefined ? -1 : firstAtLeast(file.starts, offset + 1) - 1;
+    const bytes = file?.contents[number];
+    if (bytes === undefined || length === 0) throw new Malformed('a piece is missing');
+    return new PieceReader(bytes, offset - (file?.starts[number] ?? 0), length, this.#cache.tools.unpack);
+  }
+}
+
+function* wantedMetrics({ metrics }: OpenBlock, filter: SeriesFilter): Work<Uint8Array> {
+  const wanted = new Uint8Array(metrics.length);
+  for (let at = 0; at < metrics.length; at++) {
+    const answer = filter.metric(metrics[at] as StoredMetric);
+    if (typeof answer === 'boolean' ? answer : yield* answer) wanted[at] = 1;
+    if (at % 1024 === 1023) yield SLICE;
+  }
+  yield 200 + 2 * (metrics.length % 1024);
+  return wanted;
+}
+
+interface Scan {
+  readonly directory: OpenBlock;
+  readonly filter: SeriesFilter;
+  /** By the numbers of hosts and metrics. */
+  readonly sinces: readonly Millis[];
+  readonly wanted: Uint8Array;
+  readonly visit: VisitRow;
+}
+
+function* scanPage(cache: BlockCache, page: Page, { directory, filter, sinces, wanted, visit }: Scan): Work<void> {
+  const { needles = [], endMs } = filter;
+  const definitions = cache.definitions.ofPage(page);
+  const hasNeedles = (text: string) => needles.every((needle) => text.includes(needle));
+  /** For each definition: 0 until it is tested, then 1 if it is wanted, and otherwise 2. */
+  const answers = new Uint8Array(definitions.length);
+  let lines: readonly string[] | undefined;
+  let units = 0;
+  for (let row = 0; row < page.kinds.length; row++) {
+    const number = page.definitions[row] ?? 0;
+    const metric = page.metrics[number] ?? 0;
+    if (wanted[metric] === 0 || answers[number] === 2) continue;
+    const host = page.hosts[row] ?? 0;
+    const { firstMs, lastMs } = page.timelines[page.timelineNumbers[row] ?? 0] as Timeline;
+    if (lastMs < (sinces[host] ?? NO_HOST) || firstMs > endMs) continue;
+    if (definitions[number] === undefined) {
+      if (lines === undefined) {
+        const text = labelsIn(page, cache.tools);
+        units += text.length / 2;
+        if (!hasNeedles(text)) break;
+        lines = text.split('\n');
+      }
+      definitions[number] = cache.definitions.definition(
+        directory.metrics[metric] as StoredMetric,
+        lines[number] ?? '',
+      );
+      units += 300;
+    }
+    const definition = definitions[number];
+    if (answers[number] === 0) {
+      const answer = hasNeedles(definition.labels) && filter.series(definition);
+      answers[number] = (typeof answer === 'boolean' ? answer : yield* answer) ? 1 : 2;
+    }
+    if (answers[number] === 1) visit(directory.hosts[host] as HostId, definition, page, row);
+    units += 20;
+  }
+  yield 100 + page.kinds.length + units;
+}

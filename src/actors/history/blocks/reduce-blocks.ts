@@ -1,0 +1,187 @@
+// Aggregates over blocks. Whole minutes come from rollups where a series has them, and the rest from samples (core/history/spans.ts).
+import { type Chunk, countOf, SAMPLES } from '../../../core/blocks/format.ts';
+import { byFirstTime, type LoadedChunks, Unpacker } from '../../../core/blocks/unpacker.ts';
+import { type PartialResult, widened } from '../../../core/compute/partial.ts';
+import { REDUCED_FIELDS, SeriesCells } from '../../../core/compute/series-cells.ts';
+import { invalidArgument } from '../../../core/errors.ts';
+import { minuteOf, type Minutes, withRanges } from '../../../core/history/detail.ts';
+import type { SeriesChunks } from '../../../core/history/found-series.ts';
+import { asRollups, expiredThrough, isIn, isLasting, isRolledUp, isRollups } from '../../../core/history/spans.ts';
+import { samplesIn, type Span, spansOf, without } from '../../../core/history/spans.ts';
+import type { HostId, Millis } from '../../../core/ids.ts';
+import { limits } from '../../../core/limits.ts';
+import { isMeasured } from '../../../core/series/sample-record.ts';
+import { between, filtered, NO_SAMPLES, overlaid, type TimesAndValues } from '../../../core/series/sorted-samples.ts';
+import { MINUTE_MS } from '../../../core/units.ts';
+import { mapped, type Work } from '../../../core/work.ts';
+import { runPaced } from '../../../streams/run-work.ts';
+import type { HistoryReduce, StoredHost } from '../history-store.ts';
+import { type BlockRead, SeriesTable } from './block-read.ts';
+import { addRecent, filterOf, metricTests } from './filters.ts';
+import { byHost } from './select-samples.ts';
+import { latest, type ShardBlocks } from './shard-blocks.ts';
+
+interface Planned {
+  readonly series: SeriesChunks;
+  readonly chunks: readonly Chunk[];
+  /** The minutes that are read from samples; null for all. */
+  readonly sampled: Minutes | null;
+}
+
+/** The first moment after the requested range. */
+const endOf = ({ request, beforeMs }: HistoryReduce): Millis => Math.min(beforeMs, request.endMs + 1);
+
+/** The whole minutes that touch the range, with an inclusive end. */
+export const minutesOf = (query: HistoryReduce): readonly [Millis, Millis] => [
+  minuteOf(query.request.startMs),
+  minuteOf(endOf(query) - 1) + MINUTE_MS - 1,
+];
+
+/** @throws VedetteError INVALID_ARGUMENT if the result would be too large, or a quantile needs expired samples. */
+export async function reduceBlocks(
+  read: BlockRead,
+  shards: readonly ShardBlocks[],
+  query: HistoryReduce,
+): Promise<PartialResult> {
+  const { request, hosts } = query;
+  const tests = metricTests(request.metrics, 'metric');
+  const filter = filterOf(tests, hosts, ...minutesOf(query));
+  const recent = new SeriesTable();
+  const reduction = new Reduction(query);
+  await runPaced(
+    addRecent(recent, query.recent, { ...filter, startMs: request.startMs, endMs: endOf(query) - 1 }),
+    read.pace,
+  );
+  await runPaced(addRecent(reduction.next, query.next, { ...filter, endMs: request.endMs }), read.pace);
+  const onlyRecent = new Set(recent.all);
+  async function reduceAll(all: readonly SeriesChunks[], shard: ShardBlocks): Promise<void> {
+    function plan(series: SeriesChunks): Planned {
+      const own = recent.get(series.host, series.definition);
+      if (own !== undefined) onlyRecent.delete(own);
+      series.recent = filtered(own?.recent ?? NO_SAMPLES, isMeasured);
+      return reduction.plan(series, shard);
+    }
+    const planned = await runPaced(
+      mapped(await runPaced(byHost(all), read.pace), ({ chunks }) => 50 + 10 * chunks.length, plan),
+      read.pace,
+    );
+    for await (const [some, loaded] of read.load(planned)) await runPaced(reduction.addAll(some, loaded), read.pace);
+  }
+  for (const shard of shards) await reduceAll((await read.find(shard.blocks, filter)).all, shard);
+  await reduceAll([...onlyRecent], NO_BLOCKS);
+  const missingThroughMs = latest(reduction.expiredMs, ...shards.map((shard) => shard.missingThroughMs()));
+  return {
+    ...(await runPaced(reduction.cells.finish(), read.pace)),
+    missingThroughMs: missingThroughMs === null ? null : Math.min(missingThroughMs, request.endMs),
+    ...widened(reduction.isWidened),
+  };
+}
+
+const NO_BLOCKS: ShardBlocks = { blocks: [], samplesFromMs: 0, hasAllRollups: true, missingThroughMs: () => null };
+
+class Reduction {
+  readonly cells: SeriesCells;
+  /** See `HistoryReduce.next`. */
+  readonly next = new SeriesTable();
+  /** The last time whose samples were needed, and have expired. */
+  expiredMs: Millis | null = null;
+  /** True if a rollup at either end has samples from beyond the range. */
+  isWidened = false;
+  readonly #query: HistoryReduce;
+  readonly #hosts: ReadonlyMap<HostId, StoredHost>;
+  readonly #samples = new Unpacker();
+  readonly #lasting = new Unpacker();
+
+  constructor(query: HistoryReduce) {
+    this.cells = new SeriesCells(query.request);
+    this.#query = query;
+    this.#hosts = new Map(query.hosts.map((one) => [one.host, one]));
+  }
+
+  plan(series: SeriesChunks, { samplesFromMs, hasAllRollups }: ShardBlocks): Planned {
+    const { fn, startMs, stepMs } = this.#query.request;
+    const beforeMs = endOf(this.#query);
+    const { chunks } = series;
+    const isLong = startMs < samplesFromMs || beforeMs - startMs >= limits.history.minutesFromMs;
+    const usesMinutes = fn.kind !== 'quantile' && (stepMs === null ? isLong : stepMs % MINUTE_MS === 0);
+    if (!usesMinutes || !chunks.some(isRollups)) {
+      const expiredMs = expiredThrough(chunks, startMs, samplesFromMs);
+      if (expiredMs !== null && fn.kind === 'quantile') throw needsSamples(fn.name, samplesFromMs);
+      this.expiredMs = latest(this.expiredMs, expiredMs);
+      return checked({ series, chunks: chunks.filter(({ kind }) => kind === SAMPLES), sampled: null });
+    }
+    const cuts = [startMs, beforeMs].filter((time) => time % MINUTE_MS !== 0);
+    const ranges = [...cuts, ...(series.sinceMs > 0 ? [series.sinceMs] : [])].map((time) => [time, time] as const);
+    const { times } = series.recent;
+    if (times.length > 0) ranges.push([times[0] ?? 0, times.at(-1) ?? 0]);
+    if (!hasAllRollups) ranges.push([startMs, beforeMs]);
+    // If the samples at either end have expired, the whole minute at that end is included.
+    const sampled = withRanges(new Float64Array(0), ranges).map((bound) => Math.max(bound, samplesFromMs));
+    this.isWidened ||= cuts.some(
+      (time) => time < samplesFromMs && expiredThrough(chunks, minuteOf(time), minuteOf(time) + MINUTE_MS) !== null,
+    );
+    const isWanted = (chunk: Chunk) =>
+      isRollups(chunk) || isLasting(chunk) || (isRolledUp(chunk) && isIn(sampled, chunk));
+    return checked({ series, chunks: chunks.filter(isWanted), sampled });
+  }
+
+  *addAll(some: readonly Planned[], loaded: LoadedChunks): Work<void> {
+    for (const { series, sampled, chunks } of some) {
+      this.#samples.reuse();
+      this.#lasting.reuse();
+      yield* this.#add(
+        { series, sampled, chunks: chunks.filter((chunk) => loaded.has(chunk)).sort(byFirstTime) },
+        loaded,
+      );
+    }
+  }
+
+  *#add({ series, sampled, chunks }: Planned, loaded: LoadedChunks): Work<void> {
+    const { host, definition, sinceMs } = series;
+    const { fn, startMs } = this.#query.request;
+    const endMs = endOf(this.#query) - 1;
+    const group = () => this.cells.groupOf(host, this.#hosts.get(host)?.labels, definition.series);
+    const next = this.next.get(host, definition)?.recent;
+    // A stored sample wins over a recent one, as it will when both are in files.
+    const within = (stored: TimesAndValues) =>
+      between(overlaid(series.recent, stored), Math.max(startMs, sinceMs), endMs);
+    if (sampled === null) {
+      const samples = within(yield* this.#samples.samples(loaded, chunks, endMs));
+      if (samples.times.length === 0) return;
+      if (next === undefined) return yield* this.cells.addSamples(group(), samples);
+      return yield* this.cells.addSpans(
+        group(),
+        withNext([...spansOf(asRollups(NO_SAMPLES), [], asRollups(samples))], next),
+      );
+    }
+    const rolledUp = samplesIn(yield* this.#samples.samples(loaded, chunks.filter(isRolledUp), endMs), sampled);
+    const samples = within(overlaid(rolledUp, yield* this.#lasting.samples(loaded, chunks.filter(isLasting), endMs)));
+    const rollups = yield* this.#samples.rollups(loaded, chunks.filter(isRollups), REDUCED_FIELDS[fn.kind]);
+    const [fromMs, toMs] = minutesOf(this.#query);
+    const spans = [...spansOf(rollups, without(sampled, Math.max(fromMs, sinceMs), toMs + 1), asRollups(samples))];
+    if (spans.length > 0) yield* this.cells.addSpans(group(), withNext(spans, next));
+  }
+}
+
+/** The next sample adds its growth, but another result counts it. */
+function withNext(spans: readonly Span[], next: TimesAndValues | undefined): readonly Span[] {
+  if (next === undefined) return spans;
+  return [...spans, { rollups: { ...asRollups(next), counts: Float64Array.of(0) }, from: 0, to: 1 }];
+}
+
+function checked(planned: Planned): Planned {
+  const { samplesMax } = limits.history;
+  if (countOf(planned.chunks) <= samplesMax) return planned;
+  throw invalidArgument(
+    'start',
+    `a series has more than ${samplesMax} samples in the range: start later, or use steps of whole minutes`,
+  );
+}
+
+function needsSamples(name: string, samplesFromMs: Millis) {
+  const since = new Date(samplesFromMs).toISOString();
+  return invalidArgument(
+    'start',
+    `${name} needs all samples, and they are complete only since ${since}: start later, or use avg, min or max`,
+  );
+}

@@ -1,0 +1,156 @@
+// Converts Parquet files to blocks, the newest first, and one at a time. A query or a write that needs a file comes before the others.
+//
+//   the format `blocks` is off   NAME.parquet stays the file of its entries, and gets a sidecar for queries
+//   it is on                     NAME.converted.block becomes that file, and NAME.parquet a copy (parquet-copy.ts)
+//
+// Invariants
+//   1. A block gets its name only after it was synced, read again, and compared with its Parquet file. So a kill loses nothing.
+//   2. The work in the background leaves the log its reserve on the disk.
+import { VedetteError } from '../../core/errors.ts';
+import { mayHave } from '../../core/history/files.ts';
+import { sizedFile } from '../../core/history/merge-plan.ts';
+import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { createQueryQueue } from '../../streams/concurrency.ts';
+import type { AllFiles } from './all-files.ts';
+import type { HistoryStorePorts } from './create-history-store.ts';
+import type { HistoryFolder, StoredFile } from './history-folder.ts';
+import { HISTORY_LEVELS as LEVELS } from './history-store.ts';
+import type { ParquetCopy } from './parquet-copy.ts';
+import type { ShardFiles } from './shard-files.ts';
+
+/** Both inclusive. */
+export interface Range {
+  readonly startMs: Millis;
+  readonly endMs: Millis;
+}
+
+interface Waiting {
+  readonly folder: HistoryFolder;
+  readonly file: StoredFile;
+}
+
+/** A block is usually smaller than its Parquet file, and never came near this multiple of it. */
+const ROOM_FACTOR = 2;
+
+const newestFirst = (a: Waiting, b: Waiting): number => b.file.toMs - a.file.toMs;
+
+/** The files without a block that a read of the range needs. It needs the rollups of Parquet only where its samples have expired. */
+export function neededFor(files: ShardFiles, { startMs, endMs }: Range): Waiting[] {
+  return LEVELS.flatMap((level) => {
+    const folder = files[level];
+    const unconverted = folder.files.filter((file) => folder.blockOf(file) === undefined);
+    if (unconverted.length === 0) return [];
+    const beforeMs = level === 'raw' ? endMs + 1 : Math.min(endMs + 1, files.keptFrom('raw'));
+    return unconverted.flatMap((file) =>
+      startMs < beforeMs && mayHave(file, startMs, beforeMs) ? { folder, file } : [],
+    );
+  });
+}
+
+export class Conversion {
+  readonly #all: AllFiles;
+  readonly #copy: ParquetCopy;
+  readonly #ports: HistoryStorePorts;
+  readonly #inTurn = createQueryQueue({ atOnce: 1, waitingMax: Number.POSITIVE_INFINITY });
+  readonly #queued = new Map<StoredFile, Promise<void>>();
+  /** Files that could not be converted. They come last, so that they do not hold up the others. */
+  readonly #failed = new WeakSet<StoredFile>();
+  #isShortOfRoom = false;
+
+  constructor(all: AllFiles, copy: ParquetCopy, ports: HistoryStorePorts) {
+    this.#all = all;
+    this.#copy = copy;
+    this.#ports = ports;
+  }
+
+  waiting(): Waiting[] {
+    return this.#all
+      .folders()
+      .flatMap((folder) => folder.files.flatMap((file) => (this.#isWaiting({ folder, file }) ? { folder, file } : [])));
+  }
+
+  /** Converts one file. Returns false if none waits, or the disk has no room for it. */
+  async next(): Promise<boolean> {
+    const all = this.waiting().sort(newestFirst);
+    const usable = all.filter(({ file }) => !this.#failed.has(file));
+    const candidates = usable.length > 0 ? usable : all;
+    const [first] = candidates;
+    if (first === undefined) return false;
+    this.#copy.trim(ROOM_FACTOR * first.file.bytes);
+    // With the format on, a small file makes room for a larger one.
+    const chosen = candidates.find((one) => this.#hasRoomFor(one));
+    if (chosen === undefined && !this.#isShortOfRoom)
+      this.#ports.warn(
+        `the disk is too full to convert ${all.length} history files to blocks. Until it has room, queries of their time are incomplete`,
+      );
+    this.#isShortOfRoom = chosen === undefined;
+    if (chosen === undefined) return false;
+    await this.#convert(chosen);
+    this.#copy.trim();
+    return true;
+  }
+
+  /** Converts the files that a write needs. Writing frees the log, so it does not wait for room. */
+  async all(files: ShardFiles, range: Range): Promise<void> {
+    for (const one of neededFor(files, range).filter(({ folder }) => folder === files.raw)) await this.#convert(one);
+  }
+
+  /** Converts the files that a query needs, for at most `conversionWaitMs`. Errors are left to `next`. */
+  soon(shards: readonly ShardFiles[], range: Range): Promise<void> | null {
+    const needed = shards.flatMap((files) => neededFor(files, range)).filter(({ file }) => !this.#failed.has(file));
+    if (needed.length === 0) return null;
+    return new Promise((resolve) => {
+      let isLate = false;
+      const timer = this.#ports.clock.after(limits.history.conversionWaitMs, () => {
+        isLate = true;
+        resolve();
+      });
+      const convertAll = async () => {
+        for (const one of needed.sort(newestFirst)) if (!isLate && this.#hasRoomFor(one)) await this.#convert(one);
+      };
+      const end = () => {
+        timer.cancel();
+        resolve();
+      };
+      convertAll().then(end, end);
+    });
+  }
+
+  #hasRoomFor({ file }: Waiting): boolean {
+    return this.#all.freeBytes() > ROOM_FACTOR * file.bytes;
+  }
+
+  #isWaiting({ folder, file }: Waiting): boolean {
+    return file.format === 'parquet' && (this.#ports.usesBlocks() || !folder.sidecars.has(file.name));
+  }
+
+  #convert(waiting: Waiting): Promise<void> {
+    const { file } = waiting;
+    const queued =
+      this.#queued.get(file) ?? this.#inTurn(() => this.#convertNow(waiting)).finally(() => this.#queued.delete(file));
+    this.#queued.set(file, queued);
+    return queued;
+  }
+
+  async #convertNow({ folder, file }: Waiting): Promise<void> {
+    const { disk, engine, usesBlocks } = this.#ports;
+    if (!folder.files.includes(file) || !this.#isWaiting({ folder, file })) return;
+    const format = 'converted.block';
+    const draft = folder.draftOf(file, format, '.conversion');
+    try {
+      const written = await this.#all.reading(() => engine.convert(folder.directories.level, file.path, draft));
+      // Meanwhile, the file may have been merged, or may have expired.
+      if (!folder.files.includes(file)) return;
+      if (usesBlocks()) await folder.publish(draft, sizedFile({ ...file, format }, written));
+      else await folder.publishSidecar(draft, file, written.bytes);
+    } catch (error) {
+      // A damaged file was set aside.
+      if (error instanceof VedetteError && error.code === 'DATA_LOSS') return;
+      this.#failed.add(file);
+      throw error;
+    } finally {
+      if (disk.exists(draft)) disk.remove(draft);
+    }
+  }
+}

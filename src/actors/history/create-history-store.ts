@@ -1,0 +1,205 @@
+// The history's store. A child process writes the files (engine/), and queries read them in this one (blocks/). This file keeps their lists.
+//
+//   history/blocks/raw/shard-7/1-8123.20261217T060000Z-20261217T070002Z.9f8e7d6c.block
+//   history/blocks/minute/shard-7/…
+//
+//   a part's rows ─▶ engine ─▶ two drafts, synced ─▶ raw file gets its name ─▶ minute file gets its name: the part is stored
+//
+// A part is a range of log entries, here 1 to 8123. core/history/files.ts explains the names of the files.
+//
+// Invariants
+//   1. A part is stored when its minute file has its final name. Until then its raw file is not used, and a restart removes that file.
+//   2. Each file begins at the entry after the previous one, and retention removes them in this order. So a gap means that a file was lost.
+//   3. Until the cluster uses the format `blocks`, the files are Parquet, as older releases need them. Queries read their sidecars.
+import type { BlockTools } from '../../core/blocks/format.ts';
+import { VedetteError } from '../../core/errors.ts';
+import { covers } from '../../core/history/files.ts';
+import { timeUntilFull } from '../../core/history/growth.ts';
+import { sizedFile } from '../../core/history/merge-plan.ts';
+import type { Retention } from '../../core/history/retention.ts';
+import type { Millis, ShardId } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import type { Clock } from '../../streams/clock.ts';
+import type { Disk } from '../stores/disk.ts';
+import { AllFiles } from './all-files.ts';
+import { Conversion } from './conversion.ts';
+import { EarlyRemovals } from './early-removals.ts';
+import { expire } from './expiry.ts';
+import type { HistoryEngine } from './history-engine.ts';
+import { HISTORY_LEVELS as LEVELS, type HistoryLevel, type HistoryStore } from './history-store.ts';
+import { mergeSmallFiles } from './merging.ts';
+import { ParquetCopy } from './parquet-copy.ts';
+import { chunksOf } from './part-chunks.ts';
+import { createScrubber } from './scrubber.ts';
+import { createStoreQueries, blocksFor } from './store-queries.ts';
+
+export interface HistoryStorePorts {
+  readonly disk: Disk;
+  readonly directory: string;
+  /** The directory for the lists of files (file-list.ts). By default, it is inside `directory`. */
+  readonly lists?: string;
+  readonly engine: HistoryEngine & { stop(): void };
+  readonly tools: BlockTools;
+  readonly clock: Clock;
+  readonly retention: Retention;
+  /** True once the cluster has turned on the format `blocks`. */
+  readonly usesBlocks: () => boolean;
+  /** `--parquet on`. */
+  readonly keepsParquet: boolean;
+  readonly warn: (message: string) => void;
+}
+
+export function createHistoryStore(ports: HistoryStorePorts): HistoryStore {
+  const { disk, directory, engine, retention, warn } = ports;
+  const lists = ports.lists ?? `${directory}/lists`;
+  const all = new AllFiles({ disk, directory, lists, warn, hasSizeLimit: Number.isFinite(retention.bytesMax) });
+  const earlyRemovals = new EarlyRemovals(disk, lists, retention);
+  const copy = new ParquetCopy(all, ports);
+  const conversion = new Conversion(all, copy, ports);
+  const scrub = createScrubber(disk, ports.tools.crc32c);
+  const removedBeforeMs = () => Math.max(0, ...all.shards().map((files) => files.keptFrom('raw')));
+
+  async function findDamage(): Promise<void> {
+    for (const files of all.shards()) files.findLost();
+    const paths = () => new Map(all.folders().flatMap(({ files }) => files.map((file) => [file.path, file])));
+    // Each attempt that fails sets a file aside, and the next one goes on after it.
+    for (let isDone = false; !isDone; ) isDone = await all.reading(() => scrub(paths())).then(() => true, ignoreDamage);
+  }
+
+  async function tidy(now: Millis, latestMs = now, stays = (_: ShardId) => true): Promise<void> {
+    const expireWhere = (isStaying: boolean) => async () => {
+      if (
+        expire(
+          all.shards((shard) => stays(shard) === isStaying),
+          retention,
+          now,
+          latestMs,
+        )
+      )
+        earlyRemovals.note(now, removedBeforeMs(), warn);
+    };
+    const jobs = [
+      async () => copy.trim(),
+      expireWhere(true),
+      expireWhere(false),
+      async () => copy.trim(),
+      ...all.shards().map((files) => () => mergeSmallFiles(all, files, ports)),
+      findDamage,
+      ...all.shards().map((files) => () => files.save()),
+    ];
+    // One job that keeps failing must not stop the others.
+    const errors: unknown[] = [];
+    for (const job of jobs) await job().catch((error: unknown) => errors.push(error));
+    for (const error of errors) ignoreDamage(error);
+  }
+
+  return {
+    retention,
+    usage: () => ({ bytes: all.bytes(), removedBeforeMs: removedBeforeMs(), removedEarlyAtMs: earlyRemovals.lastAtMs }),
+    storedThrough: (shard) => all.of(shard).storedThrough,
+    progress: (shard) => all.of(shard),
+    store: (...part) => storePart(all, conversion, ports, ...part),
+    shards: () => all.onDisk(),
+    drop: (shard) => all.of(shard).drop(),
+    files: (shard, level) => all.of(shard).filesOf(level),
+    missing: (shard, level) => all.of(shard)[level].missing,
+    markMissing(shard, level, file, reason) {
+      const folder = all.of(shard)[level];
+      if (reason === 'expired') folder.missing.addExpired(file);
+      else if (reason === 'accepted') folder.missing.accept([file]);
+      else folder.markLost(file);
+    },
+    async acceptLoss(shards) {
+      await findDamage();
+      const counts = await Promise.all(shards.map((shard) => all.of(shard).acceptLoss()));
+      return counts.reduce((sum, count) => sum + count, 0);
+    },
+    timeUntilFull(now) {
+      const filesOf = (level: HistoryLevel) => all.shards().flatMap((files) => files[level].files);
+      const roomBytes = all.freeBytes() + all.bytes('copies') + all.bytes('sidecars');
+      return timeUntilFull({ raw: filesOf('raw'), minute: filesOf('minute') }, retention, roomBytes, now);
+    },
+    lacks(shard, level, file) {
+      const folder = all.of(shard)[level];
+      const { expired } = folder.missing;
+      return (expired === null || file.toMs > expired.toMs || file.first > expired.last) && folder.lacks(file);
+    },
+    readFile: (shard, level, name, offset) => all.of(shard)[level].read(name, offset, limits.history.copyBytes),
+    adopt: (...file) => adopt(all, ports, ...file),
+    tidy,
+    catchUp: async () => (await conversion.next()) || copy.next(),
+    unconverted: () => conversion.waiting().length,
+    ...createStoreQueries(all, conversion, ports),
+    stop: () => engine.stop(),
+  };
+}
+
+/** Damaged files were reported when they were set aside. */
+function ignoreDamage(error: unknown): false {
+  if (error instanceof VedetteError && error.code === 'DATA_LOSS') return false;
+  throw error;
+}
+
+async function storePart(
+  all: AllFiles,
+  conversion: Conversion,
+  { engine, tools, usesBlocks }: HistoryStorePorts,
+  ...[shard, part, rows, copy]: Parameters<HistoryStore['store']>
+): Promise<void> {
+  const files = all.of(shard);
+  if (part.last <= files.storedThrough || (copy && (await files.storeCopy(copy, tools.crc32c)))) return;
+  // Entries without new rows have no file of their own, so this one covers them.
+  const entries = { first: files.storedThrough + 1, last: part.last };
+  const name = `${shard}/${part.first}-${part.last}`;
+  const range = { startMs: Number.POSITIVE_INFINITY, endMs: Number.NEGATIVE_INFINITY };
+  let chunks = 0;
+  try {
+    for await (const chunk of chunksOf(rows)) {
+      range.startMs = Math.min(range.startMs, chunk.fromMs);
+      range.endMs = Math.max(range.endMs, chunk.toMs);
+      await engine.add(name, chunks++, chunk);
+    }
+    await conversion.all(files, range);
+  } catch (error) {
+    engine.forget(name).catch(() => {});
+    throw error;
+  }
+  const format = usesBlocks() ? 'block' : 'parquet';
+  const drafts = { raw: files.raw.draftOf(entries, format), minute: files.minute.draftOf(entries, format) };
+  const written = await all.reading(() =>
+    engine.write({ name, chunks }, { ...drafts, format }, blocksFor(files, range)),
+  );
+  if (written === null) return;
+  const stored = { ...entries, fromMs: written.fromMs, toMs: written.toMs, gap: part.gap, format } as const;
+  for (const level of LEVELS) await files[level].publish(drafts[level], sizedFile(stored, written[level]));
+  await files.trySave();
+}
+
+async function adopt(
+  all: AllFiles,
+  { tools, warn }: HistoryStorePorts,
+  ...[shard, level, file, read]: Parameters<HistoryStore['adopt']>
+): Promise<void> {
+  const files = all.of(shard);
+  if (!files.fits(level, file))
+    throw new VedetteError(
+      'DATA_LOSS',
+      `${file.name} does not go with the other file of its part here, because their formats differ`,
+    );
+  const chunks: Uint8Array[] = [];
+  let bytes = 0;
+  let checksum = 0;
+  for (let next = await read(0); next.length > 0; next = await read(bytes)) {
+    chunks.push(next);
+    bytes += next.length;
+    checksum = tools.crc32c(next, checksum);
+  }
+  if (checksum >>> 0 !== file.checksum)
+    throw new VedetteError('DATA_LOSS', `the copy of ${file.name} has the wrong checksum`);
+  const folder = files[level];
+  const { damaged } = folder.missing;
+  await folder.adopt({ ...file, bytes }, Buffer.concat(chunks));
+  void files.trySave();
+  for (const { name } of damaged.filter((old) => covers(folder.files, old)))
+    warn(`the damaged or lost file ${folder.directories.pathOf(name)} was replaced by another broker's copy`);
+}

@@ -1,0 +1,91 @@
+// Merges the small files of a shard (core/history/merge-plan.ts).
+//
+// The two blocks of a part are merged with the same neighbours, so that they go on having the same entries, and one Parquet file can stand
+// for both. The levels of other formats are independent.
+import { type FileFormat, overlaps, type Part } from '../../core/history/files.ts';
+import { mergedTimes, planMerge, sizedFile } from '../../core/history/merge-plan.ts';
+import type { Millis } from '../../core/ids.ts';
+import { DAY_MS } from '../../core/units.ts';
+import type { AllFiles } from './all-files.ts';
+import type { HistoryStorePorts } from './create-history-store.ts';
+import type { HistoryFolder, StoredFile } from './history-folder.ts';
+import { HISTORY_LEVELS as LEVELS, type HistoryLevel } from './history-store.ts';
+import type { ShardFiles } from './shard-files.ts';
+
+/** The longest time that one merged file may cover. It is also at most a quarter of the retention. */
+const SPANS = { raw: DAY_MS, minute: 30 * DAY_MS };
+
+const entriesOf = (files: readonly Part[]): Part => ({
+  first: Math.min(...files.map(({ first }) => first)),
+  last: Math.max(...files.map(({ last }) => last)),
+});
+
+export async function mergeSmallFiles(all: AllFiles, files: ShardFiles, ports: HistoryStorePorts): Promise<void> {
+  const spanOf = (level: HistoryLevel): Millis => Math.min(SPANS[level], ports.retention[`${level}Ms`] / 4);
+  const candidates = (level: HistoryLevel, format: FileFormat, damagedIn: readonly HistoryLevel[] = [level]) =>
+    files
+      .filesOf(level)
+      .filter(
+        (file) =>
+          file.format === format &&
+          !damagedIn.some((one) => files[one].missing.damaged.some((lost) => overlaps(lost, file))),
+      );
+
+  async function mergeLevel(level: HistoryLevel, spanMs: Millis, choose: () => readonly StoredFile[]): Promise<void> {
+    for (let some = planMerge(choose(), spanMs); some !== null; some = planMerge(choose(), spanMs))
+      if (!(await merge(all, files[level], some, ports))) return;
+  }
+
+  for (const level of LEVELS)
+    await mergeLevel(level, spanOf(level), () => candidates(level, ports.usesBlocks() ? 'converted.block' : 'parquet'));
+  const rawFrom = () =>
+    Math.min(...[...files.raw.files.slice(0, 1), ...files.raw.missing.damaged].map(({ first }) => first));
+  await mergeLevel('minute', spanOf('minute'), () => {
+    const first = rawFrom();
+    return candidates('minute', 'block').filter(({ last }) => last < first);
+  });
+  for (;;) {
+    const raw = candidates('raw', 'block', LEVELS);
+    const rawBytes = new Map(raw.map(({ last, bytes }) => [last, bytes]));
+    const first = rawFrom();
+    const pairs = candidates('minute', 'block', LEVELS).flatMap((file) =>
+      file.last < first ? [] : { ...file, file, bytes: file.bytes + (rawBytes.get(file.last) ?? 0) },
+    );
+    const planned = planMerge(pairs, spanOf('raw'));
+    if (planned === null) return;
+    const entries = entriesOf(planned);
+    const within = raw.filter((file) => file.first >= entries.first && file.last <= entries.last);
+    // A merge that was interrupted has left one file.
+    if (within.length > 1 && !(await merge(all, files.raw, within, ports))) return;
+    if (
+      !(await merge(
+        all,
+        files.minute,
+        planned.map(({ file }) => file),
+        ports,
+      ))
+    )
+      return;
+  }
+}
+
+/** Returns false if the files have changed meanwhile. */
+async function merge(
+  all: AllFiles,
+  folder: HistoryFolder,
+  files: readonly StoredFile[],
+  { disk, engine }: HistoryStorePorts,
+): Promise<boolean> {
+  const { format } = files[0] as StoredFile;
+  const merged = { ...entriesOf(files), ...mergedTimes(files), format };
+  // A file that was merged across a gap would seem to have the rows of the gap.
+  if (files.some((file, at) => at > 0 && file.first !== (files[at - 1]?.last ?? 0) + 1)) return false;
+  const draft = folder.draftOf(merged, format);
+  const written = await all.reading(() => engine.merge(files, format, draft));
+  // A file with some of these entries may have been copied from another broker, or converted, or the shard may have been dropped.
+  const present = [...folder.files, ...folder.missing.damaged].filter((file) => overlaps(file, merged));
+  const isSame = present.length === files.length && files.every((file) => present.includes(file));
+  if (isSame) await folder.publish(draft, sizedFile(merged, written));
+  else disk.remove(draft);
+  return isSame;
+}

@@ -1,0 +1,140 @@
+// The queries of the history's store: chooses the blocks for a range, and says what is missing in it. blocks/ reads them.
+import { mayHave } from '../../core/history/files.ts';
+import { minuteOf } from '../../core/history/detail.ts';
+import type { HostId, Millis, ShardId } from '../../core/ids.ts';
+import { MINUTE_MS } from '../../core/units.ts';
+import { createPace, type Pace } from '../../streams/run-work.ts';
+import type { AllFiles } from './all-files.ts';
+import { BlockCache } from './blocks/block-cache.ts';
+import { BlockRead } from './blocks/block-read.ts';
+import { listSeries } from './blocks/list-series.ts';
+import { readRows } from './blocks/read-rows.ts';
+import { minutesOf, reduceBlocks } from './blocks/reduce-blocks.ts';
+import { selectSamples } from './blocks/select-samples.ts';
+import { latest, type ShardBlocks } from './blocks/shard-blocks.ts';
+import { type Conversion, neededFor, type Range } from './conversion.ts';
+import type { HistoryStorePorts } from './create-history-store.ts';
+import type { StoredFile } from './history-folder.ts';
+import { HISTORY_LEVELS as LEVELS, type HistoryStore } from './history-store.ts';
+import type { ShardFiles } from './shard-files.ts';
+
+type StoreQueries = Pick<HistoryStore, 'hasAll' | 'hosts' | 'read' | 'reduce' | 'samples' | 'series'>;
+
+/** The blocks that may have times in the range, as in `ShardBlocks`. */
+export const blocksFor = (files: ShardFiles, { startMs, endMs }: Range): StoredFile[] =>
+  LEVELS.flatMap((level) =>
+    files
+      .filesOf(level)
+      .flatMap((file) => (mayHave(file, startMs, endMs + 1) ? (files[level].blockOf(file) ?? []) : [])),
+  );
+
+/** The last time of the range that one of these files may have; null if there is none. */
+function lastIn(files: readonly Pick<StoredFile, 'fromMs' | 'toMs'>[], { startMs, endMs }: Range): Millis | null {
+  const touched = files.filter(({ fromMs, toMs }) => toMs >= startMs && fromMs <= endMs);
+  return latest(...touched.map(({ toMs }) => Math.min(endMs, toMs)));
+}
+
+const damagedThrough = (files: ShardFiles, range: Range): Millis | null =>
+  lastIn([...files.raw.missing.damaged, ...files.minute.missing.damaged], range);
+
+const expiredThrough = (keptFromMs: Millis, { startMs, endMs }: Range): Millis | null =>
+  keptFromMs > 0 && startMs < keptFromMs ? Math.min(keptFromMs - 1, endMs) : null;
+
+function shardBlocks(files: ShardFiles, range: Range, read: BlockRead): ShardBlocks {
+  const blocks = blocksFor(files, range);
+  const samplesFromMs = files.keptFrom('raw');
+  const rollupsFromMs = files.keptFrom('minute');
+  const unconverted = files.filesOf('minute').filter((file) => files.minute.blockOf(file) === undefined);
+  // A copy may replace a damaged file during the read, but too late for it.
+  const atStart = latest(
+    expiredThrough(Math.min(samplesFromMs, rollupsFromMs), range),
+    damagedThrough(files, range),
+    lastIn(
+      neededFor(files, range).map(({ file }) => file),
+      range,
+    ),
+  );
+  return {
+    blocks,
+    samplesFromMs: minuteOf(samplesFromMs + MINUTE_MS - 1),
+    hasAllRollups:
+      lastIn([...files.minute.missing.damaged, ...unconverted], range) === null &&
+      rollupsFromMs <= Math.max(0, samplesFromMs, range.startMs),
+    missingThroughMs: () =>
+      latest(
+        atStart,
+        lastIn(
+          blocks.filter((block) => read.isDamaged(block)),
+          range,
+        ),
+      ),
+  };
+}
+
+export function createStoreQueries(
+  all: AllFiles,
+  conversion: Conversion,
+  { disk, tools, clock }: HistoryStorePorts,
+): StoreQueries {
+  const cache = new BlockCache(disk, tools);
+
+  async function begin(ids: readonly ShardId[], range: Range, pace: Pace) {
+    const files = ids.map((id) => all.of(id));
+    await conversion.soon(files, range);
+    const { setAside, end } = all.use(files);
+    const read = new BlockRead(cache, pace, setAside);
+    return { read, shards: files.map((own) => shardBlocks(own, range, read)), end };
+  }
+
+  async function reading<T>(
+    ids: readonly ShardId[],
+    range: Range,
+    pace: Pace,
+    ask: (read: BlockRead, shards: ShardBlocks[]) => Promise<T>,
+  ): Promise<T> {
+    const { read, shards, end } = await begin(ids, range, pace);
+    return ask(read, shards).finally(end);
+  }
+
+  return {
+    hasAll: (ids, startMs, endMs) =>
+      ids.every((id) => {
+        const files = all.of(id);
+        const keptFromMs = Math.max(files.keptFrom('raw'), files.keptFrom('minute'));
+        return (
+          latest(expiredThrough(keptFromMs, { startMs, endMs }), damagedThrough(files, { startMs, endMs })) === null
+        );
+      }),
+    reduce(query, pace) {
+      const [startMs, endMs] = minutesOf(query);
+      return reading(query.shards, { startMs, endMs }, pace, (read, shards) => reduceBlocks(read, shards, query));
+    },
+    read: (query, pace) =>
+      reading([query.shard], query, pace, (read, [shard]) => readRows(read, shard as ShardBlocks, query)),
+    series: (query, pace) => reading(query.shards, query, pace, (read, shards) => listSeries(read, shards, query)),
+    async samples(query, pace) {
+      const { read, shards, end } = await begin([query.shard], query, pace);
+      const found = await selectSamples(read, shards[0] as ShardBlocks, query).catch((error: unknown) => {
+        end();
+        throw error;
+      });
+      if (found.kind === 'found') return { ...found, close: end };
+      end();
+      return found;
+    },
+    hosts: (ids, startMs, endMs) =>
+      reading(ids, { startMs, endMs }, createPace(clock), async (read, shards) => {
+        const hosts: HostId[][] = [];
+        for (const { blocks } of shards) {
+          const found = new Set<HostId>();
+          for (const block of blocks) {
+            const own = (await read.directory(block))?.hosts ?? [];
+            for (const host of own) found.add(host);
+            await read.pace(5 * own.length);
+          }
+          hosts.push([...found]);
+        }
+        return { hosts, missingThroughMs: latest(...shards.map((shard) => shard.missingThroughMs())) };
+      }),
+  };
+}
