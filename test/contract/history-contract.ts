@@ -8,7 +8,9 @@ import type { ReduceRequest } from '../../src/core/compute/request.ts';
 import type { HostRows, SeriesDefinition } from '../../src/core/frame.ts';
 import type { HostEntry } from '../../src/core/history/host-entries.ts';
 import { type Detail, minutesAt } from '../../src/core/history/detail.ts';
-import { identityOf } from '../../src/core/prometheus/selector.ts';
+import { identityOf, selectSeries } from '../../src/core/prometheus/selector.ts';
+import type { Matcher } from '../../src/core/promql/syntax.ts';
+import { overlaid } from '../../src/core/series/sorted-samples.ts';
 import { STALE } from '../../src/core/series/sample-record.ts';
 import type { HostId } from '../../src/core/ids.ts';
 import { finish } from '../../src/core/work.ts';
@@ -105,29 +107,51 @@ const recordOf = (host: string, one: SeriesDefinition, ...samples: (readonly [se
     samples.map(([second, value]) => [0, START + second * 1_000, value]),
   );
 
-const selecting = (query: Partial<HistorySamples> = {}): HistorySamples => ({
-  ...{ shards: [0], matchers: [], startMs: START, endMs: START + HOUR, recent: [] },
-  ...{ seriesMax: 1_000, samplesMax: 100_000 },
+const AT_ONCE = () => null;
+type Asked = Partial<HistorySamples> & { matchers?: readonly Matcher[] };
+
+const selecting = ({ matchers = [], ...query }: Asked = {}) => ({
+  shard: 0,
+  shards: [0],
+  selector: finish(selectSeries(matchers)),
+  startMs: START,
+  endMs: START + HOUR,
+  recent: [],
+  seriesMax: 1_000,
   hosts: HOSTS.map((host) => ({ host: host as HostId, sinceMs: 0 })),
   ...query,
 });
 
+async function samplesIn(store: HistoryStore, query: Asked) {
+  const found = await store.samples(selecting(query), AT_ONCE);
+  if (found.kind === 'tooMany') return found.of;
+  const all = [];
+  for await (const batch of found.batches)
+    for (const { host, definition, read } of batch) {
+      const samples = finish(read());
+      const markers = { times: samples.ends, values: samples.ends.map(() => STALE) };
+      const { times, values } = overlaid(samples, markers);
+      if (times.length > 0) all.push({ ...samples, host, definition, times, values: values.slice() });
+    }
+  found.close();
+  return all;
+}
+
 /** A line for each series, with the second and the value of each sample. */
-async function selected(store: HistoryStore, query: Partial<HistorySamples> = {}): Promise<string[]> {
-  const found = await store.samples(selecting(query));
-  if (found.kind === 'tooMany') return [`too many ${found.of}`];
-  const sample = (time: number, at: number) =>
-    `${(time - START) / 1_000}=${found.values[at] === STALE ? 'stale' : found.values[at]}`;
-  const samples = Array.from(found.times, sample);
-  return found.series
-    .map(({ host, definition }, at) =>
-      [host, definition.metric, ...samples.slice(found.ends[at - 1], found.ends[at])].join(' '),
-    )
+async function selected(store: HistoryStore, query: Asked = {}): Promise<string[]> {
+  const found = await samplesIn(store, query);
+  if (typeof found === 'string') return [`too many ${found}`];
+  return found
+    .map(({ host, definition, times, values }) => {
+      const sample = (time: number, at: number) =>
+        `${(time - START) / 1_000}=${values[at] === STALE ? 'stale' : values[at]}`;
+      return [host, definition.metric, ...Array.from(times, sample)].join(' ');
+    })
     .sort();
 }
 
-async function listed(store: HistoryStore, query: Partial<HistorySamples> = {}): Promise<string[]> {
-  const found = await store.series(selecting(query));
+async function listed(store: HistoryStore, query: Asked = {}): Promise<string[]> {
+  const found = await store.series(selecting(query), AT_ONCE);
   if (found.kind === 'tooMany') return [`too many ${found.of}`];
   return found.series.map(({ host, definition }) => `${host} ${definition.metric}`).sort();
 }
@@ -149,7 +173,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
 
   async function matches(store: HistoryStore, query: HistoryReduce, rows: readonly HostRows[]): Promise<void> {
     const { request } = query;
-    const { groups } = finish(merge(request, [await store.reduce(query)]));
+    const { groups } = finish(merge(request, [await store.reduce(query, AT_ONCE)]));
     const metric = request.metrics[0] ?? '';
     const selected = samplesOf(rows, request.by).filter(({ series: own }) => own.split('{')[0] === metric);
     const expected = bruteForce(request, selected);
@@ -195,7 +219,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
       by: ['host'],
       labels: { rack: '2', mode: 'user' },
     });
-    const { groups } = finish(merge(query.request, [await store.reduce(query)]));
+    const { groups } = finish(merge(query.request, [await store.reduce(query, AT_ONCE)]));
     const selected = samplesOf(rows, ['host', 'mode']).filter(({ group }) => /^[bc],user$/.test(group));
     assert.equal(
       groups.map(({ key, values }) => [key[0], values[0]]),
@@ -212,7 +236,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
     const seen: number[] = [];
     const values: number[] = [];
     for (let startMs = Number.NEGATIVE_INFINITY, more = true; more; ) {
-      const page = await store.read({ ...read, startMs });
+      const page = await store.read({ ...read, startMs }, AT_ONCE);
       seen.push(...page.timestamps);
       values.push(...(page.columns.find(({ series: each }) => each.metric === 'io')?.values ?? []));
       startMs = (page.timestamps.at(-1) ?? 0) + 1;
@@ -228,7 +252,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
   check('a read returns rows that are not stored yet, even if they are older than all files', async ({ store }) => {
     const rowAt = (time: number) => hostRows('a', [series('cpu')], [time], [1]);
     const read = { shard: 0, host: 'a' as HostId, startMs: 0, endMs: START + HOUR, metrics: [], maxRows: 10 };
-    const times = async () => [...(await store.read({ ...read, recent: [rowAt(START - HOUR)] })).timestamps];
+    const times = async () => [...(await store.read({ ...read, recent: [rowAt(START - HOUR)] }, AT_ONCE)).timestamps];
     assert.equal(await times(), [START - HOUR]);
     await store.store(0, { first: 1, last: 1 }, oneChunk([rowAt(START)]));
     assert.equal(await times(), [START - HOUR, START]);
@@ -254,7 +278,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
     }
     const read = { shard: 0, host: 'a' as HostId, startMs: START, endMs: START + 2 * HOUR, metrics: [], recent: [] };
     const checkAll = async () => {
-      const { columns: found } = await store.read({ ...read, maxRows: 1_000 });
+      const { columns: found } = await store.read({ ...read, maxRows: 1_000 }, AT_ONCE);
       assert.is(found.length, columns.length);
       for (const [at, column] of columns.entries()) {
         const values = found.find(({ series: { metric } }) => Number(metric.slice(1)) === at)?.values ?? [];
@@ -280,7 +304,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
         ['stddev', Number.NaN],
       ] as const) {
         const query = queryFor({ fn: parseFunction(fn), metrics: ['cpu'], ...range });
-        const [group] = finish(merge(query.request, [await store.reduce(query)])).groups;
+        const [group] = finish(merge(query.request, [await store.reduce(query, AT_ONCE)])).groups;
         assert.is(String(group?.values[0]), String(expected), fn);
       }
     }
@@ -294,7 +318,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
     ];
     await store.store(0, { first: 1, last: 1 }, oneChunk(rows));
     const query = queryFor({ fn: parseFunction('stddev'), metrics: ['cpu'], endMs: START + 600_000 });
-    const [huge, usual] = finish(merge(query.request, [await store.reduce(query)])).groups.map(
+    const [huge, usual] = finish(merge(query.request, [await store.reduce(query, AT_ONCE)])).groups.map(
       ({ values }) => values[0],
     );
     assert.equal([Number.isFinite(huge), usual], [false, 0]);
@@ -366,7 +390,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
       ]),
     );
     const recent = [recordOf('a', UP, [30, 1]), recordOf('c', series('new'), [30, 7]), recordOf('d', UP, [30, 1])];
-    const cases: [Partial<HistorySamples>, string[]][] = [
+    const cases: [Asked, string[]][] = [
       [{ matchers: [named('up')] }, ['a up 0=1 15=0 30=1', 'b up 0=3 130=4', 'c up 5=5']],
       [{ matchers: [{ label: 'job', op: '=', value: odd.labels['job'] ?? '' }] }, ['c up 5=5']],
       [
@@ -381,7 +405,6 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
       // Earlier samples are those of a host that was deleted.
       [{ hosts: [{ host: 'a' as HostId, sinceMs: START + 15_000 }] }, ['a up 15=0 30=1']],
       [{ matchers: [{ label: 'a_b', op: '=', value: '1;2' }] }, ['c up 5=5']],
-      [{ hosts: [{ host: 'a' as HostId, sinceMs: 0, from: 'd', before: 'u' }] }, ['a system.cpu.time 0=0.25']],
       [{ matchers: [named('none')] }, []],
       [{ seriesMax: 5 }, ['too many series']],
     ];
@@ -393,12 +416,6 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
         expected.map((line) => line.replace(/ \d+=.*/, '')),
       );
     }
-    for (const [samplesMax, lines] of [
-      [7, 1],
-      [9, 1],
-      [10, 6],
-    ] as const)
-      assert.is((await selected(store, { samplesMax, recent })).length, lines, `at most ${samplesMax} samples`);
   });
 
   check('PromQL finds a metric whose name has other separators, or its words in another order', async ({ store }) => {
@@ -441,7 +458,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
             ...queryFor({ fn: parseFunction(fn), metrics: ['*'], startMs: START - 7_000, endMs }),
             recent,
           };
-          const { groups } = finish(merge(query.request, [await store.reduce(query)]));
+          const { groups } = finish(merge(query.request, [await store.reduce(query, AT_ONCE)]));
           assert.equal(
             groups.map(({ values }) => values[0]),
             [value],
@@ -449,7 +466,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
           );
         }
       const read = { shard: 0, host: 'a' as HostId, startMs: 0, endMs: START + HOUR, metrics: [], maxRows: 10, recent };
-      assert.equal([...(await store.read(read)).timestamps], [START, START + 2_000]);
+      assert.equal([...(await store.read(read, AT_ONCE)).timestamps], [START, START + 2_000]);
     };
     await checkAll(tested.store);
     await tested.store.tidy(START + HOUR);
@@ -469,36 +486,67 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
       const recent = [recordOf('a', UP, [9, 8]), recordOf('a', UP, [9, 9])];
       assert.equal(await selected(store, { recent }), ['a up 0=2.5 1=NaN 2=2 3=1 5=2 9=9']);
       const query = { ...queryFor({ fn: parseFunction('count'), metrics: ['up'] }), recent };
-      assert.is(finish(merge(query.request, [await store.reduce(query)])).groups[0]?.values[0], 6);
+      assert.is(finish(merge(query.request, [await store.reduce(query, AT_ONCE)])).groups[0]?.values[0], 6);
       await store.tidy(START + HOUR);
     }
   });
 
-  check('rollups stand in for samples: exactly between cuts, or as an estimate', async ({ store }) => {
-    // Minutes begin at 53 s, 113 s, 173 s and so on. The counter is reset at 200 s, and one sample comes late.
-    const every20 = Array.from({ length: 18 }, (_, at) => [20 * at, at < 10 ? 10 + at : at - 9] as const);
-    await store.store(0, { first: 1, last: 1 }, oneChunk([recordOf('a', UP, ...every20.toSpliced(4, 1))]));
-    await store.store(0, { first: 2, last: 2 }, oneChunk([recordOf('a', UP, [80, 14], [250, Number.NaN])]));
-    const recent = [recordOf('a', UP, [340, 9])];
-    const detail = (rollups: Detail['rollups'], keep: Detail['keep'], ...seconds: number[]): Detail => ({
-      ...{ rollups, keep, needed: minutesAt([START], HOUR), intervalMs: seconds.length === 0 ? 60_000 : Infinity },
-      cuts: Float64Array.from(seconds, (second) => START + second * 1_000),
-    });
-    const sampled = '240=3 250=NaN 260=4 280=5 300=6 320=7 340=9';
-    for (const [asked, expected, counts] of [
-      [detail('uncut', 'max', 10), `0=10 20=11 40=12 232.999=19 ${sampled}`, ''],
-      [detail('uncut', 'sum', 130), `112.999=75 120=16 140=17 160=18 232.999=22 ${sampled}`, '6,1,1,1,3,1,1,1,1,1,1,1'],
-      [detail('all', 'min', 172.999), '172.999=10 352.999=1', ''],
-      [detail('all', 'counter'), '40=-7 100=-4 160=-1 220=2 280=5 340=8', ''],
-    ] as const) {
-      const query = { detail: asked, startMs: START - 7_000, recent: asked.rollups === 'all' ? [] : recent };
-      assert.equal(await selected(store, query), [`a up ${expected}`]);
-      const found = await store.samples(selecting(query));
-      assert.ok(found.kind === 'found');
-      assert.equal([found.counts?.join() ?? '', found.estimatedThroughMs !== null], [counts, asked.rollups === 'all']);
-    }
-    const refused = await store.samples(selecting({ detail: detail('expired', 'last'), workMax: 10 }));
-    assert.is(refused.kind === 'tooMany' && refused.of, 'work');
+  check(
+    'rollups stand in for the samples of a dense series: exactly between cuts, or as an estimate',
+    async ({ store }) => {
+      // A sample every two seconds, in parts of ten minutes. The counter is reset at 2,000 s, and one sample comes late.
+      const all = Array.from({ length: 1_800 }, (_, at) => [2 * at, at < 1_000 ? 10 + at : at - 999] as const);
+      for (let part = 0; part < 6; part++) {
+        const own = all.slice(300 * part, 300 * part + 300).filter(([second]) => second !== 80);
+        await store.store(0, { first: part + 1, last: part + 1 }, oneChunk([recordOf('a', UP, ...own)]));
+      }
+      await store.store(0, { first: 7, last: 7 }, oneChunk([recordOf('a', UP, [80, 50], [251, Number.NaN])]));
+      const read = async (rollups: Detail['rollups'], keep: Detail['keep'], workMax: number) => {
+        const cuts = Float64Array.of(START + 130_000);
+        const detail = {
+          rollups,
+          keep,
+          cuts,
+          needed: minutesAt([START], HOUR),
+          intervalMs: keep === 'counter' ? 60_000 : Infinity,
+        };
+        const [one] = await samplesIn(store, { detail, workMax, startMs: START - 7_000, endMs: START + HOUR + 52_999 });
+        assert.ok(typeof one === 'object' && one.times.length < 200);
+        return one;
+      };
+      const sumOf = (numbers: Iterable<number> = []) => [...numbers].reduce((sum, one) => sum + (one || 0), 0);
+
+      const sums = await read('uncut', 'sum', Infinity);
+      assert.equal(
+        [sumOf(sums.values), sumOf(sums.counts), sums.estimatedThroughMs],
+        [sumOf(all.map(([, value]) => value)), 1_801, undefined],
+      );
+      assert.is(
+        sumOf(sums.values.filter((_, at) => (sums.times[at] ?? 0) <= START + 130_000)),
+        sumOf(all.slice(0, 66).map(([, value]) => value)),
+      );
+      assert.ok(sums.values.includes(Number.NaN));
+      assert.is(Math.max(...(await read('uncut', 'max', Infinity)).values.filter((value) => value >= 0)), 1_009);
+
+      const { values, estimatedThroughMs } = await read('expired', 'counter', 10);
+      assert.ok(
+        values.every((value, at) => at === 0 || value >= (values[at - 1] ?? 0)),
+        'the reset is taken out',
+      );
+      assert.equal([values.length, values.at(-1), estimatedThroughMs], [61, 800, START + HOUR + 52_999]);
+    },
+  );
+
+  check('a series with few samples has no rollups, and is always exact', async ({ store }) => {
+    await store.store(0, { first: 1, last: 1 }, oneChunk([recordOf('a', UP, [0, 1], [15, 2], [30, 3], [45, 4])]));
+    const detail = {
+      rollups: 'expired',
+      keep: 'last',
+      cuts: new Float64Array(0),
+      needed: minutesAt([START], HOUR),
+      intervalMs: 60_000,
+    } as const;
+    assert.equal(await selected(store, { detail, workMax: 1 }), ['a up 0=1 15=2 30=3 45=4']);
   });
 
   check('a late sample of a counter is no reset', async ({ store }) => {
@@ -508,14 +556,14 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
     await store.store(0, { first: 2, last: 2 }, oneChunk([at(70, 180)]));
     for (const endMs of [START + 600_000, START + 2 * HOUR]) {
       const query = { ...queryFor({ fn: parseFunction('increase'), metrics: ['up'], endMs }), recent: [at(90, 240)] };
-      assert.is(finish(merge(query.request, [await store.reduce(query)])).groups[0]?.values[0], 240);
+      assert.is(finish(merge(query.request, [await store.reduce(query, AT_ONCE)])).groups[0]?.values[0], 240);
     }
   });
 
   check('a list of label values counts each value once, however many series have it', async ({ store }) => {
     const records = HOSTS.flatMap((host) => ['x', 'y'].map((job) => recordOf(host, series('up', { job }), [0, 1])));
     await store.store(0, { first: 1, last: 1 }, oneChunk(records));
-    const found = await store.series({ ...selecting({ seriesMax: 2 }), label: 'job' });
+    const found = await store.series({ ...selecting({ seriesMax: 2 }), label: 'job' }, AT_ONCE);
     assert.equal(found.kind === 'found' && found.texts?.toSorted(), ['x', 'y']);
   });
 
@@ -538,9 +586,11 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
   });
 
   check('a query that is cancelled fails with the reason', async ({ store }) => {
+    await store.store(0, { first: 1, last: 1 }, oneChunk([recordOf('a', UP, [0, 1])]));
     const reason = new Error('nobody waits');
-    assert.is(await store.samples(selecting(), AbortSignal.abort(reason)).catch((error: unknown) => error), reason);
-    assert.is(await store.series(selecting(), AbortSignal.abort(reason)).catch((error: unknown) => error), reason);
+    const cancelled = () => Promise.reject(reason);
+    assert.is(await store.samples(selecting(), cancelled).catch((error: unknown) => error), reason);
+    assert.is(await store.series(selecting(), cancelled).catch((error: unknown) => error), reason);
   });
 
   return test;

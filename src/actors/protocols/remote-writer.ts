@@ -22,6 +22,7 @@ import { SentSeries } from '../../core/protocols/sent-series.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
+import { createPace } from '../../streams/run-work.ts';
 import type { BrokerHistory } from '../history/broker-history.ts';
 import { runRowWriter } from '../shard/run-row-writer.ts';
 import type { Gap, ShardReader } from '../shard/shard-reader.ts';
@@ -182,7 +183,7 @@ export function createRemoteWriter(ports: RemoteWriterPorts): LedShardWriter {
     );
     waitingSince = gap.fromMs;
     filing = {
-      files: readFiledSamples({ history: files, shard, gap, startMs, signal }),
+      files: readFiledSamples({ history: files, shard, gap, startMs, signal, pace: createPace(clock, signal) }),
       slice: null,
       at: 0,
       isReading: false,

@@ -148,7 +148,7 @@ class SampleRead {
       const { host: id } = batch[0] as FiledSeries;
       if (current?.host.id !== id) {
         if (current !== null) yield* leftovers(current);
-        const host = left.get(id) ?? foundHost(shard, id);
+        const host: FoundHost = left.get(id) ?? foundHost(shard, id);
         left.delete(id);
         // The ends of a series that came as rows are guessed from its rows, so those are all read.
         const needsAll = found.missingThroughMs() !== null || host.isWindowed;

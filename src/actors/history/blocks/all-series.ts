@@ -1,7 +1,8 @@
 // Reads everything in some blocks, a few metrics at a time: for merging, for Parquet and for SQL. Any damage ends the read.
-import { type BlockFile, MARKS, ROLLUPS, SAMPLES } from '../../../core/blocks/format.ts';
+import { type BlockFile, type Chunk, MARKS, ROLLUPS, SAMPLES } from '../../../core/blocks/format.ts';
 import { ROLLUP_COLUMNS, type Rollups } from '../../../core/blocks/rollup-chunk.ts';
 import { byFirstTime, Unpacker } from '../../../core/blocks/unpacker.ts';
+import { cached } from '../../../core/cached.ts';
 import { compareTexts } from '../../../core/history/definitions.ts';
 import type { SeriesChunks } from '../../../core/history/found-series.ts';
 import type { RunDefinition } from '../../../core/history/series-runs.ts';
@@ -64,6 +65,7 @@ export async function* allSeries(
     const metric: SeriesFilter['metric'] = (one) => names.has(one.metric) && filter.metric(one);
     const { all } = await read.find(blocks, { ...filter, metric }, new SeriesTable(exactKey));
     all.sort((a, b) => compareTexts(a.definition.series.metric, b.definition.series.metric) || order(a, b));
+    gatherMarks(all, blocks);
     for await (const [some, loaded] of read.load(all))
       for (const { host, definition, chunks } of some) {
         const ofKind = (wanted: number) => chunks.filter(({ kind }) => kind === wanted);
@@ -78,6 +80,22 @@ export async function* allSeries(
         };
       }
   }
+}
+
+/** A series whose unit or kind has changed is found once for each. Its later marks must still win, so one of these gets all of them. */
+function gatherMarks(all: readonly SeriesChunks[], blocks: readonly BlockFile[]): void {
+  const isMarks = ({ kind }: Chunk) => kind === MARKS;
+  const owners = new SeriesTable();
+  const firsts = new Map<SeriesChunks, Chunk[]>();
+  const changed = new Set<Chunk[]>();
+  for (const { host, definition, chunks } of all.filter((series) => series.chunks.some(isMarks))) {
+    const owner = cached(firsts, owners.add(host, definition, 0), () => chunks);
+    if (owner === chunks) continue;
+    const own = chunks.splice(0);
+    for (const chunk of own) (isMarks(chunk) ? owner : chunks).push(chunk);
+    changed.add(owner);
+  }
+  for (const chunks of changed) chunks.sort((a, b) => blocks.indexOf(a.block) - blocks.indexOf(b.block));
 }
 
 async function metricGroups(read: BlockRead, blocks: readonly BlockFile[]): Promise<Set<string>[]> {
