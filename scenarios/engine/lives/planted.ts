@@ -3,7 +3,7 @@ import type { Broker } from '../../../src/actors/broker/broker.ts';
 import type { HistoryStore } from '../../../src/actors/history/history-store.ts';
 import type { Shard } from '../../../src/actors/shard/shard.ts';
 import type { SeriesDefinition } from '../../../src/core/frame.ts';
-import type { FoundSamples } from '../../../src/core/history/found-series.ts';
+import type { FiledSamples, FiledSeries, FoundSamples } from '../../../src/core/history/found-series.ts';
 import { VERBATIM } from '../../../src/core/names.ts';
 import { labelsOf } from '../../../src/core/prometheus/selector.ts';
 import { MINUTE_MS } from '../../../src/core/units.ts';
@@ -13,12 +13,16 @@ import type { WorldOptions } from '../world/world.ts';
 
 export type Planted = Pick<WorldOptions, 'aroundHistory' | 'onStart'>;
 
-const aroundSamples = (change: (found: FoundSamples) => FoundSamples): Planted => ({
+async function* changedBatches(found: FoundSamples, change: (one: FiledSeries) => FiledSeries) {
+  for await (const batch of found.batches) yield batch.map(change);
+}
+
+const aroundSeries = (change: (one: FiledSeries) => FiledSeries): Planted => ({
   aroundHistory: (store) => ({
     ...store,
     async samples(...query) {
       const found = await store.samples(...query);
-      return found.kind === 'found' ? change(found) : found;
+      return found.kind === 'found' ? { ...found, batches: changedBatches(found, change) } : found;
     },
   }),
 });
@@ -42,28 +46,30 @@ function disguised(definition: SeriesDefinition): SeriesDefinition {
   return isVerbatim ? definition : { ...definition, metric, labels: { ...labels, [VERBATIM]: 'true' } };
 }
 
-function lastOfEachMinute(found: FoundSamples): FoundSamples {
-  const { ends, times, values, counts } = found;
+/** @param laterFromMs the samples from this time on are from memory, and stay. */
+function lastOfEachMinute(found: FiledSamples, laterFromMs = Number.POSITIVE_INFINITY): FiledSamples {
+  const { times, values, counts } = found;
   const minuteAt = (at: number) => Math.floor((times[at] ?? 0) / MINUTE_MS);
-  const kept = [...times.keys()].filter((at) => ends.includes(at + 1) || minuteAt(at) !== minuteAt(at + 1));
+  const kept = [...times.keys()].filter((at) => (times[at] ?? 0) >= laterFromMs || minuteAt(at) !== minuteAt(at + 1));
   const keptOf = (numbers: Float64Array) => Float64Array.from(kept, (at) => numbers[at] ?? 0);
-  return {
-    ...found,
-    ends: ends.map((end) => kept.indexOf(end - 1) + 1),
-    times: keptOf(times),
-    values: keptOf(values),
-    counts: counts && keptOf(counts),
-  };
+  return { ...found, times: keptOf(times), values: keptOf(values), ...(counts && { counts: keptOf(counts) }) };
 }
 
 export const worldBugs = {
   /** A series that is in memory and in files comes twice. */
-  doubledSeries: aroundSamples((found) => ({
-    ...found,
-    series: found.series.map((one) => ({ ...one, definition: disguised(one.definition) })),
+  doubledSeries: aroundSeries((one) => ({
+    host: one.host,
+    definition: disguised(one.definition),
+    read: (later) => one.read(later),
   })),
   /** The files give one sample a minute, without a warning. */
-  thinnedSamples: aroundSamples(lastOfEachMinute),
+  thinnedSamples: aroundSeries((one) => ({
+    host: one.host,
+    definition: one.definition,
+    *read(later) {
+      return lastOfEachMinute(yield* one.read(later), later?.times[0]);
+    },
+  })),
   /** Retention believes a clock that has jumped ahead. */
   deletingClock: {
     aroundHistory: (store: HistoryStore): HistoryStore => ({

@@ -8,13 +8,14 @@ import { createLinkFaults } from '../../../src/actors/faults/link-faults.ts';
 import type { HistoryStore } from '../../../src/actors/history/history-store.ts';
 import { unavailable, VedetteError } from '../../../src/core/errors.ts';
 import type { BrokerId, ClusterId, Millis } from '../../../src/core/ids.ts';
+import type { Clock } from '../../../src/streams/clock.ts';
 import { createClockView } from '../../../src/streams/clock-view.ts';
 import { createRandom } from '../../../src/streams/random.ts';
 import { createVirtualClock } from '../../../src/streams/virtual-clock.ts';
 import { breakConnections, createMachine, type Machine, runBroker, type RunningBroker } from './machine.ts';
 import { createMemoryClient } from './memory-client.ts';
 import { createMemoryDisk } from './memory-disk.ts';
-import { createMemoryHistory, withSizeLimit } from './memory-history.ts';
+import { createHistoryDisk, createMemoryHistory, FOR_EVER } from './memory-history.ts';
 import { createMemoryRowStore } from './memory-row-store.ts';
 import { memoryRedis } from './memory-redis.ts';
 import { createCables } from './cables.ts';
@@ -36,10 +37,19 @@ const UNSYNCED_KEPT_MAX = 300;
 const SECTOR_BYTES = 512;
 const MEMORY_BYTES = 64 * 1024 * 1024;
 
-function historyOf(node: Machine, { retentionMs, retentionBytes, aroundHistory }: WorldOptions): HistoryStore {
-  const unlimited = createMemoryHistory(node.parts, retentionMs, () => node.disk.freeBytes);
-  const store = withSizeLimit(unlimited, node.parts, retentionBytes);
-  return aroundHistory?.(store) ?? store;
+function historyOf(node: Machine, clock: Clock, options: WorldOptions, warn: (message: string) => void): HistoryStore {
+  const { retentionMs: rawMs = FOR_EVER.rawMs, rollupsMs = rawMs, retentionBytes = FOR_EVER.bytesMax } = options;
+  const retention = { rawMs, minuteMs: rollupsMs, bytesMax: retentionBytes };
+  const store = createMemoryHistory(clock, node.historyDisk, retention, warn);
+  return options.aroundHistory?.(store) ?? store;
+}
+
+/** The process is gone, and its connections break. Its promises may still go on, so they are left with a disk that nobody else uses. */
+function end(node: Machine): void {
+  node.running = null;
+  node.historyDisk.crash();
+  node.historyDisk = node.historyDisk.copy();
+  breakConnections(node);
 }
 
 export function createWorld(options: WorldOptions): World {
@@ -90,7 +100,8 @@ export function createWorld(options: WorldOptions): World {
   function start(id: BrokerId, change: StartChange = {}): void {
     const node = machine(id);
     if (node.running !== null) throw new Error(`${id} is running`);
-    if (change.fresh === true) Object.assign(node, { disk: newDisk(), parts: [] });
+    if (change.fresh === true)
+      Object.assign(node, { disk: newDisk(), historyDisk: createHistoryDisk(options.freeBytes) });
     if (change.disk !== undefined) node.disk = change.disk;
     const life = random.fork(`${id}/${node.starts++}`);
     const founding = { members, shards: change.shards ?? options.shards, replicas: options.replicas };
@@ -103,7 +114,7 @@ export function createWorld(options: WorldOptions): World {
       random: life,
       memoryBytes: options.memoryBytes ?? MEMORY_BYTES,
       sendMessage: options.sendMessage ?? (() => Promise.resolve()),
-      ...(options.history === true ? { history: historyOf(node, options) } : {}),
+      ...(options.history === true ? { history: historyOf(node, own, options, warn) } : {}),
       heartbeatMs: options.heartbeatMs ?? 50,
       skewMs: change.skewMs ?? 0,
       formats: { holdsFormats: change.holdsFormats === true, readsFormats: change.readsFormats },
@@ -128,12 +139,6 @@ export function createWorld(options: WorldOptions): World {
     });
     node.running = process;
     options.onStart?.(broker, process.clock);
-  }
-
-  /** The process is gone, and its connections break. */
-  function end(node: Machine): void {
-    node.running = null;
-    breakConnections(node);
   }
 
   async function join(id: BrokerId, via: BrokerId, replicas = options.replicas): Promise<void> {
@@ -233,7 +238,7 @@ export function createWorld(options: WorldOptions): World {
     inspector: (id) => running(id).inspector,
     clockOf: (id) => running(id).clock,
     disk: (id) => machine(id).disk,
-    parts: (id) => machine(id).parts,
+    historyDisk: (id) => machine(id).historyDisk,
     diskFaults: (id) => machine(id).diskFaults,
     memoryFaults: (id) => machine(id).memoryFaults,
     isRunning: (id) => machine(id).running !== null,

@@ -26,8 +26,8 @@ import { type ClockView, createClockView } from '../../../src/streams/clock-view
 import { createInspector, type Inspector } from '../../../src/streams/inspector.ts';
 import type { SnapshotMessage } from '../../../src/streams/snapshot-message.ts';
 import type { Wire } from '../../../src/streams/wire.ts';
-import type { StoredPart } from './memory-history.ts';
 import type { MemoryDisk } from './memory-disk.ts';
+import { createHistoryDisk } from './memory-history.ts';
 
 export interface RunningBroker {
   readonly broker: Broker;
@@ -42,8 +42,8 @@ export interface Machine {
   readonly http: string;
   readonly zone: string;
   disk: MemoryDisk;
-  /** Its history on disk. */
-  parts: StoredPart[];
+  /** The part of its disk that has the history. Faults of the disk do not reach it. */
+  historyDisk: MemoryDisk;
   readonly diskFaults: DiskFaults;
   readonly memoryFaults: MemoryFaults;
   running: RunningBroker | null;
@@ -77,7 +77,7 @@ export function createMachine(id: BrokerId, zone: string, disk: MemoryDisk): Mac
     http: `http-${id}:1`,
     zone,
     disk,
-    parts: [],
+    historyDisk: createHistoryDisk(disk.freeBytes),
     diskFaults: createDiskFaults(),
     memoryFaults: createMemoryFaults(),
     running: null,

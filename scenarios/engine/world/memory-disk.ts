@@ -1,7 +1,10 @@
 // A disk in memory. A crash loses unsynced writes, or keeps as many bytes of them as the test says.
 import { type Disk, type DiskFile, writeThenSync } from '../../../src/actors/stores/disk.ts';
 import type { Millis } from '../../../src/core/ids.ts';
-import type { Clock } from '../../../src/streams/clock.ts';
+
+interface DiskClock {
+  after(ms: Millis, act: () => void): unknown;
+}
 
 interface Contents {
   /** Has room to grow: only the first `length` bytes count. */
@@ -52,8 +55,14 @@ function syncFile(file: Stored): void {
   file.unsynced = [];
 }
 
+/** A directory exists while it has files. */
+function namesIn(directory: string, paths: Iterable<string>): string[] {
+  const within = [...paths].filter((path) => path.startsWith(`${directory}/`));
+  return [...new Set(within.map((path) => path.slice(directory.length + 1).replace(/\/.*/, '')))].sort();
+}
+
 /** @param syncMs how long a sync takes. */
-export function createMemoryDisk(clock: Clock, syncMs: Millis = 0, freeBytes = 2 ** 40): MemoryDisk {
+export function createMemoryDisk(clock: DiskClock, syncMs: Millis = 0, freeBytes = 2 ** 40): MemoryDisk {
   const files = new Map<string, Stored>();
   let life = 0;
 
@@ -123,12 +132,8 @@ export function createMemoryDisk(clock: Clock, syncMs: Millis = 0, freeBytes = 2
     failSync: false,
     noSpace: false,
     makeDirectory() {},
-    list: (path) =>
-      [...files.keys()]
-        .filter((name) => name.startsWith(`${path}/`))
-        .map((name) => name.slice(path.length + 1))
-        .sort(),
-    exists: (path) => files.has(path),
+    list: (path) => namesIn(path, files.keys()),
+    exists: (path) => files.has(path) || disk.list(path).length > 0,
     open(path, mode) {
       let file = files.get(path);
       if (mode === 'create') {
@@ -158,6 +163,7 @@ export function createMemoryDisk(clock: Clock, syncMs: Millis = 0, freeBytes = 2
     },
     publish(from, to, done) {
       clock.after(0, () => {
+        if (!files.has(from)) return done(new Error(`${from} does not exist`));
         disk.rename(from, to);
         done(null);
       });
@@ -201,7 +207,7 @@ export function createMemoryDisk(clock: Clock, syncMs: Millis = 0, freeBytes = 2
     },
     size: (path) => files.get(path)?.current.length ?? 0,
     copy() {
-      const twin = createMemoryDisk(clock, syncMs);
+      const twin = createMemoryDisk(clock, syncMs, disk.freeBytes);
       for (const [path, file] of files) {
         const made = twin.open(path, 'create');
         made.writeSync(file.current.bytes.slice(0, file.current.length), 0);

@@ -23,7 +23,6 @@ import type { ClockView } from '../../../src/streams/clock-view.ts';
 import type { Inspector } from '../../../src/streams/inspector.ts';
 import type { VirtualClock } from '../../../src/streams/virtual-clock.ts';
 import type { MemoryDisk } from './memory-disk.ts';
-import type { StoredPart } from './memory-history.ts';
 import type { MemoryRowStore } from './memory-row-store.ts';
 
 export interface WorldOptions {
@@ -49,6 +48,8 @@ export interface WorldOptions {
   readonly history?: boolean;
   /** The time for which the history keeps rows; default: for ever. */
   readonly retentionMs?: Millis;
+  /** The time for which it keeps rollups, and the samples of series without any; default: `retentionMs`. */
+  readonly rollupsMs?: Millis | undefined;
   /** The size limit of each broker's history; default: none. */
   readonly retentionBytes?: number | undefined;
   /** The free space of each broker's disk. It does not change. */
@@ -100,8 +101,8 @@ export interface World {
   broker(id: BrokerId): Broker;
   inspector(id: BrokerId): Inspector;
   disk(id: BrokerId): MemoryDisk;
-  /** The files of its history, which are in memory here. */
-  parts(id: BrokerId): readonly StoredPart[];
+  /** The disk with the files of its history. Each process gets a new one, with the files that the last has left. */
+  historyDisk(id: BrokerId): MemoryDisk;
   /** Faults of its disk. They outlive the process. */
   diskFaults(id: BrokerId): DiskFaults;
   /** Faults of its memory. They outlive the process. */

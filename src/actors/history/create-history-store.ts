@@ -19,6 +19,7 @@ import { sizedFile } from '../../core/history/merge-plan.ts';
 import type { Retention } from '../../core/history/retention.ts';
 import type { Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { finish, joinBytes } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Disk } from '../stores/disk.ts';
 import { AllFiles } from './all-files.ts';
@@ -198,7 +199,7 @@ async function adopt(
     throw new VedetteError('DATA_LOSS', `the copy of ${file.name} has the wrong checksum`);
   const folder = files[level];
   const { damaged } = folder.missing;
-  await folder.adopt({ ...file, bytes }, Buffer.concat(chunks));
+  await folder.adopt({ ...file, bytes }, finish(joinBytes(chunks)));
   void files.trySave();
   for (const { name } of damaged.filter((old) => covers(folder.files, old)))
     warn(`the damaged or lost file ${folder.directories.pathOf(name)} was replaced by another broker's copy`);

@@ -8,6 +8,7 @@
 import { type HistoryFile, type Part, parseHistoryFile } from '../../core/history/files.ts';
 import type { BrokerId, Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { finish, joinBytes } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { sleep } from '../../streams/sleep.ts';
 import type { Shard } from '../shard/shard.ts';
@@ -70,7 +71,7 @@ async function fetchPart(
     const chunks: Uint8Array[] = [];
     for (let offset = 0; ; ) {
       const { data } = await ask(leader, { shard, level, name: file.name, offset });
-      if (data.length === 0) return { file, contents: Buffer.concat(chunks) };
+      if (data.length === 0) return { file, contents: finish(joinBytes(chunks)) };
       chunks.push(data);
       offset += data.length;
     }
