@@ -3,9 +3,14 @@ import { BlockWriter, type WrittenFile } from '../../../core/blocks/block-writer
 import type { BlockTools } from '../../../core/blocks/format.ts';
 import type { Disk } from '../../stores/disk.ts';
 
+export interface BlockPorts {
+  readonly disk: Disk;
+  readonly tools: BlockTools;
+}
+
 /** When this returns, the contents of the file are synced to disk, but its directory is not. After an error there is no file. */
 export async function writeBlock(
-  { disk, tools }: { readonly disk: Disk; readonly tools: BlockTools },
+  { disk, tools }: BlockPorts,
   path: string,
   fill: (writer: BlockWriter) => Promise<void>,
 ): Promise<WrittenFile> {

@@ -4,10 +4,11 @@
 //   NAME_rows   | time, value |, or | time, count, sum, … | ─────────────────────────────────────┴─▶ side by side: the view NAME
 import { BIGINT, type DuckDBAppender, type DuckDBConnection, DOUBLE, TIMESTAMP_MS } from '@duckdb/node-api';
 import { decimalsOf } from '../../../core/decimals.ts';
-import { rollUp } from '../../../core/history/rollup.ts';
+import { type Rollup, rollUp } from '../../../core/history/rollup.ts';
 import type { SeriesRun } from '../../../core/history/series-runs.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { storable, TableWriter } from './database.ts';
+import { decimalsOfRollups } from './short-values.ts';
 
 /** The columns that identify a series and its host. */
 export const KEYS = ['metric', 'labels', 'unit', 'kind', 'host'] as const;
@@ -21,11 +22,14 @@ const ROLLUP_COLUMNS = {
 /** The name of a view, and the interval of its rollups; null for a row for each sample. */
 type Views = Readonly<Record<string, Millis | null>>;
 
+/** A run may come as rollups if there is only a view of those. */
+export type LoadedRun = SeriesRun | (Omit<SeriesRun, 'values'> & Rollup);
+
 /** Creates views of the runs, which keep their order. The column `decimals` is explained in short-values.ts. */
 export async function loadRuns(
   connection: DuckDBConnection,
   views: Views,
-  batches: AsyncIterable<readonly SeriesRun[]> | Iterable<readonly SeriesRun[]>,
+  batches: AsyncIterable<readonly LoadedRun[]> | Iterable<readonly LoadedRun[]>,
 ): Promise<void> {
   const names = Object.keys(views);
   const runsTable = `${names[0]}_runs`;
@@ -61,22 +65,21 @@ export async function loadRuns(
   for (const { writer } of writers) writer.close();
 }
 
-function appendKeys(appender: DuckDBAppender, { series, labels, host, values }: SeriesRun): void {
+function appendKeys(appender: DuckDBAppender, run: LoadedRun): void {
+  const { series, labels, host } = run;
   appender.appendVarchar(storable(series.metric));
   appender.appendVarchar(labels);
   appender.appendVarchar(storable(series.unit));
   appender.appendVarchar(series.kind);
   appender.appendVarchar(storable(host));
-  const decimals = decimalsOf(values);
+  const decimals = 'values' in run ? decimalsOf(run.values) : decimalsOfRollups(run);
   if (decimals === null) appender.appendNull();
   else appender.appendUTinyInt(decimals);
 }
 
-function columnsOf(run: SeriesRun, every: Millis | null): readonly Float64Array[] {
-  if (every === null) return [run.times, run.values];
-  const { times, counts, sums, squares, mins, maxs, firsts, lasts, firstTimes, lastTimes, increases } = rollUp(
-    run,
-    every,
-  );
+function columnsOf(run: LoadedRun, every: Millis | null): readonly Float64Array[] {
+  if (every === null && 'values' in run) return [run.times, run.values];
+  const { times, counts, sums, squares, mins, maxs, firsts, lasts, firstTimes, lastTimes, increases } =
+    'values' in run ? rollUp(run, every ?? 1) : run;
   return [times, counts, sums, squares, mins, maxs, firsts, lasts, firstTimes, lastTimes, increases];
 }

@@ -1,20 +1,41 @@
 // All that the history does with Parquet. It needs DuckDB.
+import { mkdirSync, rmSync } from 'node:fs';
 import type { DuckDBConnection, DuckDBInstance } from '@duckdb/node-api';
 import { limits } from '../../../core/limits.ts';
+import { createNodeDisk } from '../../stores/node-disk.ts';
+import { blockTools } from '../blocks/node-tools.ts';
 import type { ParquetEngine } from '../engine/engine.ts';
 import { checkFile } from './check-files.ts';
+import { convertFile } from './convert.ts';
+import { copyBlocks } from './copy.ts';
 import { openDatabase } from './database.ts';
 import { mergeFiles } from './merge.ts';
 import { writeFiles } from './write-files.ts';
 
 /** @param temporary see `openDatabase`. */
 export function createParquetEngine(temporary: string): ParquetEngine {
+  const ports = { disk: createNodeDisk(), tools: blockTools };
   // With several threads, the order of rows in a file could differ between brokers.
-  const database: Promise<DuckDBInstance> = openDatabase(1, limits.history.writeMemoryBytes, temporary);
+  const open = (directory: string) => openDatabase(1, limits.history.writeMemoryBytes, directory);
+  let shared: Promise<DuckDBInstance> | undefined;
+  let calls = 0;
 
   async function connected<T>(act: (connection: DuckDBConnection) => Promise<T>): Promise<T> {
-    const connection = await (await database).connect();
+    const connection = await (await (shared ??= open(temporary))).connect();
     return act(connection).finally(() => connection.closeSync());
+  }
+
+  /** A database has one limit of memory. These calls run beside writes and merges, and must not make those fail. */
+  async function apart<T>(act: (one: DuckDBConnection, other: DuckDBConnection) => Promise<T>): Promise<T> {
+    const directory = `${temporary}/${calls++}`;
+    mkdirSync(temporary, { recursive: true });
+    const database = await open(directory);
+    const one = await database.connect();
+    const other = await database.connect();
+    return act(one, other).finally(() => {
+      for (const opened of [one, other, database]) opened.closeSync();
+      rmSync(directory, { recursive: true, force: true });
+    });
   }
 
   return {
@@ -24,7 +45,10 @@ export function createParquetEngine(temporary: string): ParquetEngine {
       for (const source of paths) await checkFile(source);
       return connected((connection) => mergeFiles(connection, paths, path));
     },
-    convert: () => Promise.reject(new Error('not written yet')),
-    copy: () => Promise.reject(new Error('not written yet')),
+    async convert(level, source, path) {
+      await checkFile(source);
+      return apart((...connections) => convertFile(ports, connections, level, source, path));
+    },
+    copy: (level, blocks, path) => apart((connection) => copyBlocks(ports, connection, level, blocks, path)),
   };
 }

@@ -4,6 +4,9 @@
 //
 // The column `decimals` has the number of decimals, here 4. It is null if the values are stored as they are. Files of earlier versions do
 // not have this column.
+import type { Rollups } from '../../../core/blocks/rollup-chunk.ts';
+import { type Decimals, decimalsOf } from '../../../core/decimals.ts';
+import { joined } from '../../../core/history/series-runs.ts';
 import { filesOf } from './database.ts';
 
 /** The columns that have as many decimals as the samples. */
@@ -30,6 +33,28 @@ export function shortened(table: keyof typeof VALUES): string {
     return `round(${column} * ${scale}) / ${scale}`;
   });
   return `select * exclude (decimals) replace (${values}), decimals from ${table}`;
+}
+
+/** The `decimals` for rollups whose samples are not at hand. Returns null unless `exactRows` would give every value back. */
+export function decimalsOfRollups({
+  sums,
+  mins,
+  maxs,
+  firsts,
+  lasts,
+  increases,
+  squares,
+  counts,
+}: Rollups): Decimals | null {
+  const decimals = decimalsOf(joined([sums, mins, maxs, firsts, lasts, increases]));
+  if (decimals === null) return null;
+  const power = 10 ** (2 * decimals);
+  const comesBack = (square: number, at: number) => {
+    const count = counts[at] ?? 1;
+    const scale = 2 ** Math.ceil(2 * decimals * Math.log2(10) + Math.log2(count));
+    return Math.round((Math.round(square * scale) / scale) * count * power) / power / count === square;
+  };
+  return squares.every(comesBack) ? decimals : null;
 }
 
 /** The rows of files, with the column `decimals` even if they lack it. @param more further columns, such as DuckDB's `file_index`. */

@@ -1,0 +1,144 @@
+// Writes a block with the contents of a Parquet file, reads it again, and compares the two. Equal files give equal blocks.
+import type { DuckDBConnection } from '@duckdb/node-api';
+import type { BlockWriter, WrittenFile } from '../../../core/blocks/block-writer.ts';
+import { type ChunkKind, MARKS, ROLLUPS, SAMPLES } from '../../../core/blocks/format.ts';
+import { ROLLUP_COLUMNS, type Rollups } from '../../../core/blocks/rollup-chunk.ts';
+import { cached } from '../../../core/cached.ts';
+import { describeError, VedetteError } from '../../../core/errors.ts';
+import { compareTexts } from '../../../core/history/definitions.ts';
+import { ascending, joinRuns } from '../../../core/history/series-runs.ts';
+import { allSeries } from '../blocks/all-series.ts';
+import { BlockCache } from '../blocks/block-cache.ts';
+import { type BlockPorts, writeBlock } from '../engine/write-block.ts';
+import type { HistoryLevel } from '../history-store.ts';
+import { marksIn, type PackedMarks, unpackMarks } from './marks.ts';
+import { readSeries, type StoredSeries } from './read-series.ts';
+import { byFirstTimes } from './rollup-rows.ts';
+
+interface Item extends StoredSeries {
+  readonly kind: ChunkKind;
+}
+
+/** A block has the series of a metric by their hosts, and Parquet by their labels. So they are sorted in batches of this size. */
+const BATCH_BYTES = 32e6;
+/** What a series takes beside its labels and numbers. */
+const SERIES_BYTES = 1_000;
+
+const NONE = new Float64Array(0);
+
+const byMetricThenHost = (a: Item, b: Item): number =>
+  compareTexts(a.definition.series.metric, b.definition.series.metric) || compareTexts(a.host, b.host);
+
+/** @param connections two, of one database. After an error there is no block. */
+export async function convertFile(
+  ports: BlockPorts,
+  connections: readonly [DuckDBConnection, DuckDBConnection],
+  level: HistoryLevel,
+  source: string,
+  path: string,
+): Promise<WrittenFile> {
+  const marks = level === 'raw' ? await marksIn(connections[0], [source]) : [];
+  const digests: string[] = [];
+  const written = await writeBlock(ports, path, async (writer) => {
+    for await (const batch of batchesOf(readSeries(...connections, level, source), level, marks))
+      for (const item of batch.sort(byMetricThenHost)) {
+        digests.push(digestOf(ports, item));
+        add(writer, item);
+      }
+  });
+  try {
+    await compare(ports, path, written.bytes, digests);
+  } catch (error) {
+    ports.disk.remove(path);
+    // With DATA_LOSS, the caller would set a sound file aside.
+    throw new VedetteError('INTERNAL', `the block that was made of ${source} differs from it: ${describeError(error)}`);
+  }
+  return written;
+}
+
+/** The marks of a metric come with its first rows, so that queries find both in the same pages. */
+async function* batchesOf(
+  all: AsyncIterable<StoredSeries>,
+  level: HistoryLevel,
+  marks: readonly PackedMarks[],
+): AsyncIterable<Item[]> {
+  const marksOf = new Map<string, PackedMarks[]>();
+  for (const packed of marks) cached(marksOf, packed[0], () => []).push(packed);
+  let batch: Item[] = [];
+  let bytes = 0;
+  const push = (item: Item) => {
+    batch.push(item);
+    bytes += SERIES_BYTES + item.definition.labels.length + item.columns.length * (item.columns[0]?.byteLength ?? 0);
+  };
+  const pushMarks = (metric: string) => {
+    for (const run of joinRuns(marksOf.get(metric)?.flatMap(unpackMarks) ?? []))
+      push({ kind: MARKS, host: run.host, definition: run, columns: [run.times, run.values] });
+    marksOf.delete(metric);
+  };
+  for await (const series of all) {
+    if (marksOf.has(series.definition.series.metric)) pushMarks(series.definition.series.metric);
+    push(inOrder(series, level));
+    if (bytes < BATCH_BYTES) continue;
+    yield batch;
+    batch = [];
+    bytes = 0;
+  }
+  yield batch;
+  for (const metric of marksOf.keys()) {
+    batch = [];
+    pushMarks(metric);
+    yield batch;
+  }
+}
+
+/** Of two samples with one time, queries have always seen only the later one. */
+function inOrder(series: StoredSeries, level: HistoryLevel): Item {
+  if (level === 'minute') return { ...series, kind: ROLLUPS, columns: byFirstTimes(series.columns) };
+  const { times, values } = ascending({ times: series.columns[0] ?? NONE, values: series.columns[1] ?? NONE });
+  return { ...series, kind: SAMPLES, columns: [times, values] };
+}
+
+function add(writer: BlockWriter, { kind, host, definition, columns }: Item): void {
+  if (kind === ROLLUPS) {
+    const rollups = Object.fromEntries(ROLLUP_COLUMNS.map((field, at) => [field, columns[at]]));
+    writer.addRollups(host, definition, rollups as Rollups);
+  } else writer.addSamples(host, definition, kind, { times: columns[0] ?? NONE, values: columns[1] ?? NONE });
+}
+
+function digestOf({ tools }: BlockPorts, { kind, host, definition, columns }: Item): string {
+  const { metric, unit, kind: type } = definition.series;
+  const name = tools.crc32c(Buffer.from(JSON.stringify([metric, unit, type, host]) + definition.labels), 0);
+  let numbers = 0;
+  for (const column of columns) {
+    // NaN has many forms, which mean the same.
+    const plain = column.includes(Number.NaN)
+      ? column.map((value) => (Number.isNaN(value) ? Number.NaN : value))
+      : column;
+    numbers = tools.crc32c(new Uint8Array(plain.buffer, plain.byteOffset, plain.byteLength), numbers);
+  }
+  return [kind, name, columns[0]?.length, numbers].join();
+}
+
+async function compare(ports: BlockPorts, path: string, bytes: number, digests: readonly string[]): Promise<void> {
+  const expected = new Set(digests);
+  let found = 0;
+  for await (const series of allSeries(new BlockCache(ports.disk, ports.tools), [{ path, bytes, isLasting: false }])) {
+    const { host, definition } = series;
+    const check = (kind: ChunkKind, columns: readonly Float64Array[]) => {
+      if (columns[0]?.length === 0) return;
+      found++;
+      if (!expected.has(digestOf(ports, { kind, host, definition, columns })))
+        throw new Error(`${definition.series.metric}${definition.labels} of ${host} has other values`);
+    };
+    const samples = series.samples();
+    check(SAMPLES, [samples.times, samples.values]);
+    const marks = series.marks();
+    check(MARKS, [marks.times, marks.values]);
+    const rollups = series.rollups();
+    check(
+      ROLLUPS,
+      ROLLUP_COLUMNS.map((field) => rollups[field]),
+    );
+  }
+  if (found !== digests.length) throw new Error(`it has ${found} of ${digests.length} series`);
+}

@@ -1,0 +1,69 @@
+// Writes a Parquet file with the contents of blocks. It has the columns, the order and the marks of the files that write-files.ts makes.
+import type { DuckDBConnection } from '@duckdb/node-api';
+import type { WrittenFile } from '../../../core/blocks/block-writer.ts';
+import type { BlockFile } from '../../../core/blocks/format.ts';
+import { compareTexts } from '../../../core/history/definitions.ts';
+import type { SeriesRun } from '../../../core/history/series-runs.ts';
+import { MINUTE_MS } from '../../../core/units.ts';
+import { allSeries, type SeriesOrder } from '../blocks/all-series.ts';
+import { BlockCache } from '../blocks/block-cache.ts';
+import type { BlockPorts } from '../engine/write-block.ts';
+import type { HistoryLevel } from '../history-store.ts';
+import { type LoadedRun, loadRuns } from './load.ts';
+import { type PackedMarks, packMarks } from './marks.ts';
+import { minutesOf } from './rollup-rows.ts';
+import { shortened } from './short-values.ts';
+import { copyTo, makeRoomForLabels } from './write-files.ts';
+
+const BATCH_ROWS = 100_000;
+/** A series counts as this many rows more. */
+const SERIES_ROWS = 20;
+
+const asInParquet: SeriesOrder = (a, b) =>
+  compareTexts(a.definition.labels, b.definition.labels) ||
+  compareTexts(a.definition.series.unit, b.definition.series.unit) ||
+  compareTexts(a.definition.series.kind, b.definition.series.kind) ||
+  compareTexts(a.host, b.host);
+
+/** See `HistoryEngine.copy`. */
+export async function copyBlocks(
+  { disk, tools }: BlockPorts,
+  connection: DuckDBConnection,
+  level: HistoryLevel,
+  blocks: readonly BlockFile[],
+  path: string,
+): Promise<WrittenFile> {
+  const sources = level === 'raw' ? blocks : blocks.filter(({ isLasting }) => isLasting);
+  const marks: PackedMarks[] = [];
+  async function* batches(): AsyncIterable<readonly LoadedRun[]> {
+    let batch: LoadedRun[] = [];
+    let marked: SeriesRun[] = [];
+    let rows = 0;
+    const end = () => {
+      for (const packed of packMarks(marked)) marks.push(packed);
+      const ended = batch;
+      batch = [];
+      marked = [];
+      rows = 0;
+      return ended;
+    };
+    for await (const one of allSeries(new BlockCache(disk, tools), sources, asInParquet)) {
+      const name = { host: one.host, series: one.definition.series, labels: one.definition.labels };
+      const samples = one.samples();
+      const own = level === 'raw' ? one.marks() : null;
+      if (own !== null && own.times.length > 0) marked.push({ ...name, times: own.times, values: own.values.slice() });
+      const run =
+        level === 'raw'
+          ? { ...name, times: samples.times, values: samples.values.slice() }
+          : { ...name, ...minutesOf(one.rollups(), samples) };
+      if (run.times.length > 0) batch.push(run);
+      rows += SERIES_ROWS + run.times.length + (own?.times.length ?? 0);
+      if (rows >= BATCH_ROWS) yield end();
+    }
+    yield end();
+  }
+  await loadRuns(connection, { [level]: level === 'raw' ? null : MINUTE_MS }, batches());
+  await makeRoomForLabels(connection, `${level}_runs`);
+  // A copy is written again after each merge, so time counts for more than size.
+  return copyTo(connection, shortened(level), path, { isQuick: true, marks });
+}
