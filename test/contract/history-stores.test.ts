@@ -1,27 +1,17 @@
 // level: slow
 // watchdog: 120s
+import { createHistoryDisk, createMemoryHistory, FOR_EVER } from '../../scenarios/engine/world/memory-history.ts';
+import { blockTools } from '../../src/actors/history/blocks/node-tools.ts';
+import { createHistoryStore } from '../../src/actors/history/create-history-store.ts';
 import { createEngineClient } from '../../src/actors/history/engine-client.ts';
-import { createParquetStore } from '../../src/actors/history/parquet-store.ts';
+import type { HistoryStore } from '../../src/actors/history/history-store.ts';
 import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
 import { engineProcesses } from '../../src/actors/transports/engine-processes.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createRealClock } from '../../src/streams/real-clock.ts';
-import { createMemoryHistory, type StoredPart } from '../../scenarios/engine/world/memory-history.ts';
 import { tempDirectory } from '../support/temp.ts';
-import { historyContract } from './history-contract.ts';
-
-const FOREVER = { rawMs: 1e15, minuteMs: 1e15, bytesMax: 1e15 };
-
-historyContract('in memory', async () => {
-  const parts: StoredPart[] = [];
-  return {
-    store: createMemoryHistory(parts),
-    reopen: async () => createMemoryHistory(parts),
-    close: async () => {},
-  };
-}).run();
+import { historyContract, type HistoryUnderTest } from './history-contract.ts';
 
 const clock = createRealClock();
 const engine = createEngineClient({
@@ -33,28 +23,37 @@ const engine = createEngineClient({
   warn: () => {},
 });
 
-const parquetFiles = historyContract('Parquet files', async () => {
+/** @param usesBlocks is asked with the number of parts that were stored. */
+function onDisk(usesBlocks: (parts: number) => boolean): HistoryUnderTest {
   const directory = tempDirectory('history');
-  const open = () =>
-    createParquetStore({
+  let parts = 0;
+  function open(): HistoryStore {
+    const store = createHistoryStore({
       disk: createNodeDisk(),
       directory,
       // Starting a process takes longer than most tests, so all share one.
       engine: { ...engine, stop() {} },
-      retention: FOREVER,
-      crc32c,
+      tools: blockTools,
+      clock,
+      retention: FOR_EVER,
+      usesBlocks: () => usesBlocks(parts),
+      keepsParquet: false,
       warn: () => {},
     });
-  let store = open();
-  return {
-    store,
-    async reopen() {
-      store.stop();
-      store = open();
-      return store;
-    },
-    close: async () => store.stop(),
-  };
-});
-parquetFiles.after(() => engine.stop());
-parquetFiles.run();
+    return { ...store, store: (...part) => store.store(...part).then(() => void parts++) };
+  }
+  return { store: open(), reopen: async () => open(), close: async () => {} };
+}
+
+historyContract('blocks in memory', async () => {
+  const disk = createHistoryDisk();
+  const open = () => createMemoryHistory(clock, disk);
+  return { store: open(), reopen: async () => open(), close: async () => {} };
+}).run();
+
+historyContract('Parquet files', async () => onDisk(() => false)).run();
+historyContract('Parquet files, and blocks after the first part', async () => onDisk((parts) => parts > 0)).run();
+
+const blocks = historyContract('blocks', async () => onDisk(() => true));
+blocks.after(() => engine.stop());
+blocks.run();

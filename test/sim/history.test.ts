@@ -12,6 +12,7 @@ import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
 import { settled } from '../support/settled.ts';
 import { CALL } from '../support/calls.ts';
+import { breakHistoryDisk, storedParts } from '../support/stored-parts.ts';
 
 const { AggregateRequest, MetricsRequest } = vedette.v1;
 const test = suite('history of a cluster');
@@ -135,16 +136,17 @@ test('a query over a day combines rows from memory, log and files, also after a 
   await cluster.until('all are ready', () => cluster.ids.every((id) => cluster.broker(id).health().ready));
   const sent: Sample[] = [];
   await send(cluster, START - 20 * HOUR, START - HOUR, sent);
-  assert.equal(cluster.parts('broker-1' as BrokerId), []);
+  assert.equal(storedParts(cluster, 'broker-1' as BrokerId), []);
   await check(cluster, 'broker-1' as BrokerId, sent);
 
   // The hour ends, which completes the parts (the files of the history).
   await cluster.advance(6_000);
   await send(cluster, START - HOUR, START, sent);
-  await cluster.until('all have stored the parts', () => cluster.ids.every((id) => cluster.parts(id).length === 2));
+  await cluster.until('all have stored the parts', () =>
+    cluster.ids.every((id) => storedParts(cluster, id).length === 2),
+  );
   const [first, ...others] = cluster.ids.map((id) =>
-    cluster
-      .parts(id)
+    storedParts(cluster, id)
       .map(({ shard, first: from, last }) => [shard, from, last])
       .sort(),
   );
@@ -177,17 +179,18 @@ for (const trouble of ['none', 'cannot write', 'crashes'] as const)
     await send(cluster, START - 5 * HOUR, START - HOUR, sent);
     const leader = cluster.broker(cluster.ids[0] as BrokerId).view.status().shards[0]?.leader as BrokerId;
     const followers = cluster.ids.filter((id) => id !== leader);
-    if (trouble !== 'none') Reflect.set(cluster.parts(leader), 'push', () => assert.unreachable('the disk is broken'));
+    if (trouble !== 'none') breakHistoryDisk(cluster, leader);
 
     await cluster.advance(6_000);
     await send(cluster, START - HOUR, START, sent);
     if (trouble === 'crashes') cluster.crash(leader);
     const withinMs = trouble === 'cannot write' ? limits.history.leaderWaitMs + 5_000 : 5_000;
-    await cluster.until('both have it', () => followers.every((id) => cluster.parts(id).length === 1), withinMs);
+    await cluster.until('both have it', () => followers.every((id) => storedParts(cluster, id).length === 1), withinMs);
     await cluster.advance(100);
     if (trouble === 'none') assert.is(written, 1);
-    const [one, other] = followers.map((id) => cluster.parts(id)[0]?.rows.flatMap(({ timestamps }) => timestamps));
-    assert.equal([one?.length, other], [(HOSTS.length * 4 * HOUR) / EVERY, one]);
+    const [one, other] = followers.map((id) => storedParts(cluster, id, 'minute')[0]);
+    assert.equal([one?.fromMs, one?.toMs, other], [START - 5 * HOUR, START - HOUR - EVERY, one]);
+    for (const id of followers) await check(cluster, id, sent);
   });
 
 test('queries for old rows wait for their turn, and are refused if too many are waiting', async () => {
@@ -264,15 +267,14 @@ test('a broker that replaces a lost one also takes over the history', async () =
   const id = (number: number) => `broker-${number}` as BrokerId;
   const [first, lost, last, joining] = [id(1), id(2), id(3), id(4)];
   const filesAt = (broker: BrokerId) =>
-    cluster
-      .parts(broker)
+    storedParts(cluster, broker)
       .map(({ shard, first: from, last: to }) => `${shard}: ${from}-${to}`)
       .sort();
   for (const broker of cluster.ids) cluster.start(broker);
   await cluster.until('all are ready', () => cluster.ids.every((each) => cluster.broker(each).health().ready));
   const sent: Sample[] = [];
   for (let hour = 20; hour > 4; hour -= 2) await send(cluster, START - hour * HOUR, START - (hour - 2) * HOUR, sent);
-  await cluster.until('parts are stored', () => cluster.parts(first).length > 2);
+  await cluster.until('parts are stored', () => storedParts(cluster, first).length > 2);
 
   cluster.crash(lost);
   await settled(cluster, cluster.join(joining, first));
@@ -393,8 +395,7 @@ test('writes are refused when unwritten history has filled the log, and accepted
   cluster.start(id);
   const health = () => cluster.broker(id).health();
   await cluster.until('it is ready', () => health().ready);
-  const files = cluster.parts(id);
-  Reflect.set(files, 'push', () => assert.unreachable('the directory cannot be written'));
+  const repair = breakHistoryDisk(cluster, id);
   const sent: Sample[] = [];
   let from = START - 20 * HOUR;
   for (; health().ready; from += HOUR / 2) {
@@ -406,7 +407,7 @@ test('writes are refused when unwritten history has filled the log, and accepted
     'the disk is full or read-only, or the log has reached its limit: writes are refused',
   ]);
 
-  Reflect.deleteProperty(files, 'push');
+  repair();
   await cluster.until('it accepts writes again', () => health().ready, 120_000);
   await send(cluster, from, from + HOUR, sent);
   await check(cluster, id, sent);

@@ -13,6 +13,7 @@ import { DAY_MS, HOUR_MS } from '../../src/core/units.ts';
 import { door, firing, promql, write } from '../support/exporters.ts';
 import { allReady, answerOf, listHosts } from '../support/scenes.ts';
 import { CALL } from '../support/calls.ts';
+import { storedParts } from '../support/stored-parts.ts';
 
 const test = suite('import');
 
@@ -58,11 +59,9 @@ test('imported days are found at once, count once, get files of their own, and s
     await world.advance(130_000);
   }
   for (const id of world.ids) {
-    const days = world
-      .parts(id)
-      .map(({ samples }) => [
-        ...new Set(samples.flatMap(({ times }) => [...times].map((time) => Math.floor((time - today) / DAY_MS)))),
-      ]);
+    const days = storedParts(world, id).map(({ fromMs, toMs }) => [
+      ...new Set([fromMs, toMs].map((time) => Math.floor((time - today) / DAY_MS))),
+    ]);
     assert.equal(days.slice(0, 5), [[0], [-5], [-4], [-3], [-2]], id);
   }
   await answerOf(world, 'a snapshot', world.broker(door(world, 0)).admin.snapshot('shard-0'));
@@ -128,7 +127,7 @@ test('it waits while files cannot be written, and live samples do not', async ()
   assert.ok(round > 2 && round < 20, `it has stopped in round ${round}`);
   await write(world, 'big', world.clock.now(), [['up', 1]]);
   isBroken = false;
-  await world.until('the files are written', () => world.parts(world.ids[0] as BrokerId).length >= 2, 120_000);
+  await world.until('the files are written', () => storedParts(world, world.ids[0] as BrokerId).length >= 2, 120_000);
   assert.is((await send(round)).stored, 50_000);
 });
 
@@ -146,7 +145,7 @@ function startedWithLimit(bytesMax: number): Promise<World> {
 }
 
 const bytesAt = (world: World, id: BrokerId): number =>
-  8 * world.parts(id).reduce((sum, { samples }) => sum + samples.flatMap(({ values }) => [...values]).length, 0);
+  [...storedParts(world, id), ...storedParts(world, id, 'minute')].reduce((sum, { bytes }) => sum + bytes, 0);
 
 const secondsFrom = (startMs: number, length: number): number[] =>
   Array.from({ length }, (_, at) => startMs + 1_000 * at);

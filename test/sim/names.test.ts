@@ -8,6 +8,7 @@ import type { World } from '../../scenarios/engine/world/world.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { opentelemetry, prometheus } from '../../src/core/proto.ts';
 import { allReady, answerOf, listHosts, started } from '../support/scenes.ts';
+import { storedParts } from '../support/stored-parts.ts';
 
 const { ExportMetricsServiceRequest, ExportMetricsServiceResponse } = opentelemetry.proto.collector.metrics.v1;
 
@@ -120,7 +121,7 @@ test('any name is found in memory and in files, and is sent on unchanged', async
   assert.equal(sorted(received), sorted(SERIES));
 
   const [broker] = cluster.ids as [BrokerId];
-  await cluster.until('the files are written', () => cluster.parts(broker).length >= 2, 600_000);
+  await cluster.until('the files are written', () => storedParts(cluster, broker).length >= 2, 600_000);
   for (const { series } of cluster.broker(broker).shards.values()) {
     // The series have been silent for a day, so they leave memory.
     for (const days of [1, 2]) series.sweep(days * 86_400_000, Number.POSITIVE_INFINITY);

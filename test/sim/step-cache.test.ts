@@ -12,6 +12,7 @@ import { prometheus, vedette } from '../../src/core/proto.ts';
 import { MINUTE_MS } from '../../src/core/units.ts';
 import { hostRows } from '../support/rows.ts';
 import { allReady, answerOf, commit, listHosts, startAgent } from '../support/scenes.ts';
+import { storedParts } from '../support/stored-parts.ts';
 
 const test = suite('repeated range queries');
 const CALLER = { forwarded: false, remoteAddress: '' };
@@ -189,11 +190,15 @@ test('samples that have expired are missing in a repeated answer, too', async ()
   await writeRows(cluster, 'h', timesBetween(ago(120), ago(1), 5_000));
   await cluster.advance(20_000);
   await writeRows(cluster, 'h', timesBetween(ago(0.5), NOW, 5_000));
-  await cluster.until('the hour is in a file', () => cluster.parts(FIRST).length > 0, 3 * MINUTE_MS);
+  await cluster.until('the hour is in a file', () => storedParts(cluster, FIRST).length > 0, 3 * MINUTE_MS);
   await ask(cluster, 'queue', [100, 40]);
   const whole = await ask(cluster, 'queue', [100, 40]);
   assert.equal([whole.reused, whole.text.includes('warnings')], [61, false]);
-  await cluster.until('the file has expired', () => cluster.parts(FIRST)[0]?.expiredMs !== undefined, 8 * MINUTE_MS);
+  await cluster.until(
+    'the file has expired',
+    () => storedParts(cluster, FIRST).every(({ first }) => first > 1),
+    8 * MINUTE_MS,
+  );
   assert.match((await ask(cluster, 'queue', [100, 40])).text, 'warnings');
 });
 

@@ -15,6 +15,7 @@ import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
 import { hostRows } from '../support/rows.ts';
 import { allReady, answerOf, commit, listHosts, readRows, startAgent, stopSettled } from '../support/scenes.ts';
+import { storedParts } from '../support/stored-parts.ts';
 
 const test = suite('a wrong clock');
 const [FIRST, SECOND] = ['broker-1', 'broker-2'] as BrokerId[] as [BrokerId, BrokerId];
@@ -59,8 +60,8 @@ async function restart(cluster: World, id: BrokerId, change: { skewMs: number; f
 }
 
 const write = (cluster: World, time: number) => commit(cluster, hostRows('a', [LOAD], [time], [1]));
-const storedTimes = (cluster: World, id = FIRST) =>
-  cluster.parts(id).flatMap(({ rows }) => rows.flatMap(({ timestamps }) => timestamps));
+const isStored = (cluster: World, time: number, id = FIRST) =>
+  storedParts(cluster, id).some(({ fromMs, toMs }) => fromMs <= time && time <= toMs);
 const leaderOf = (cluster: World) =>
   cluster.ids.find((id) => cluster.broker(id).shards.get(0)?.raft.status.serving) ?? FIRST;
 const said = (cluster: World) => cluster.warnings.filter((line) => line.includes('the clock')).join('\n');
@@ -71,7 +72,7 @@ async function withFile(options: Partial<WorldOptions> = {}): Promise<World> {
   await write(cluster, START);
   await pass(cluster, HOUR_MS);
   await write(cluster, START + HOUR_MS);
-  await cluster.until('all have the file', () => cluster.ids.every((id) => cluster.parts(id).length > 0));
+  await cluster.until('all have the file', () => cluster.ids.every((id) => storedParts(cluster, id).length > 0));
   await cluster.advance(A_WHILE);
   return cluster;
 }
@@ -80,11 +81,7 @@ test('a shard whose hosts are silent writes its last hour, and then nothing more
   const cluster = await start({ brokers: 3 });
   await write(cluster, START);
   await pass(cluster, HOUR_MS);
-  await cluster.until(
-    'all have the file',
-    () => cluster.ids.every((id) => storedTimes(cluster, id)[0] === START),
-    5_000,
-  );
+  await cluster.until('all have the file', () => cluster.ids.every((id) => isStored(cluster, START, id)), 5_000);
   const applied = () => cluster.broker(FIRST).shards.get(0)?.appliedIndex;
   const before = applied();
   await cluster.advance(A_WHILE);
@@ -98,7 +95,7 @@ test('a leader whose clock is a month ahead removes no file, and all replicas cu
   cluster.clockOf(wrong).jump(MONTH_MS);
   await write(cluster, START + HOUR_MS + 1);
   await cluster.advance(A_WHILE);
-  assert.ok(storedTimes(cluster, wrong).includes(START));
+  assert.ok(isStored(cluster, START, wrong));
   assert.match(
     said(cluster),
     new RegExp(`^${wrong}: the clock says 2027-01-16T.*30 d later than this broker expected`),
@@ -108,14 +105,10 @@ test('a leader whose clock is a month ahead removes no file, and all replicas cu
   for (const hours of [1, 2]) {
     await write(cluster, START + hours * HOUR_MS + 2);
     await pass(cluster, HOUR_MS);
-    await cluster.until(
-      'the hour is in a file',
-      () => storedTimes(cluster).includes(START + hours * HOUR_MS + 2),
-      5_000,
-    );
+    await cluster.until('the hour is in a file', () => isStored(cluster, START + hours * HOUR_MS + 2), 5_000);
   }
   await cluster.advance(A_WHILE);
-  const [ends, ...others] = cluster.ids.map((id) => cluster.parts(id).map(({ last }) => last));
+  const [ends, ...others] = cluster.ids.map((id) => storedParts(cluster, id).map(({ last }) => last));
   assert.equal(others, [ends, ends]);
   assert.match(said(cluster), 'the clock is trusted again');
 });
@@ -125,7 +118,7 @@ test('a broker that starts with a wrong clock removes no file, for hours and acr
   for (let starts = 1; starts <= 3; starts++) {
     await restart(cluster, FIRST, { skewMs: MONTH_MS + starts * 6 * HOUR_MS });
     await pass(cluster, 6 * HOUR_MS);
-    assert.ok(storedTimes(cluster).includes(START), `after start ${starts}`);
+    assert.ok(isStored(cluster, START), `after start ${starts}`);
   }
   assert.match(said(cluster), 'Unless the broker was stopped for that long, set the clock');
 });
@@ -135,18 +128,18 @@ test('a broker that was stopped for a month removes old files after it has run f
   await restart(cluster, FIRST, { skewMs: MONTH_MS });
   await pass(cluster, 13 * HOUR_MS);
   await restart(cluster, FIRST, { skewMs: MONTH_MS + 20 * HOUR_MS });
-  assert.ok(storedTimes(cluster).includes(START));
+  assert.ok(isStored(cluster, START));
   await pass(cluster, 12 * HOUR_MS);
-  assert.equal(storedTimes(cluster), []);
+  assert.equal(storedParts(cluster, FIRST), []);
 });
 
 test('a broker with an empty disk and a wrong clock goes by the time of its cluster', async () => {
   const cluster = await withFile({ brokers: 3 });
   const follower = leaderOf(cluster) === FIRST ? SECOND : FIRST;
   await restart(cluster, follower, { skewMs: MONTH_MS, fresh: true });
-  await cluster.until('it has written the file', () => cluster.parts(follower).length > 0);
+  await cluster.until('it has written the file', () => storedParts(cluster, follower).length > 0);
   await cluster.advance(A_WHILE);
-  assert.ok(storedTimes(cluster, follower).includes(START));
+  assert.ok(isStored(cluster, START, follower));
 });
 
 test('a new broker waits for the time of its cluster while its logs have none', () => {

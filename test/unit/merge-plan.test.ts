@@ -11,7 +11,7 @@ test('small files do not grow beyond their span, so that their samples can expir
   let files: readonly SizedFile[] = [];
   for (let hour = 0; hour < 7 * 24; hour++) {
     const times = { fromMs: hour * HOUR, toMs: (hour + 1) * HOUR };
-    files = [...files, { name: '', checksum: 0, bytes: 1_000, first: hour, last: hour, ...times }];
+    files = [...files, { name: '', checksum: 0, format: 'block', bytes: 1_000, first: hour, last: hour, ...times }];
     const plan = planMerge(files, DAY) ?? [];
     const [oldest, newest] = [plan[0], plan.at(-1)];
     if (oldest === undefined || newest === undefined) continue;
@@ -24,7 +24,7 @@ test('small files do not grow beyond their span, so that their samples can expir
 test('the files of an import beside live samples are merged by their days, and a query reads only those of its time', () => {
   const NOW = 100 * DAY;
   const file = (at: number, times: { fromMs: number; toMs: number }) => ({
-    ...historyFile({ checksum: 0, first: at, last: at, ...times }),
+    ...historyFile({ checksum: 0, format: 'block', first: at, last: at, ...times }),
     bytes: 1_000,
   });
   let files: readonly SizedFile[] = [file(0, { fromMs: NOW - HOUR, toMs: NOW })];
@@ -36,6 +36,7 @@ test('the files of an import beside live samples are merged by their days, and a
     if (plan === null) continue;
     const merged = historyFile({
       checksum: 0,
+      format: 'block',
       first: plan[0]?.first ?? 0,
       last: plan.at(-1)?.last ?? 0,
       ...mergedTimes(plan),

@@ -174,7 +174,7 @@ test('a range that is too long even for rollups is refused, and series can be li
   const matchers = [{ label: '__name__', op: '=', value: 'x' }] as const;
   const steps = { startMs: Date.UTC(2026), stepMs: 1, count: 1 };
   const rangeMs = 100 * 365 * 86_400_000;
-  const readShards = readShardsWith(async () => ({ kind: 'tooMany', of: 'samples', count: 1e9 }));
+  const readShards = readShardsWith(async () => ({ kind: 'tooMany', of: 'samples' }));
   const read = (fn: string) =>
     readShards([evictedShard(steps.startMs)], {
       matchers,
@@ -194,7 +194,9 @@ test("an agent's series in files ends 15 seconds after its last row, and does no
   const last = Date.UTC(2026);
   const load = { metric: 'x', labels: {}, unit: '', kind: 'gauge' } as const;
   const recent = [hostRows('web-1', [load], [last - 2_000, last - 1_000, last], [1, 2, 3])];
-  const read = readShardsWith((query) => createMemoryHistory().samples({ ...query, recent }));
+  const read = readShardsWith((query) =>
+    createMemoryHistory(createVirtualClock()).samples({ ...query, recent }, () => null),
+  );
   const found: number[] = [];
   for (const afterMs of [14_000, 16_000, 299_500]) {
     const { series } = await read([evictedShard(last + 3_600_000)], {

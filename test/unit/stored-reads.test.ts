@@ -96,18 +96,19 @@ const blocksOf = (shards: readonly number[], isFiled: boolean) =>
   SENT.filter(({ host, arrivesMs }) => shards.includes(shardOf(host)) && arrivesMs < FILED_MS === isFiled).map((one) =>
     isRow(one) ? rowOf(one) : recordOf(one),
   );
-const history = createMemoryHistory();
+const history = createMemoryHistory(createVirtualClock());
 for (const shard of [0, 1]) {
   const chunks = [blocksOf([shard], true)];
   await history.store(shard, { first: 1, last: 1 }, async () => chunks.shift() ?? null);
 }
 const RECENT = blocksOf([0, 1], false);
 const recentOf = (shards: readonly number[]) => RECENT.filter(({ host }) => shards.includes(shardOf(host)));
+const AT_ONCE = () => null;
 const FILES: Files = {
-  reduce: (query) => history.reduce({ ...query, recent: recentOf(query.shards) }),
-  read: (query) => history.read({ ...query, recent: recentOf([query.shard]) }),
-  samples: (query) => history.samples({ ...query, recent: recentOf(query.shards) }),
-  series: (query) => history.series({ ...query, recent: recentOf(query.shards) }),
+  reduce: (query) => history.reduce({ ...query, recent: recentOf(query.shards) }, AT_ONCE),
+  read: (query) => history.read({ ...query, recent: recentOf([query.shard]) }, AT_ONCE),
+  samples: (query) => history.samples({ ...query, recent: recentOf([query.shard]) }, AT_ONCE),
+  series: (query) => history.series({ ...query, recent: recentOf(query.shards) }, AT_ONCE),
   storedThroughMs: () => 0,
   hasAll: () => true,
   hosts: async () => ({ hosts: [], missingThroughMs: null }),
