@@ -184,7 +184,7 @@ export function answersFromFiles({ hours, hosts, limits }: Comparison): Test {
 
   test('the old samples did come from the files', async () => {
     const files = readdirSync(join(data, 'history'), { recursive: true, encoding: 'utf8' });
-    for (const name of files) if (name.endsWith('.parquet')) rmSync(join(data, 'history', name), { force: true });
+    for (const name of files) if (name.endsWith('.block')) rmSync(join(data, 'history', name), { force: true });
     assert.match(await problemsOf([instant(`increase(jobs_total[${long}])`)], { tolerance: 0.3 }), /should be.*\[.+\]/);
   });
 

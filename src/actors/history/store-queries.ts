@@ -100,7 +100,7 @@ export function createStoreQueries(
     hasAll: (ids, startMs, endMs) =>
       ids.every((id) => {
         const files = all.of(id);
-        const keptFromMs = Math.max(files.keptFrom('raw'), files.keptFrom('minute'));
+        const keptFromMs = Math.min(files.keptFrom('raw'), files.keptFrom('minute'));
         return (
           latest(expiredThrough(keptFromMs, { startMs, endMs }), damagedThrough(files, { startMs, endMs })) === null
         );

@@ -107,7 +107,7 @@ export interface Reader {
   newest(shard: ReadableShard, host: HostId): Millis | undefined;
   /** True if the files have samples of a target that is gone. */
   isInFiles(shard: ReadableShard, host: HostId): Promise<boolean>;
-  /** False if samples of the range have expired, are in lost files, or have left the memory of a broker that has no files. */
+  /** False if the range has expired with its rollups, or if its samples are in lost files or have left the memory of a broker that has no files. */
   hasAll(shards: readonly ReadableShard[], range: TimeRange): boolean;
   /** A number that changes whenever samples of these shards leave memory. */
   evictionMark(shards: readonly ReadableShard[]): number;
