@@ -1,9 +1,9 @@
 // Opens the history of a data directory as a broker with default flags does.
+import { blockTools } from '../../src/actors/history/blocks/node-tools.ts';
+import { createHistoryStore } from '../../src/actors/history/create-history-store.ts';
 import { createEngineClient } from '../../src/actors/history/engine-client.ts';
 import type { HistoryStore } from '../../src/actors/history/history-store.ts';
-import { createParquetStore } from '../../src/actors/history/parquet-store.ts';
 import { historyDirectories } from '../../src/actors/history/shard-files.ts';
-import { crc32c } from '../../src/actors/stores/native-functions.ts';
 import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
 import { engineProcesses } from '../../src/actors/transports/engine-processes.ts';
 import { DAY_MS } from '../../src/core/units.ts';
@@ -25,6 +25,15 @@ export function openStore(data: string): HistoryStore {
     warn,
     random: createRandom('history'),
   });
-  const disk = createNodeDisk();
-  return createParquetStore({ disk, ...historyDirectories(data), engine, retention: RETENTION, crc32c, warn });
+  return createHistoryStore({
+    disk: createNodeDisk(),
+    ...historyDirectories(data),
+    engine,
+    tools: blockTools,
+    clock,
+    retention: RETENTION,
+    usesBlocks: () => true,
+    keepsParquet: false,
+    warn,
+  });
 }

@@ -14,18 +14,21 @@ export const QUICK_HISTORY = {
 
 export interface FoundFile extends HistoryFile {
   readonly path: string;
+  /** `raw` has the samples of dense series. `minute` has their rollups, and the samples of all other series. */
   readonly level: 'raw' | 'minute';
   readonly bytes: number;
 }
 
+/** The blocks below a directory. A copy in Parquet does not count. */
 export function historyFiles(directory: string): FoundFile[] {
   return readdirSync(directory, { withFileTypes: true }).flatMap((entry): FoundFile | FoundFile[] => {
     const path = join(directory, entry.name);
     if (entry.isDirectory()) return entry.name === 'snapshots' ? [] : historyFiles(path);
     const file = parseHistoryFile(entry.name);
+    if (file === null || file.format === 'parquet') return [];
     // A merge may have removed the file meanwhile.
-    const bytes = file === null ? undefined : statSync(path, { throwIfNoEntry: false })?.size;
-    if (file === null || bytes === undefined) return [];
+    const bytes = statSync(path, { throwIfNoEntry: false })?.size;
+    if (bytes === undefined) return [];
     return { ...file, path, bytes, level: basename(dirname(directory)) === 'raw' ? 'raw' : 'minute' };
   });
 }
