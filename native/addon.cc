@@ -11,6 +11,7 @@ NAPI_MODULE_INIT() {
   AddCrc32c(env, exports);
   AddReduce(env, exports);
   AddSnappy(env, exports);
+  AddUnpack(env, exports);
   AddWriteDurably(env, exports);
   return exports;
 }

@@ -9,4 +9,5 @@ void AddClock(napi_env env, napi_value exports);
 void AddCrc32c(napi_env env, napi_value exports);
 void AddReduce(napi_env env, napi_value exports);
 void AddSnappy(napi_env env, napi_value exports);
+void AddUnpack(napi_env env, napi_value exports);
 void AddWriteDurably(napi_env env, napi_value exports);

@@ -1,6 +1,7 @@
 // Functions that exist twice: in C++ if the addon was built, and in TypeScript. Tests check that both have the same results.
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
+import type { Unpack } from '../../core/blocks/column.ts';
 import { KINDS } from '../../core/compute/functions.ts';
 import type { Job, Reduce, Reduced } from '../../core/compute/job.ts';
 import { crc32c as portableCrc32c } from '../../core/crc32c.ts';
@@ -33,6 +34,8 @@ interface Addon {
   ): Reduced;
   /** Missing in an addon that release 0.1.0 built. */
   expandSnappy?: ExpandSnappy;
+  /** Missing in an addon that a release before 0.4.0 built. */
+  unpack?: Unpack;
   /** Missing on systems other than Linux. */
   writeDurably?: NativeWriteDurably;
   isClockSynchronized?: () => boolean | undefined;
@@ -83,6 +86,9 @@ export const expandSnappy: ExpandSnappy = addon?.expandSnappy ?? portableExpandS
 
 /** Null without the addon; core/compute/reduce.ts does the same. */
 export const nativeReduce: Reduce | null = addon === null ? null : (job) => reduceBy(addon, job);
+
+/** Null without the addon; core/blocks/unpack-column.ts does the same. */
+export const nativeUnpack: Unpack | null = addon?.unpack ?? null;
 
 /** Null without the addon, and on systems other than Linux. Then node-disk.ts writes and syncs in two calls. */
 export const nativeWriteDurably: NativeWriteDurably | null = addon?.writeDurably ?? null;

@@ -3,7 +3,7 @@
 /** Bytes that do not follow the format, although their checksum may be right. */
 export class Malformed extends Error {}
 
-/** A double holds every integer of this many bytes. */
+/** A varint is below 2^53, so a double holds it. */
 const VARINT_BYTES_MAX = 8;
 
 export const zigzag = (integer: number): number => (integer < 0 ? -2 * integer - 1 : 2 * integer);
@@ -80,7 +80,7 @@ export class ByteReader {
     for (let count = 0, factor = 1; count < VARINT_BYTES_MAX; count++, factor *= 128) {
       const byte = this.byte();
       value += (byte & 127) * factor;
-      if (byte < 128) return value;
+      if (byte < 128 && value <= Number.MAX_SAFE_INTEGER) return value;
     }
     throw new Malformed('a varint is too long');
   }
