@@ -7,7 +7,7 @@ import { compileAddon, findCompiler } from './native.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const addon = 'dist/native/sanitized.node';
-const tests = ['crc32c', 'node-disk', 'reduce', 'snappy'];
+const tests = ['blocks', 'columns', 'crc32c', 'node-disk', 'reduce', 'snappy'];
 
 function fail(message) {
   process.stderr.write(`✘ ${message}\n`);
@@ -34,12 +34,10 @@ const env = Object.assign({}, process.env, {
   ASAN_OPTIONS: 'detect_leaks=0',
   UBSAN_OPTIONS: 'print_stacktrace=1',
 });
-for (const name of tests) {
-  const run = spawnSync(process.execPath, ['--import', 'tsx', `test/unit/${name}.test.ts`], {
-    cwd: root,
-    env,
-    encoding: 'utf8',
-  });
+const runs = tests.map((name) => [name, `test/unit/${name}.test.ts`]);
+runs.push(['fuzzed blocks', 'dist/test/fuzz/main.js', 'blocks', '--inputs=25000', '--jobs=1']);
+for (const [name, ...command] of runs) {
+  const run = spawnSync(process.execPath, ['--import', 'tsx', ...command], { cwd: root, env, encoding: 'utf8' });
   if (run.status !== 0) fail(`${name}\n${run.stdout}${run.stderr}`);
   process.stdout.write(`✔ ${name}\n`);
 }

@@ -1,3 +1,4 @@
+import { blockParsers } from './block-parsers.ts';
 import { brokerParsers } from './broker-parsers.ts';
 import { diskParsers } from './disk-parsers.ts';
 import type { Parser } from './fuzz.ts';
@@ -11,4 +12,5 @@ export const parsers: readonly Parser[] = [
   ...networkParsers,
   ...diskParsers,
   ...logParsers,
+  ...blockParsers,
 ];

@@ -55,8 +55,10 @@ export interface Page {
   readonly packedLabels: Uint8Array;
 }
 
-/** A directory or the labels of a page may be this long. A million names of metrics fit. */
-const TEXT_BYTES_MAX = 256 * 1024 * 1024;
+/** A million names of metrics fit. */
+const DIRECTORY_BYTES_MAX = 256 * 1024 * 1024;
+/** A writer ends a page long before this, and the limits for labels keep one series far below it. */
+const LABELS_BYTES_MAX = 16 * 1024 * 1024;
 
 function check(isRight: boolean, what: string): asserts isRight {
   if (!isRight) throw new Malformed(`${what} is malformed`);
@@ -65,9 +67,9 @@ function check(isRight: boolean, what: string): asserts isRight {
 const isBetween = (value: unknown, least: number, most: number): value is number =>
   Number.isInteger(value) && (value as number) >= least && (value as number) <= most;
 
-function textOf(bytes: Uint8Array, { inflate }: BlockTools): string {
+function textOf(bytes: Uint8Array, bytesMax: number, { inflate }: BlockTools): string {
   try {
-    return new TextDecoder().decode(inflate(bytes, TEXT_BYTES_MAX));
+    return new TextDecoder().decode(inflate(bytes, bytesMax));
   } catch {
     throw new Malformed('a text cannot be unpacked');
   }
@@ -98,7 +100,7 @@ const isMetric = (value: unknown): value is MetricJson =>
 /** @param bytes the piece, which is at `offset` in its file. */
 export function parseDirectory(bytes: Uint8Array, offset: number, tools: BlockTools): Directory {
   checkPiece(bytes, 0, bytes.length, tools.crc32c);
-  const found = parseJson(textOf(bytes.subarray(0, -CHECKSUM_BYTES), tools));
+  const found = parseJson(textOf(bytes.subarray(0, -CHECKSUM_BYTES), DIRECTORY_BYTES_MAX, tools));
   const { timelines, pages: pagesAt, pageList, hosts, metrics } = isObject(found) ? found : {};
   check(isBetween(pagesAt, 0, offset) && isBetween(timelines, 0, pagesAt), 'the directory');
   check(Array.isArray(hosts) && hosts.every((host) => typeof host === 'string'), 'the list of hosts');
@@ -166,4 +168,4 @@ export function parsePage(bytes: Uint8Array, place: PagePlace, directory: Direct
 }
 
 /** A line for each definition of the page: its labels as JSON. */
-export const labelsIn = (page: Page, tools: BlockTools): string => textOf(page.packedLabels, tools);
+export const labelsIn = (page: Page, tools: BlockTools): string => textOf(page.packedLabels, LABELS_BYTES_MAX, tools);

@@ -4,6 +4,7 @@
 // so a column often repeats an earlier one.
 import type { Rollup } from '../history/rollup.ts';
 import { type ByteWriter, Malformed } from './bytes.ts';
+import { halvesOf } from './column.ts';
 import type { PieceReader } from './format.ts';
 import { packColumn } from './pack-column.ts';
 
@@ -22,8 +23,11 @@ const REPEATED = 2;
 
 const SQUARE_POWERS = [1, 1e2, 1e4, 1e6, 1e8, 1e10, 1e12];
 
+/** Compares bits. */
 function areEqual(one: Float64Array, other: Float64Array, from: number, to: number): boolean {
-  for (let at = from; at < to; at++) if (!Object.is(one[at], other[at])) return false;
+  const a = halvesOf(one);
+  const b = halvesOf(other);
+  for (let at = 2 * from; at < 2 * to; at++) if (a[at] !== b[at]) return false;
   return true;
 }
 

@@ -5,6 +5,7 @@ import { NO_SAMPLES, overlaid, type TimesAndValues } from '../series/sorted-samp
 import type { Work } from '../work.ts';
 import { Malformed } from './bytes.ts';
 import { type BlockFile, type Chunk, countOf, damaged, type Piece, type PieceReader } from './format.ts';
+import type { Timeline } from './format.ts';
 import { ROLLUP_COLUMNS, type RollupField, type Rollups, unpackRollups } from './rollup-chunk.ts';
 
 /** Chunks and their timelines that were read from files, and checked. */
@@ -54,26 +55,45 @@ function endsWith(all: Float64Array, from: number, end: Float64Array): boolean {
 const asDamage = (block: BlockFile, error: unknown): unknown =>
   error instanceof Malformed ? damaged(block, `is damaged: ${error.message}`) : error;
 
-function readColumn(
-  loaded: LoadedChunks,
-  block: BlockFile,
-  piece: Piece,
-  into: Float64Array,
-  from: number,
-  to: number,
-) {
+function readValues(loaded: LoadedChunks, chunk: Chunk, into: Float64Array, from: number, to: number): void {
   try {
-    loaded.open(block, piece).column(into, from, to);
+    loaded.open(chunk.block, chunk).column(into, from, to);
   } catch (error) {
-    throw asDamage(block, error);
+    throw asDamage(chunk.block, error);
+  }
+}
+
+/** The code that merges samples would never end if a time were NaN. @throws Malformed */
+function checkTimes(times: Float64Array, from: number, { count, firstMs, lastMs }: Timeline): void {
+  let at = from + 1;
+  while (at < from + count && (times[at] ?? 0) >= (times[at - 1] ?? 0)) at++;
+  if (at < from + count || times[from] !== firstMs || (times[at - 1] ?? 0) > lastMs)
+    throw new Malformed('the times of a chunk are out of order');
+}
+
+/** @throws Malformed */
+function checkRollups({ firstTimes, lastTimes }: Rollups, from: number, timeline: Timeline): void {
+  checkTimes(firstTimes, from, timeline);
+  for (let at = from; at < Math.min(lastTimes.length, from + timeline.count); at++) {
+    const lastMs = lastTimes[at] ?? 0;
+    if (!(lastMs >= (firstTimes[at] ?? 0) && lastMs <= timeline.lastMs))
+      throw new Malformed('the times of a rollup are out of order');
   }
 }
 
 function readTimes(loaded: LoadedChunks, { block, timeline }: Chunk, into: Float64Array, from: number): void {
   const { count, firstMs, lastMs } = timeline;
-  if (timeline.length > 0) return readColumn(loaded, block, timeline, into, from, from + count);
-  const step = count === 1 ? 0 : (lastMs - firstMs) / (count - 1);
-  for (let at = 0; at < count; at++) into[from + at] = firstMs + at * step;
+  if (timeline.length === 0) {
+    const step = count === 1 ? 0 : (lastMs - firstMs) / (count - 1);
+    for (let at = 0; at < count; at++) into[from + at] = firstMs + at * step;
+    return;
+  }
+  try {
+    loaded.open(block, timeline).column(into, from, from + count);
+    checkTimes(into, from, timeline);
+  } catch (error) {
+    throw asDamage(block, error);
+  }
 }
 
 /** All methods throw VedetteError DATA_LOSS if a chunk is malformed. */
@@ -105,7 +125,7 @@ export class Unpacker {
     let from = 0;
     for (const chunk of chunks) {
       const to = Math.min(count, from + chunk.timeline.count);
-      if (to > from) readColumn(loaded, chunk.block, chunk, values, from, to);
+      if (to > from) readValues(loaded, chunk, values, from, to);
       yield CHUNK_UNITS + (to - from) / 2;
       from = to;
     }
@@ -132,6 +152,7 @@ export class Unpacker {
       const to = from + timeline.count;
       try {
         unpackRollups(loaded.open(block, timeline), loaded.open(block, chunk), all, from, to);
+        checkRollups(all, from, timeline);
       } catch (error) {
         throw asDamage(block, error);
       }
@@ -183,7 +204,7 @@ function* merged(
   for (const chunk of chunks) {
     const to = count + chunk.timeline.count;
     readTimes(loaded, chunk, times, count);
-    readColumn(loaded, chunk.block, chunk, values, count, to);
+    readValues(loaded, chunk, values, count, to);
     const from = firstAtLeast(times.subarray(0, count), chunk.timeline.firstMs);
     const both = overlaid(part(from, count), part(count, to));
     times.set(both.times, from);

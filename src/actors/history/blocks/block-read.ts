@@ -111,11 +111,16 @@ export class BlockRead {
     const hasWanted = ({ firstMetric, lastMetric }: PagePlace) =>
       wanted.subarray(firstMetric, lastMetric + 1).includes(1);
     const places = directory.pages.filter(hasWanted);
+    let chunksEnd = 0;
     const scan = { directory, filter, sinces, wanted, visit };
     try {
       for (let at = 0; at < places.length; at += PAGES_AT_ONCE)
-        for (const page of await this.cache.pages(block, directory, places.slice(at, at + PAGES_AT_ONCE)))
+        for (const page of await this.cache.pages(block, directory, places.slice(at, at + PAGES_AT_ONCE))) {
+          // Otherwise a small file could claim any number of samples.
+          if ((page.offsets[0] ?? 0) < chunksEnd) throw new Malformed('two pages have the same chunks');
+          chunksEnd = page.offsets.at(-1) ?? 0;
           await runPaced(scanPage(this.cache, page, scan), this.pace);
+        }
     } catch (error) {
       this.#failed(block, error);
     }
@@ -262,7 +267,7 @@ function* scanPage(cache: BlockCache, page: Page, { directory, filter, sinces, w
         const text = labelsIn(page, cache.tools);
         units += text.length / 2;
         if (!hasNeedles(text)) break;
-        lines = text.split('\n');
+        lines = text.split('\n', definitions.length);
       }
       definitions[number] = cache.definitions.definition(
         directory.metrics[metric] as StoredMetric,
