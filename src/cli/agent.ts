@@ -23,7 +23,7 @@ import { splitSelectors } from '../core/names.ts';
 import { parseDuration } from '../core/units.ts';
 import { hasUnescapedLogin } from '../core/url-login.ts';
 import { containersFlag, startContainers } from './common/containers.ts';
-import type { Command, Flag, Values } from './common/flags.ts';
+import type { Command, Flag, Values, isOn } from './common/flags.ts';
 import { httpOptionsOf, scrapeHttpFlags } from './common/http-flags.ts';
 import { hostLabels } from './common/host-labels.ts';
 import { kubernetesNodeFlag, ownNodeOf } from './common/kubernetes-node.ts';
@@ -228,13 +228,6 @@ function checkTextfiles(directory: string): void {
 
 /** @throws VedetteError INVALID_ARGUMENT */
 export const reportsPrograms = (values: Values): boolean => isOn(values, 'programs');
-
-function isOn(values: Values, flag: string): boolean {
-  const text = values.text(flag);
-  // Tools that know YAML 1.1 write `off` in a configuration file as `false`.
-  if (/^(?:on|off|true|false)$/i.test(text)) return /^(?:on|true)$/i.test(text);
-  throw invalidArgument(flag, `--${flag} must be on or off, not ${JSON.stringify(text)}`);
-}
 
 async function loadChecks() {
   const { startCheckRunner } = await import('../actors/checks/runner.ts');

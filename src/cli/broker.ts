@@ -45,6 +45,7 @@ import type { Wire } from '../streams/wire.ts';
 import type { Clock } from '../streams/clock.ts';
 import { createRealClock } from '../streams/real-clock.ts';
 import { brokerIdOf, chooseStartMode } from './broker-start.ts';
+import { chooseParquet, parquetFlag } from './common/parquet-flag.ts';
 import { retentionOf } from './common/retention.ts';
 import { certsFlag, credentialsOf } from './common/connect.ts';
 import { checkExposure, insecureFlag } from './common/check-exposure.ts';
@@ -105,6 +106,7 @@ export const brokerCommand: Command = {
       value: 'SIZE',
       help: 'disk space for both, such as 20G, or 50% of the disk; the oldest samples go first',
     },
+    parquet: parquetFlag,
     'hold-formats': {
       help: 'keep the cluster from turning on new formats, so that you can return to the older version',
     },
@@ -122,6 +124,17 @@ function storedIdentity(values: Values, disk: Disk, directory: string): Identity
   const stored = readIdentity(disk, directory);
   if (values.switch('hold-formats')) checkHold(directory, stored);
   return stored;
+}
+
+function raftOptionsOf(values: Values) {
+  const raft = {
+    heartbeatMs: parseDuration(values.text('heartbeat'), 'heartbeat'),
+    electionMinMs: parseDuration(values.text('election-min'), 'election-min'),
+    electionMaxMs: parseDuration(values.text('election-max'), 'election-max'),
+    closedConnectionHint: true,
+  };
+  checkRaftOptions(raft);
+  return raft;
 }
 
 async function runBroker(values: Values): Promise<number> {
@@ -157,13 +170,8 @@ async function runBroker(values: Values): Promise<number> {
 
   const memoryBytes = parseSize(values.text('memory'), 'memory');
   const retention = retentionOf(values, historyDirectories(directory).directory);
-  const raft = {
-    heartbeatMs: parseDuration(values.text('heartbeat'), 'heartbeat'),
-    electionMinMs: parseDuration(values.text('election-min'), 'election-min'),
-    electionMaxMs: parseDuration(values.text('election-max'), 'election-max'),
-    closedConnectionHint: true,
-  };
-  checkRaftOptions(raft);
+  const keepsParquet = chooseParquet(values, realDisk, directory);
+  const raft = raftOptionsOf(values);
   // `--check` ends here. The next checks depend on this computer. Nothing has been written yet.
   if (values.switch('check')) return 0;
   await checkFree(grpcAddress, 'grpc');
@@ -275,7 +283,7 @@ async function runBroker(values: Values): Promise<number> {
       clock,
       retention,
       usesBlocks: () => identity.identity.features.includes('blocks'),
-      keepsParquet: false,
+      keepsParquet: keepsParquet(),
       warn,
     }),
     ...remoteWriteTarget,

@@ -10,6 +10,7 @@
 import type { BlockFile } from '../../core/blocks/format.ts';
 import { VedetteError } from '../../core/errors.ts';
 import {
+  copiesAmong,
   covers,
   type FileFormat,
   type HistoryFile,
@@ -54,12 +55,7 @@ export class HistoryFolder {
     this.directories = directories;
     const names = directories.list();
     const all = names.flatMap((name) => parseHistoryFile(name) ?? []);
-    const blocks = all.filter(({ format }) => format !== 'parquet');
-    const isCopy = (file: HistoryFile) =>
-      file.format === 'parquet' &&
-      blocks.length + split.length > 0 &&
-      (split.some((one) => overlaps(one, file)) || covers(blocks, file));
-    const copies = new Set(all.filter(isCopy));
+    const copies = copiesAmong(all, split);
     this.files = this.#open(all.filter((file) => !copies.has(file)));
     this.copies = this.#open([...copies]);
     const sidecars = new Set(names.filter((name) => name.endsWith(sidecarName('.parquet'))));

@@ -1,7 +1,7 @@
 // The history files of one shard: a folder for each level, and the list of both (file-list.ts). Finds out which are lost:
 //
 //   the list names it · the other folder has its entries · it is between two files   ─▶ a marker (missing-files.ts)
-import { type HistoryFile, overlaps, type Part, parseHistoryFile } from '../../core/history/files.ts';
+import { type HistoryFile, overlaps, type Part, splitIn } from '../../core/history/files.ts';
 import { rangeText, timesOfFiles } from '../../core/history/gaps.ts';
 import type { LogIndex, Millis, ShardId } from '../../core/ids.ts';
 import type { Crc32c } from '../../core/log/log-format.ts';
@@ -44,9 +44,7 @@ export class ShardFiles implements ShardProgress {
     this.#list = new FileListStore(disk, `${lists}/shard-${shard}`);
     const list = this.#list.read(warn);
     const directoriesOf = (level: HistoryLevel) => new LevelDirectories(disk, directory, level, shard);
-    const split = LEVELS.flatMap((level) => [...directoriesOf(level).list(), ...(list?.[level] ?? [])])
-      .flatMap((name) => parseHistoryFile(name.replace(/\.(?:damaged|expired)$/, '')) ?? [])
-      .filter(({ format }) => format === 'block');
+    const split = splitIn(LEVELS.flatMap((level) => [...directoriesOf(level).list(), ...(list?.[level] ?? [])]));
     const raw = new HistoryFolder(disk, directoriesOf('raw'), afterReads, split);
     const minute = new HistoryFolder(disk, directoriesOf('minute'), afterReads, split);
     this.raw = raw;

@@ -306,3 +306,11 @@ export function helpOf(command: Command): string {
   const details = command.details === undefined ? '' : `${command.details}\n\n`;
   return `${command.summary}\n\nUsage: ${usageOf(command)}\n\n${details}${rows.join('\n')}\n\nEvery flag can also be set as an environment variable, such as ${environmentName('name')}, or in the --config file.\n`;
 }
+
+/** Reads a flag whose value is `on|off`. */
+export function isOn(values: Values, flag: string): boolean {
+  const text = values.text(flag);
+  // Tools that know YAML 1.1 write `off` in a configuration file as `false`.
+  if (/^(?:on|off|true|false)$/i.test(text)) return /^(?:on|true)$/i.test(text);
+  throw invalidArgument(flag, `--${flag} must be on or off, not ${JSON.stringify(text)}`);
+}

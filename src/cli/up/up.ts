@@ -29,6 +29,7 @@ import {
 } from '../common/flags.ts';
 import { passHttpFlags, scrapeHttpFlags } from '../common/http-flags.ts';
 import { logFormatFlag } from '../common/log.ts';
+import { parquetFlag, passParquet } from '../common/parquet-flag.ts';
 import { passScrapeConfig, scrapeConfigFlags } from '../common/scrape-config.ts';
 import { passServices, serviceFlags } from '../common/services.ts';
 import { journalFlag, programsFlag, reportsPrograms, scrapeFlag, scrapeTargets } from '../agent.ts';
@@ -55,6 +56,7 @@ export const upCommand: Command = {
     replicas: { value: 'N', default: '3', help: 'replicas per shard' },
     zones: { value: 'NAME,…', help: 'zone of each broker, in order; replicas are spread over the zones' },
     data: { value: 'DIR', default: './.vedette', help: 'data directory' },
+    parquet: parquetFlag,
     storage: storageFlag,
     ...remoteWriteFlags,
     ...serviceFlags,
@@ -233,6 +235,7 @@ async function runUp(values: Values): Promise<number> {
   const data = resolve(values.text('data'));
   const disk = createNodeDisk();
   const plan = planOf(values, data, disk);
+  passParquet(values);
   await passScrapeConfig(values);
   await passRemoteWrite(values);
   checkDistinct(plan);

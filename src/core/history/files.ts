@@ -126,3 +126,19 @@ export function sortFiles<File extends HistoryFile>(
   }
   return { current, leftovers };
 }
+
+/** The files of the format `block` among some names, also those that are only markers now. */
+export const splitIn = (names: readonly string[]): HistoryFile[] =>
+  names
+    .flatMap((name) => parseHistoryFile(name.replace(/\.(?:damaged|expired)$/, '')) ?? [])
+    .filter(({ format }) => format === 'block');
+
+/**
+ * The Parquet files of one level that are only copies of blocks.
+ * @param split `splitIn` of both levels of the shard. The entries of these were never in a Parquet file of their own.
+ */
+export function copiesAmong(all: readonly HistoryFile[], split: readonly Part[]): Set<HistoryFile> {
+  const blocks = all.filter(({ format }) => format !== 'parquet');
+  const isCopy = (file: HistoryFile) => split.some((one) => overlaps(one, file)) || covers(blocks, file);
+  return new Set(all.filter((file) => file.format === 'parquet' && isCopy(file)));
+}
