@@ -23,7 +23,7 @@ import { splitSelectors } from '../core/names.ts';
 import { parseDuration } from '../core/units.ts';
 import { hasUnescapedLogin } from '../core/url-login.ts';
 import { containersFlag, startContainers } from './common/containers.ts';
-import type { Command, Flag, Values, isOn } from './common/flags.ts';
+import { type Command, type Flag, isOn, type Values } from './common/flags.ts';
 import { httpOptionsOf, scrapeHttpFlags } from './common/http-flags.ts';
 import { hostLabels } from './common/host-labels.ts';
 import { kubernetesNodeFlag, ownNodeOf } from './common/kubernetes-node.ts';
