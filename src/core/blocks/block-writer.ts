@@ -5,11 +5,13 @@ import type { HostId } from '../ids.ts';
 import { isVerbatim, VERBATIM } from '../names.ts';
 import type { TimesAndValues } from '../series/sorted-samples.ts';
 import type { DirectoryJson, MetricJson } from './block-index.ts';
-import { ByteWriter } from './bytes.ts';
+import { ByteWriter, uint32At } from './bytes.ts';
 import { COLUMN_MAX } from './column.ts';
 import {
   type BlockTools,
+  type Chunk,
   type ChunkKind,
+  type Piece,
   MAGIC,
   type MARKS,
   PAGE_ROWS_MAX,
@@ -19,6 +21,7 @@ import {
 } from './format.ts';
 import { packColumn } from './pack-column.ts';
 import { packRollups, type Rollups, TIMELINE_FIELDS } from './rollup-chunk.ts';
+import type { LoadedChunks } from './unpacker.ts';
 
 export interface WrittenFile {
   readonly checksum: number;
@@ -27,6 +30,8 @@ export interface WrittenFile {
 
 /** A page ends early when its labels have this many characters, so that a reader unpacks it in about a millisecond. */
 const PAGE_TEXT = 128 * 1024;
+/** Further timelines with one key are not shared, so that no input makes the search long. */
+const CANDIDATES_MAX = 16;
 const FLUSH_BYTES = 1024 * 1024;
 
 const createPage = (offset: number) => ({
@@ -65,7 +70,8 @@ export class BlockWriter {
   readonly #hosts = new Map<HostId, number>();
   readonly #metrics = new Map<string, number>();
   readonly #metricList: MetricJson[] = [];
-  readonly #timelines = new Map<string, Timeline>();
+  /** By their checksums, or their first times and counts. */
+  readonly #timelines = new Map<number, Timeline[]>();
   #page = createPage(0);
   #flushed: WrittenFile = { checksum: 0, bytes: 0 };
 
@@ -100,6 +106,19 @@ export class BlockWriter {
       packRollups(this.#out, rollups, from, to);
       this.#addRow(host, definition, ROLLUPS, timeline, this.#endPiece(this.#out, start));
     }
+  }
+
+  /** Copies a chunk of another block. */
+  addChunk(host: HostId, definition: RunDefinition, chunk: Chunk, loaded: LoadedChunks): void {
+    const { block, kind, timeline } = chunk;
+    function append(out: ByteWriter, piece: Piece): void {
+      const { bytes, at } = loaded.open(block, piece);
+      out.append(bytes.subarray(at, at + piece.length));
+    }
+    const offset = this.#times.length;
+    if (timeline.length > 0) append(this.#times, timeline);
+    append(this.#out, chunk);
+    this.#addRow(host, definition, kind, this.#shared({ ...timeline, offset }), chunk.length);
   }
 
   finish(): WrittenFile {
@@ -141,14 +160,31 @@ export class BlockWriter {
     const offset = out.length;
     for (const column of columns) packColumn(out, column, from, to);
     const length = columns.length === 0 ? 0 : this.#endPiece(out, offset);
-    const key = `${to - from} ${firstMs} ${lastMs} ${length} ${out.written(Math.max(offset, out.length - 4))}`;
-    const known = this.#timelines.get(key);
-    if (known !== undefined && this.#repeats(known, offset)) {
+    return this.#shared({ offset, length, count: to - from, firstMs, lastMs });
+  }
+
+  /** Returns an equal timeline if there is one. @param added its piece is the last one. */
+  #shared(added: Timeline): Timeline {
+    const out = this.#times;
+    const { offset, length, count, firstMs, lastMs } = added;
+    const candidates = cached(
+      this.#timelines,
+      length === 0 ? firstMs + count : uint32At(out.bytes, out.length - 4),
+      () => [],
+    );
+    const isEqual = (one: Timeline) =>
+      one.length === length &&
+      one.count === count &&
+      one.firstMs === firstMs &&
+      one.lastMs === lastMs &&
+      this.#repeats(one, offset);
+    const known = candidates.find(isEqual);
+    if (known !== undefined) {
       out.length = offset;
       return known;
     }
-    const timeline = { offset: length === 0 ? 0 : offset, length, count: to - from, firstMs, lastMs };
-    this.#timelines.set(key, timeline);
+    const timeline = length === 0 ? { ...added, offset: 0 } : added;
+    if (candidates.length < CANDIDATES_MAX) candidates.push(timeline);
     return timeline;
   }
 
@@ -161,8 +197,12 @@ export class BlockWriter {
   #metricOf({ series, labels }: RunDefinition): number {
     // The labels of a part are texts until somebody asks for them.
     const isKept = labels.includes(VERBATIM) && isVerbatim(series.labels);
-    const metric: MetricJson = [series.metric, series.unit, series.kind, isKept];
-    return cached(this.#metrics, JSON.stringify(metric), () => this.#metricList.push(metric) - 1);
+    const { metric, unit, kind } = series;
+    const last = this.#metricList.at(-1);
+    if (last?.[0] === metric && last[1] === unit && last[2] === kind && last[3] === isKept)
+      return this.#metricList.length - 1;
+    const json: MetricJson = [metric, unit, kind, isKept];
+    return cached(this.#metrics, JSON.stringify(json), () => this.#metricList.push(json) - 1);
   }
 
   #addRow(host: HostId, definition: RunDefinition, kind: ChunkKind, timeline: Timeline, length: number): void {

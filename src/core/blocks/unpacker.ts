@@ -30,7 +30,7 @@ const CHUNK_UNITS = 50;
 
 export const byFirstTime = (a: Chunk, b: Chunk): number => a.timeline.firstMs - b.timeline.firstMs;
 
-const areInOrder = (chunks: readonly Chunk[]): boolean =>
+export const areInOrder = (chunks: readonly Chunk[]): boolean =>
   chunks.every(({ timeline }, at) => at === 0 || timeline.firstMs > (chunks[at - 1] as Chunk).timeline.lastMs);
 
 function haveEqualTimes(one: Chunk, other: Chunk | undefined): boolean {

@@ -1,6 +1,6 @@
 // Turns host entries into samples of series: sorted by metric, labels and host, and in order of time.
 import { cached } from '../cached.ts';
-import type { Schema, SeriesDefinition } from '../frame.ts';
+import type { HostRows, SampleRecord, Schema, SeriesDefinition } from '../frame.ts';
 import type { HostId, Millis } from '../ids.ts';
 import { unpack } from '../series-codec.ts';
 import { isMeasured, timeAt } from '../series/sample-record.ts';
@@ -92,36 +92,60 @@ function numberRuns(
 /** Copies the samples of each run side by side, in the order of the host entries. */
 function gather(entries: readonly HostEntry[], columnsOf: readonly Float64Array[], runs: number) {
   const starts = new Uint32Array(runs + 1);
-  const reserve = (run: number, samples: number) => (starts[run + 1] = (starts[run + 1] ?? 0) + samples);
-  columnsOf.forEach((runOf, number) => {
-    const entry = entries[number] as HostEntry;
-    if (isRecord(entry)) for (const column of entry.columns) reserve(runOf[column] ?? 0, 1);
-    else for (const run of runOf) reserve(run, entry.timestamps.length);
-  });
-  for (let run = 0; run < runs; run++) reserve(run, starts[run] ?? 0);
-  const ends = starts.slice();
-  const [times, values] = [new Float64Array(starts[runs] ?? 0), new Float64Array(starts[runs] ?? 0)];
-  const add = (run: number, time: Millis, value: number) => {
-    const at = ends[run] ?? 0;
-    times[at] = time;
-    values[at] = value;
-    ends[run] = at + 1;
+  entries.forEach((entry, number) => countSamples(entry, columnsOf[number] as Float64Array, starts.subarray(1)));
+  for (let run = 0; run < runs; run++) starts[run + 1] = (starts[run + 1] ?? 0) + (starts[run] ?? 0);
+  const all = {
+    ends: starts.slice(),
+    times: new Float64Array(starts[runs] ?? 0),
+    values: new Float64Array(starts[runs] ?? 0),
   };
-  columnsOf.forEach((runOf, number) => {
-    const entry = entries[number] as HostEntry;
-    if (isRecord(entry)) {
-      for (let at = 0; at < entry.values.length; at++)
-        add(runOf[entry.columns[at] ?? 0] ?? 0, timeAt(entry, at), entry.values[at] ?? Number.NaN);
-      return;
-    }
-    const [unpacked, rows] = [unpack(entry.packed), entry.timestamps.length];
-    for (let column = 0; column < runOf.length; column++)
-      for (let row = 0; row < rows; row++) {
-        const value = unpacked[column * rows + row] ?? Number.NaN;
-        if (!Number.isNaN(value)) add(runOf[column] ?? 0, entry.timestamps[row] ?? 0, value);
-      }
+  entries.forEach((entry, number) => {
+    if (isRecord(entry)) addRecord(entry, columnsOf[number] as Float64Array, all);
+    else addRows(entry, columnsOf[number] as Float64Array, all);
   });
-  return { starts, ends, times, values };
+  return { starts, ...all };
+}
+
+interface Gathered {
+  /** For each run, the place of its next sample. */
+  readonly ends: Uint32Array;
+  readonly times: Float64Array;
+  readonly values: Float64Array;
+}
+
+function countSamples(entry: HostEntry, runOf: Float64Array, counts: Uint32Array): void {
+  const columns = isRecord(entry) ? entry.columns : null;
+  const each = isRecord(entry) ? 1 : entry.timestamps.length;
+  for (let at = 0, length = (columns ?? runOf).length; at < length; at++) {
+    const run = (runOf[columns === null ? at : (columns[at] ?? 0)] ?? 0) | 0;
+    counts[run] = (counts[run] ?? 0) + each;
+  }
+}
+
+function addRecord(record: SampleRecord, runOf: Float64Array, { ends, times, values }: Gathered): void {
+  for (let at = 0; at < record.values.length; at++) {
+    const run = (runOf[record.columns[at] ?? 0] ?? 0) | 0;
+    const place = ends[run] ?? 0;
+    times[place] = timeAt(record, at);
+    values[place] = record.values[at] ?? Number.NaN;
+    ends[run] = place + 1;
+  }
+}
+
+function addRows({ packed, timestamps }: HostRows, runOf: Float64Array, { ends, times, values }: Gathered): void {
+  const unpacked = unpack(packed);
+  const rows = timestamps.length;
+  for (let column = 0; column < runOf.length; column++) {
+    const run = (runOf[column] ?? 0) | 0;
+    let place = ends[run] ?? 0;
+    for (let row = 0; row < rows; row++) {
+      const value = unpacked[column * rows + row] ?? Number.NaN;
+      if (Number.isNaN(value)) continue;
+      times[place] = timestamps[row] ?? 0;
+      values[place++] = value;
+    }
+    ends[run] = place;
+  }
 }
 
 /** The position of the first number that is at least `least`, or the length if there is none. */

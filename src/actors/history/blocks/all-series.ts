@@ -1,7 +1,7 @@
 // Reads everything in some blocks, a few metrics at a time: for merging, for Parquet and for SQL. Any damage ends the read.
 import { type BlockFile, type Chunk, MARKS, ROLLUPS, SAMPLES } from '../../../core/blocks/format.ts';
 import { ROLLUP_COLUMNS, type Rollups } from '../../../core/blocks/rollup-chunk.ts';
-import { byFirstTime, Unpacker } from '../../../core/blocks/unpacker.ts';
+import { byFirstTime, type LoadedChunks, Unpacker } from '../../../core/blocks/unpacker.ts';
 import { cached } from '../../../core/cached.ts';
 import { compareTexts } from '../../../core/history/definitions.ts';
 import type { SeriesChunks } from '../../../core/history/found-series.ts';
@@ -20,6 +20,10 @@ export interface WholeSeries {
   /** Of marks with one time, that of the later block. */
   marks(): TimesAndValues;
   rollups(): Rollups;
+  /** The same series with only some of its chunks. */
+  only(chunks: readonly Chunk[]): WholeSeries;
+  readonly chunks: readonly Chunk[];
+  readonly loaded: LoadedChunks;
 }
 
 export type SeriesOrder = (a: SeriesChunks, b: SeriesChunks) => number;
@@ -61,23 +65,29 @@ export async function* allSeries(
   const read = strictRead(cache);
   const samples = new Unpacker();
   const others = new Unpacker();
+  function wholeOf(series: SeriesChunks, chunks: readonly Chunk[], loaded: LoadedChunks): WholeSeries {
+    const ofKind = (wanted: number) => chunks.filter(({ kind }) => kind === wanted);
+    return {
+      host: series.host,
+      definition: series.definition,
+      chunks,
+      loaded,
+      samples: () => finish(samples.samples(loaded, ofKind(SAMPLES).sort(byFirstTime))),
+      marks: () => finish(others.samples(loaded, ofKind(MARKS))),
+      rollups: () => finish(others.rollups(loaded, ofKind(ROLLUPS), ROLLUP_COLUMNS)),
+      only: (some) => wholeOf(series, some, loaded),
+    };
+  }
   for (const names of await metricGroups(read, blocks)) {
     const metric: SeriesFilter['metric'] = (one) => names.has(one.metric) && filter.metric(one);
     const { all } = await read.find(blocks, { ...filter, metric }, new SeriesTable(exactKey));
     all.sort((a, b) => compareTexts(a.definition.series.metric, b.definition.series.metric) || order(a, b));
     gatherMarks(all, blocks);
     for await (const [some, loaded] of read.load(all))
-      for (const { host, definition, chunks } of some) {
-        const ofKind = (wanted: number) => chunks.filter(({ kind }) => kind === wanted);
+      for (const series of some) {
         samples.reuse();
         others.reuse();
-        yield {
-          host,
-          definition,
-          samples: () => finish(samples.samples(loaded, ofKind(SAMPLES).sort(byFirstTime))),
-          marks: () => finish(others.samples(loaded, ofKind(MARKS))),
-          rollups: () => finish(others.rollups(loaded, ofKind(ROLLUPS), ROLLUP_COLUMNS)),
-        };
+        yield wholeOf(series, series.chunks, loaded);
       }
   }
 }

@@ -1,15 +1,14 @@
 // The history engine: writes and merges blocks, and leaves Parquet to parquet/, which it loads on demand.
 import type { WrittenFile } from '../../../core/blocks/block-writer.ts';
-import { type BlockFile, type BlockTools, MARKS, SAMPLES } from '../../../core/blocks/format.ts';
+import type { BlockTools } from '../../../core/blocks/format.ts';
 import { unavailable } from '../../../core/errors.ts';
 import type { Disk } from '../../stores/disk.ts';
-import { allSeries } from '../blocks/all-series.ts';
 import { BlockCache } from '../blocks/block-cache.ts';
 import type { HistoryEngine } from '../history-engine.ts';
 import type { HistoryLevel } from '../history-store.ts';
 import { entriesOf, type PartChunk } from '../part-chunks.ts';
 import { type FreshRun, freshRuns } from './fresh-runs.ts';
-import { writeBlock } from './write-block.ts';
+import { mergeBlocks } from './merge-blocks.ts';
 import { writePart } from './write-part.ts';
 
 /** See `HistoryEngine`. */
@@ -69,16 +68,4 @@ export function createEngine(ports: EnginePorts): HistoryEngine {
     convert: async (...args) => (await parquet()).convert(...args),
     copy: async (...args) => (await parquet()).copy(...args),
   };
-}
-
-/** Every piece is checked as it is read, so the new file cannot give damaged samples a valid checksum. */
-function mergeBlocks(ports: EnginePorts, blocks: readonly BlockFile[], path: string): Promise<WrittenFile> {
-  return writeBlock(ports, path, async (writer) => {
-    for await (const series of allSeries(new BlockCache(ports.disk, ports.tools), blocks)) {
-      const { host, definition } = series;
-      writer.addSamples(host, definition, SAMPLES, series.samples());
-      writer.addSamples(host, definition, MARKS, series.marks());
-      writer.addRollups(host, definition, series.rollups());
-    }
-  });
 }

@@ -5,7 +5,7 @@ import { byFirstTime, type LoadedChunks, Unpacker } from '../../../core/blocks/u
 import { type HostEntry, timesOf } from '../../../core/history/host-entries.ts';
 import { eachRun, firstAtLeast, type SeriesRun } from '../../../core/history/series-runs.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
-import { isMeasured, STALE } from '../../../core/series/sample-record.ts';
+import { isMeasured } from '../../../core/series/sample-record.ts';
 import { filtered, NO_SAMPLES, type TimesAndValues } from '../../../core/series/sorted-samples.ts';
 import { finish } from '../../../core/work.ts';
 import { EVERYTHING, strictRead } from '../blocks/all-series.ts';
@@ -90,9 +90,13 @@ function valueAt({ times, values }: TimesAndValues, time: Millis): number | unde
   return times[at] === time ? values[at] : undefined;
 }
 
+function areMeasured(values: Float64Array): boolean {
+  for (let at = 0; at < values.length; at++) if (!isMeasured(values[at] ?? 0)) return false;
+  return true;
+}
+
 function divide(run: SeriesRun, chunks: readonly Chunk[], loaded: LoadedChunks, unpacker: Unpacker) {
-  if (chunks.length === 0 && !run.values.includes(Number.NaN) && !run.values.includes(STALE))
-    return { rows: run, marks: NO_SAMPLES };
+  if (chunks.length === 0 && areMeasured(run.values)) return { rows: run, marks: NO_SAMPLES };
   unpacker.reuse();
   const rows = finish(unpacker.samples(loaded, chunks.filter(({ kind }) => kind === SAMPLES).sort(byFirstTime)));
   const marks = finish(

@@ -14,11 +14,15 @@ import { createEngine } from './engine.ts';
 const THREADS = '/proc/self/task';
 const COLLECT_MS = 200;
 const [, , temporary = ''] = process.argv;
+let usesParquet = false;
 const engine = createEngine({
   disk: createNodeDisk(),
   tools: blockTools,
   // DuckDB takes 100 MB, and most brokers never need it.
-  parquet: async () => (await import('../parquet/parquet-engine.ts')).createParquetEngine(temporary),
+  async parquet() {
+    usesParquet = true;
+    return (await import('../parquet/parquet-engine.ts')).createParquetEngine(temporary);
+  },
 });
 const clock = createRealClock();
 let collection: Timer | null = null;
@@ -48,7 +52,7 @@ async function answer({ number, method, args }: EngineCall): Promise<void> {
   } catch (error) {
     process.send?.({ number, error: errorToMessage(error) });
   }
-  if (method !== 'add') collectSoon();
+  if (method !== 'add' && usesParquet) collectSoon();
 }
 
 /** Forces a garbage collection, because V8 does not count the memory that DuckDB uses outside its heap. One serves several calls. */

@@ -1,0 +1,43 @@
+// Merges blocks. Short chunks are unpacked and joined, and long ones are copied as they are, so a sample is packed again only once or twice.
+// Every piece is checked as it is read, so the new file cannot give damaged samples a valid checksum.
+import type { BlockWriter, WrittenFile } from '../../../core/blocks/block-writer.ts';
+import { type BlockFile, type Chunk, MARKS, ROLLUPS, SAMPLES } from '../../../core/blocks/format.ts';
+import { areInOrder, byFirstTime } from '../../../core/blocks/unpacker.ts';
+import { allSeries, type WholeSeries } from '../blocks/all-series.ts';
+import { BlockCache } from '../blocks/block-cache.ts';
+import type { EnginePorts } from './engine.ts';
+import { writeBlock } from './write-block.ts';
+
+/** The head of such a chunk and its row in the index take a hundredth of a byte for each value. */
+const LONG_CHUNK = 1024;
+
+export function mergeBlocks(ports: EnginePorts, blocks: readonly BlockFile[], path: string): Promise<WrittenFile> {
+  return writeBlock(ports, path, async (writer) => {
+    for await (const series of allSeries(new BlockCache(ports.disk, ports.tools), blocks)) {
+      addChunks(writer, series, SAMPLES);
+      writer.addSamples(series.host, series.definition, MARKS, series.marks());
+      addChunks(writer, series, ROLLUPS);
+    }
+  });
+}
+
+function addChunks(writer: BlockWriter, series: WholeSeries, kind: typeof SAMPLES | typeof ROLLUPS): void {
+  const { host, definition, loaded } = series;
+  const chunks = series.chunks.filter((chunk) => chunk.kind === kind).sort(byFirstTime);
+  const short: Chunk[] = [];
+  function joinShort(): void {
+    if (short.length === 0) return;
+    const some = series.only(short.splice(0));
+    if (kind === SAMPLES) writer.addSamples(host, definition, kind, some.samples());
+    else writer.addRollups(host, definition, some.rollups());
+  }
+  // Late samples are sorted in, because queries read overlapping chunks more slowly.
+  const mayCopy = areInOrder(chunks);
+  for (const chunk of chunks) {
+    if (mayCopy && chunk.timeline.count >= LONG_CHUNK) {
+      joinShort();
+      writer.addChunk(host, definition, chunk, loaded);
+    } else short.push(chunk);
+  }
+  joinShort();
+}
