@@ -47,7 +47,7 @@ function onDisk(usesBlocks: (parts: number) => boolean): HistoryUnderTest {
 
 historyContract('blocks in memory', async () => {
   const disk = createHistoryDisk();
-  const open = () => createMemoryHistory(clock, disk);
+  const open = () => createMemoryHistory(clock, { disk });
   return { store: open(), reopen: async () => open(), close: async () => {} };
 }).run();
 

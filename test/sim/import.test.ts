@@ -35,7 +35,7 @@ async function started(options: Partial<WorldOptions> = {}, change: StartChange 
 
 function bodyOf(instance: string, times: readonly number[]): Uint8Array {
   const labels = Object.entries({ __name__: 'up', instance, job: 'node' }).map(([name, value]) => ({ name, value }));
-  const samples = times.map((timestamp) => ({ timestamp, value: 1 }));
+  const samples = times.map((timestamp) => ({ timestamp, value: Math.sin(timestamp) }));
   return SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries: [{ labels, samples }] }).finish());
 }
 
@@ -133,7 +133,7 @@ test('it waits while files cannot be written, and live samples do not', async ()
 
 const MB = 1024 ** 2;
 
-/** Three brokers, of which only the last has a size limit. In a simulation, a sample takes 8 bytes. */
+/** Three brokers, of which only the last has a size limit. These samples cannot be compressed, so each takes about 8 bytes. */
 function startedWithLimit(bytesMax: number): Promise<World> {
   let opened = 0;
   return started({

@@ -43,6 +43,12 @@ export const simulation = record({
   startMs: field('start', orNull(instant), null as number | null, 'The time at which the brokers start'),
   heartbeatMs: field('heartbeat', duration, 50, 'The heartbeat of Raft. An election begins after five to ten'),
   retentionMs: field('retention', orNull(duration), null as number | null, 'Of the history; default: for ever'),
+  rollupsMs: field(
+    'retention-rollups',
+    orNull(duration),
+    null as number | null,
+    'Of rollups, and of samples that are 5s or more apart; default: retention',
+  ),
   retentionBytes: field(
     'retention-bytes',
     orNull(whole(1, 2 ** 40)),

@@ -40,7 +40,8 @@ const MEMORY_BYTES = 64 * 1024 * 1024;
 function historyOf(node: Machine, clock: Clock, options: WorldOptions, warn: (message: string) => void): HistoryStore {
   const { retentionMs: rawMs = FOR_EVER.rawMs, rollupsMs = rawMs, retentionBytes = FOR_EVER.bytesMax } = options;
   const retention = { rawMs, minuteMs: rollupsMs, bytesMax: retentionBytes };
-  const store = createMemoryHistory(clock, node.historyDisk, retention, warn);
+  const isPadded = options.retentionBytes !== undefined || options.freeBytes !== undefined;
+  const store = createMemoryHistory(clock, { disk: node.historyDisk, retention, isPadded, warn });
   return options.aroundHistory?.(store) ?? store;
 }
 

@@ -10,6 +10,7 @@ import { historyFile } from '../../../src/core/history/files.ts';
 import type { Retention } from '../../../src/core/history/retention.ts';
 import type { Clock } from '../../../src/streams/clock.ts';
 import { createMemoryDisk, type MemoryDisk } from './memory-disk.ts';
+import { withPaddedBlocks } from './padded-blocks.ts';
 
 /** The lab runs in a browser, which has no zlib. So nothing is deflated, and no other program can read these blocks. */
 const tools: BlockTools = { crc32c, unpack: unpackColumn, deflate: (bytes) => bytes, inflate: (bytes) => bytes };
@@ -24,17 +25,22 @@ export const FOR_EVER: Retention = {
 export const createHistoryDisk = (freeBytes?: number): MemoryDisk =>
   createMemoryDisk({ after: (_, act) => queueMicrotask(act) }, 0, freeBytes);
 
-export function createMemoryHistory(
-  clock: Clock,
-  disk = createHistoryDisk(),
-  retention = FOR_EVER,
-  warn = (_: string) => {},
-): HistoryStore {
+export interface MemoryHistoryOptions {
+  readonly disk?: MemoryDisk;
+  readonly retention?: Retention;
+  /** Each value takes eight bytes (padded-blocks.ts). */
+  readonly isPadded?: boolean;
+  readonly warn?: (message: string) => void;
+}
+
+export function createMemoryHistory(clock: Clock, options: MemoryHistoryOptions = {}): HistoryStore {
+  const { disk = createHistoryDisk(), retention = FOR_EVER, isPadded = false, warn = () => {} } = options;
   const parquet = () => Promise.reject(new Error('the simulated history has no Parquet'));
+  const engine = createEngine({ disk, tools, parquet });
   const store = createHistoryStore({
     disk,
     ...historyDirectories('/data'),
-    engine: { ...createEngine({ disk, tools, parquet }), stop() {} },
+    engine: { ...(isPadded ? withPaddedBlocks(engine, disk) : engine), stop() {} },
     tools,
     clock,
     retention,

@@ -55,6 +55,7 @@ export async function simulate(
     heartbeatMs,
     ...(startMs === null ? {} : { startMs }),
     ...(retentionMs === null ? {} : { retentionMs }),
+    rollupsMs: scenario.simulation.rollupsMs ?? undefined,
     retentionBytes: scenario.simulation.retentionBytes ?? undefined,
     ...(freeBytes === null ? {} : { freeBytes }),
     ...(logBytes === null ? {} : { snapshots: { everyBytes: logBytes, tailBytesMin: 0, tailBytesMax: logBytes } }),
