@@ -414,6 +414,8 @@ export interface Scenario {
     readonly heartbeat?: Duration;
     /** Of the history; default: for ever */
     readonly retention?: Duration;
+    /** Of rollups, and of samples that are 5s or more apart; default: retention */
+    readonly 'retention-rollups'?: Duration;
     /** The size limit of the history of each broker */
     readonly 'retention-bytes'?: number;
     /** The free space on the disk of each broker */

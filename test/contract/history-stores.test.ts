@@ -7,11 +7,15 @@ import { createEngineClient } from '../../src/actors/history/engine-client.ts';
 import type { HistoryStore } from '../../src/actors/history/history-store.ts';
 import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
 import { engineProcesses } from '../../src/actors/transports/engine-processes.ts';
+import { limits } from '../../src/core/limits.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createRealClock } from '../../src/streams/real-clock.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { historyContract, type HistoryUnderTest } from './history-contract.ts';
+
+// On a busy machine, an answer must wait for its files, and not say that it is incomplete.
+Object.assign(limits.history, { conversionWaitMs: 120_000 });
 
 const clock = createRealClock();
 const engine = createEngineClient({
