@@ -22,6 +22,7 @@ const COMMANDS: Readonly<Record<CommandName, (firstWord?: string) => Promise<Com
   hosts: async () => (await import('./hosts.ts')).hostsCommand,
   query: async () => (await import('./query.ts')).queryCommand,
   sql: async () => (await import('./sql.ts')).sqlCommand,
+  export: async () => (await import('./export.ts')).exportCommand,
   top: async () => (await import('./top.ts')).topCommand,
   why: async () => (await import('./why.ts')).whyCommand,
   alerts: async () => (await import('./alerts/alerts.ts')).alertsCommand,

@@ -1,35 +1,28 @@
 // `vedette sql`: read-only SQL over the history files of one broker, which may be running or not. The table `samples` has every sample, and
 // `minutes` has a summary of each series for each minute.
-import { rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { basename, dirname, join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { type DuckDBConnection, StatementType } from '@duckdb/node-api';
+import { blockTools } from '../actors/history/blocks/node-tools.ts';
+import { type ListedFile, type ListedShard, listFiles, withSize } from '../actors/history/listed-files.ts';
+import { blockRows, openBlocks } from '../actors/history/parquet/block-views.ts';
 import { openDatabase, pathAsGlob, quoted } from '../actors/history/parquet/database.ts';
-import { loadRuns } from '../actors/history/parquet/load.ts';
 import { exactRows } from '../actors/history/parquet/short-values.ts';
 import type { Disk } from '../actors/stores/disk.ts';
 import { createNodeDisk } from '../actors/stores/node-disk.ts';
 import { describeError, invalidArgument, VedetteError } from '../core/errors.ts';
-import { parseHistoryFile, sortFiles } from '../core/history/files.ts';
 import { limits } from '../core/limits.ts';
 import type { Command, Values } from './common/flags.ts';
+import { findBroker, historyDataFlag, NO_FILES, temporaryDirectory } from './common/local-history.ts';
 import { jsonLine, printable, printableLines } from './common/printable.ts';
 import { hint } from './common/process.ts';
-import { STOP_SIGNALS } from './common/programs.ts';
-import { installedBroker } from './install/installed.ts';
 import { SUMMARIES } from './summaries.ts';
-
-const UP_DATA = './.vedette';
 
 export const sqlCommand: Command = {
   name: 'sql',
   summary: SUMMARIES.sql,
   words: '"SELECT …"',
   flags: {
-    data: {
-      value: 'DIR',
-      help: `a broker's data directory, or that of vedette up (default: ${UP_DATA} if it has a broker, or else the installed broker's)`,
-    },
+    data: historyDataFlag,
     json: { help: 'one JSON object for each row' },
   },
   run: runSql,
@@ -38,105 +31,85 @@ export const sqlCommand: Command = {
 const TABLES = 'there are two tables, samples and minutes: try "describe samples"';
 const READ_ONLY = 'only queries are allowed, and only over the history: no file can be changed, and no other one read';
 const ROWS_SHOWN = 1_000;
+/** A query begins again if the broker has merged, converted or removed one of its files meanwhile. */
+const ATTEMPTS = 5;
 
 async function runSql(values: Values): Promise<number> {
   const sql = values.words.join(' ').trim();
   if (sql === '') throw invalidArgument('words', `vedette sql needs a query: vedette sql "select …"; ${TABLES}`);
   const disk = createNodeDisk();
-  const history = findHistory(disk, values.optional('data'));
-  const temporary = join(tmpdir(), `vedette-sql-${process.pid}`);
-  removeAtEnd(temporary);
-  const { sqlThreads, sqlMemoryBytes } = limits.history;
-  const database = await openDatabase(sqlThreads, sqlMemoryBytes, temporary);
-  const connection = await database.connect();
-  const files = { raw: filesIn(disk, `${history}/raw`), minute: filesIn(disk, `${history}/minute`) };
-  const paths = [...files.raw, ...files.minute];
-  if (paths.length === 0) hint('there are no files yet: the first ones are written at the next full hour');
-  else if (process.stderr.isTTY) hint(`rows after ${completeUntil(files.minute)} may not be in files yet`);
+  const data = findBroker(disk, values.optional('data'));
+  const temporary = temporaryDirectory('sql');
+  let shards = listFiles(disk, data);
+  describeFiles(shards);
+  for (let attempt = 1; ; attempt++) {
+    const { sqlThreads, sqlMemoryBytes } = limits.history;
+    const database = await openDatabase(sqlThreads, sqlMemoryBytes, temporary);
+    const connection = await database.connect();
+    try {
+      const rows = await query(disk, connection, shards, sql);
+      process.stdout.write(values.switch('json') ? rows.map((row) => jsonLine(row)).join('') : tableOf(rows));
+      return 0;
+    } catch (error) {
+      if (attempt === ATTEMPTS || filesOf(shards).every(({ path }) => disk.exists(path))) throw error;
+    }
+    connection.closeSync();
+    database.closeSync();
+    shards = listFiles(disk, data);
+  }
+}
+
+const filesOf = (shards: readonly ListedShard[]): ListedFile[] =>
+  shards.flatMap(({ raw, minute }) => [...raw.files, ...minute.files]);
+
+function describeFiles(shards: readonly ListedShard[]): void {
+  for (const { path } of shards.flatMap(({ raw, minute }) => [...raw.missing, ...minute.missing]))
+    hint(`the rows of ${path} are missing`);
+  const completeMs = Math.min(Date.now(), ...shards.flatMap(({ minute }) => minute.files.at(-1)?.toMs ?? []));
+  if (filesOf(shards).length === 0) hint(NO_FILES);
+  else if (process.stderr.isTTY) hint(`rows after ${new Date(completeMs).toISOString()} may not be in files yet`);
+}
+
+async function query(
+  disk: Disk,
+  connection: DuckDBConnection,
+  shards: readonly ListedShard[],
+  sql: string,
+): Promise<Row[]> {
+  const files = filesOf(shards);
+  const parquet = files.filter(({ format }) => format === 'parquet');
+  const blocks = files.flatMap((file) => (file.format === 'parquet' ? [] : withSize(disk, file)));
   // Even a SELECT can write files, by turning on DuckDB's log.
-  const allowed = paths.flatMap((path) => [resolve(path), pathAsGlob(path)]);
+  const allowed = parquet.flatMap(({ path }) => [resolve(path), pathAsGlob(path)]);
   await connection.run(`set allowed_paths = [${allowed.map(quoted).join(', ')}]; set enable_external_access = false`);
+  let failure: unknown;
+  await openBlocks({ disk, tools: blockTools }, connection, blocks, (error) => (failure ??= error));
   for (const [table, level] of [
     ['samples', 'raw'],
     ['minutes', 'minute'],
   ] as const) {
-    if (files[level].length > 0) await connection.run(`create view ${table} as from ${exactRows(level, files[level])}`);
-    else await createEmpty(connection, table);
+    const paths = parquet.flatMap(({ path, isLasting }) => (isLasting === (level === 'minute') ? path : []));
+    const sources = [blockRows(table), ...(paths.length === 0 ? [] : [exactRows(level, paths)])];
+    await connection.run(`create view ${table} as ${sources.join(' union all by name ')}`);
   }
-  const rows = await read().catch((error: unknown) => {
+  return read(connection, sql).catch((error: unknown) => {
+    if (failure instanceof VedetteError) throw failure;
     if (error instanceof VedetteError) throw error;
     const message = describeError(error).replace(/^Failed to [a-z ]+: /, '');
     throw invalidArgument('words', message.startsWith('Permission Error') ? READ_ONLY : message);
   });
-  process.stdout.write(values.switch('json') ? rows.map((row) => jsonLine(row)).join('') : tableOf(rows));
-  return 0;
-
-  async function read(): Promise<Row[]> {
-    const { count } = await connection.extractStatements(sql);
-    if (count !== 1) throw invalidArgument('words', `vedette sql takes one query, not ${count} statements`);
-    // EXPLAIN ANALYZE runs the statement that it explains, so that one must be a query, too.
-    const { statementType } = await connection.prepare(sql.replace(/^explain(\s+analy[sz]e)?\s/i, ''));
-    if (statementType !== StatementType.SELECT) throw invalidArgument('words', READ_ONLY);
-    return (await connection.runAndReadAll(sql)).getRowObjectsJS().map((row) => plain(row) as Row);
-  }
 }
 
-function removeAtEnd(directory: string): void {
-  const remove = () => rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
-  process.on('exit', remove);
-  for (const signal of STOP_SIGNALS)
-    process.once(signal, () => {
-      remove();
-      // `process.exit` would wait for the query.
-      process.kill(process.pid, signal);
-    });
+async function read(connection: DuckDBConnection, sql: string): Promise<Row[]> {
+  const { count } = await connection.extractStatements(sql);
+  if (count !== 1) throw invalidArgument('words', `vedette sql takes one query, not ${count} statements`);
+  // EXPLAIN ANALYZE runs the statement that it explains, so that one must be a query, too.
+  const { statementType } = await connection.prepare(sql.replace(/^explain(\s+analy[sz]e)?\s/i, ''));
+  if (statementType !== StatementType.SELECT) throw invalidArgument('words', READ_ONLY);
+  return (await connection.runAndReadAll(sql)).getRowObjectsJS().map((row) => plain(row) as Row);
 }
 
 type Row = Readonly<Record<string, unknown>>;
-
-/** Creates a table with the columns of the files. */
-async function createEmpty(connection: DuckDBConnection, table: 'samples' | 'minutes'): Promise<void> {
-  await loadRuns(connection, { empty: table === 'samples' ? null : 60_000 }, []);
-  await connection.run(
-    `create temp table ${table} as select * exclude (decimals) from empty; drop view empty; drop table empty_runs; drop table empty_rows`,
-  );
-}
-
-/** If there are several brokers, uses the first one. Each has all shards, unless there are more brokers than replicas. */
-function findHistory(disk: Disk, given: string | undefined): string {
-  // A new broker has an identity, but no history yet.
-  const isBroker = (path: string) => ['history', 'identity.json'].some((name) => disk.exists(`${path}/${name}`));
-  const brokerIn = (data: string) =>
-    isBroker(data)
-      ? data
-      : disk
-          .list(data)
-          .map((name) => `${data}/${name}`)
-          .find(isBroker);
-  const data = given ?? (brokerIn(UP_DATA) === undefined ? installedBroker()?.data : undefined) ?? UP_DATA;
-  const broker = brokerIn(data);
-  if (broker === undefined)
-    throw invalidArgument('data', `--data ${data} is not the data directory of a broker, or of vedette up`);
-  if (broker !== data) hint(`reading ${broker}`);
-  return `${broker}/history`;
-}
-
-function filesIn(disk: Disk, folder: string): string[] {
-  return disk.list(folder).flatMap((shard) => {
-    const names = disk.list(`${folder}/${shard}`);
-    for (const name of names.filter((file) => file.endsWith('.damaged')))
-      hint(`the rows of ${folder}/${shard}/${name} are missing`);
-    return sortFiles(names.flatMap((name) => parseHistoryFile(name) ?? [])).current.map(
-      ({ name }) => `${folder}/${shard}/${name}`,
-    );
-  });
-}
-
-/** The time of the newest row in the shard whose files end first. */
-function completeUntil(paths: readonly string[]): string {
-  const newest = new Map(paths.map((path) => [dirname(path), parseHistoryFile(basename(path))?.toMs ?? 0]));
-  return new Date(Math.min(Date.now(), ...newest.values())).toISOString();
-}
 
 function tableOf(rows: readonly Row[]): string {
   const [first] = rows;

@@ -19,7 +19,7 @@ import { withTimeout } from '../streams/with-timeout.ts';
 import { brokersFlag } from './cluster/ask-cluster.ts';
 import { adminClientOf, adminCredentialsOf, credentialFlags } from './common/connect.ts';
 import type { Command, Values } from './common/flags.ts';
-import { clearLine, clip } from './common/in-place.ts';
+import { openProgress } from './common/progress.ts';
 import { jsonLine } from './common/printable.ts';
 import { randomName } from './common/process.ts';
 import { redisOf } from './common/redis.ts';
@@ -55,7 +55,6 @@ const CONNECT_MS = 10_000;
 const HOST_MS = 30_000;
 /** A page of a large host takes seconds. This many times the usual timeout of a call is still less than `HOST_MS`. */
 const PAGE_TIMEOUT_FACTOR = 12;
-const LINE_EVERY_MS = 5_000;
 
 interface Report extends Findings {
   readonly storage: string;
@@ -206,23 +205,6 @@ async function allHosts(brokers: BrokerPool): Promise<HostId[]> {
     pageToken = page.nextPageToken;
   } while (pageToken !== '');
   return hosts;
-}
-
-/** On a terminal, each text replaces the one before. Otherwise, one line is printed every few seconds. */
-function openProgress() {
-  const { stderr } = process;
-  let newest = '';
-  const lines = stderr.isTTY ? null : setInterval(() => stderr.write(`${newest}\n`), LINE_EVERY_MS);
-  return {
-    say(text: string): void {
-      newest = text;
-      if (stderr.isTTY) stderr.write(clearLine() + clip(text, stderr.columns - 1));
-    },
-    end(): void {
-      if (lines !== null) clearInterval(lines);
-      if (stderr.isTTY) stderr.write(clearLine());
-    },
-  };
 }
 
 function textOf({ storage, hosts, seconds, repaired, differences, unread }: Report): string {

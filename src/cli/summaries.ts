@@ -16,6 +16,7 @@ export const SUMMARIES = {
   hosts: 'list all hosts, or delete an offline one',
   query: 'show metrics of one host over time, or the result of a PromQL query',
   sql: "run a SQL query over a broker's history on disk",
+  export: "write a broker's history to a directory, as Parquet files",
   top: 'show the hosts with the highest values of a metric, or the busiest programs, live or in the past',
   why: 'show what has changed on a host, and since when',
   alerts: 'list and acknowledge alerts, check and test rules, silence hosts, send test messages',

@@ -1,18 +1,21 @@
 // level: full
 // An import makes many files. Writing the next one reads only the few that may have the same samples, however many there are.
-import { renameSync } from 'node:fs';
-import type { DuckDBConnection } from '@duckdb/node-api';
+import { basename } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ask, openDatabase } from '../../src/actors/history/engine/database.ts';
-import { marksIn, unpackMarks } from '../../src/actors/history/engine/marks.ts';
-import { filesOf } from '../../src/actors/history/engine/selection.ts';
-import { writePart } from '../../src/actors/history/engine/write-part.ts';
+import { allSeries } from '../../src/actors/history/blocks/all-series.ts';
+import { BlockCache } from '../../src/actors/history/blocks/block-cache.ts';
+import { blockTools } from '../../src/actors/history/blocks/node-tools.ts';
+import { createEngine } from '../../src/actors/history/engine/engine.ts';
+import { listFiles, withSize } from '../../src/actors/history/listed-files.ts';
 import { schemaOf } from '../../src/actors/shard/schemas.ts';
+import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
+import type { Disk } from '../../src/actors/stores/disk.ts';
 import type { SampleRecord } from '../../src/core/frame.ts';
-import { historyFile } from '../../src/core/history/files.ts';
 import type { HostId } from '../../src/core/ids.ts';
 import { HOUR_MS } from '../../src/core/units.ts';
+import { openHistory } from '../support/filled-history.ts';
+import { shared } from '../support/open-store.ts';
 import { tempDirectory } from '../support/temp.ts';
 
 const test = suite('old samples in files');
@@ -31,35 +34,41 @@ const stretch = (number: number, column = 0) =>
   Array.from({ length: SAMPLES }, (_, at) => sample(NOW - ((number + 2) * SAMPLES - at) * (HOUR_MS / 4), column));
 const live = (number: number) => schema.series.map((_, column) => sample(NOW + 1000 * number, column));
 
-async function openWriter() {
-  const directory = tempDirectory('old-samples');
-  const connection = await (await openDatabase(1, 2e8, directory)).connect();
-  const stored: string[] = [];
-  let named = new Set<string>();
-  const counting = new Proxy(connection, {
-    get:
-      (target, name) =>
-      (...all: unknown[]) => {
-        for (const path of stored) if (String(all[0]).includes(path)) named.add(path);
-        return Reflect.apply(Reflect.get(target, name) as () => unknown, target, all);
-      },
-  }) satisfies DuckDBConnection;
-  /** Returns the number of earlier files that were read. */
+function openWriter() {
+  const data = tempDirectory('old-samples');
+  const real = createNodeDisk();
+  let parts = new Set<string>();
+  const disk: Disk = {
+    ...real,
+    open(path, mode) {
+      if (mode === 'read') parts.add(basename(path).split('.')[0] ?? '');
+      return real.open(path, mode);
+    },
+  };
+  const engine = createEngine({
+    disk,
+    tools: blockTools,
+    parquet: () => Promise.reject(new Error('blocks need no DuckDB')),
+  });
+  const store = openHistory(data, { engine: shared(engine) });
+  /** Returns the number of earlier parts that were read. */
   async function write(records: SampleRecord[]): Promise<number> {
-    named = new Set();
-    const paths = { raw: `${directory}/raw`, minute: `${directory}/minute` };
-    const written = await writePart(counting, records, paths, stored);
-    if (written === null) return named.size;
-    const entry = stored.length + 1;
-    const { name } = historyFile({ ...written, ...written.raw, first: entry, last: entry });
-    renameSync(paths.raw, `${directory}/${name}`);
-    stored.push(`${directory}/${name}`);
-    return named.size;
+    parts = new Set();
+    const entry = store.storedThrough(0) + 1;
+    const chunks = [records];
+    await store.store(0, { first: entry, last: entry }, async () => chunks.shift() ?? null);
+    return parts.size;
   }
-  const rows = async () => (await ask(connection, `select count(*)::double from ${filesOf(stored)}`)).numbers(0)[0];
-  const marks = async () =>
-    (await marksIn(connection, stored)).flatMap(unpackMarks).flatMap(({ values }) => [...values]);
-  return { write, rows, marks };
+  async function valuesOf(kind: 'samples' | 'marks'): Promise<number[]> {
+    const files = listFiles(real, data).flatMap(({ raw, minute }) => [...raw.files, ...minute.files]);
+    const values: number[] = [];
+    // One block at a time, because a read of several would hide a sample that is in two.
+    for (const file of files)
+      for await (const series of allSeries(new BlockCache(real, blockTools), [withSize(real, file)]))
+        values.push(...series[kind]().values);
+    return values;
+  }
+  return { write, rows: async () => (await valuesOf('samples')).length, marks: () => valuesOf('marks') };
 }
 
 const ORDERS: Readonly<Record<string, (file: number) => SampleRecord[]>> = {
@@ -70,7 +79,7 @@ const ORDERS: Readonly<Record<string, (file: number) => SampleRecord[]>> = {
 
 for (const [name, imported] of Object.entries(ORDERS))
   test(`${name}, beside live samples: a file reads few others, and what is sent again is stored once`, async () => {
-    const { write, rows, marks } = await openWriter();
+    const { write, rows, marks } = openWriter();
     const reads: number[] = [];
     for (let file = 0; file < FILES; file++) {
       const [first, ...others] = imported(file) as [SampleRecord];

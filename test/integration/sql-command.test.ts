@@ -1,21 +1,26 @@
 // level: full
 // `vedette sql` reads the files of a broker that is not running.
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
-import { DuckDBInstance } from '@duckdb/node-api';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createEngine } from '../../src/actors/history/engine/engine.ts';
-import { createParquetStore } from '../../src/actors/history/parquet-store.ts';
-import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
 import { STALE } from '../../src/core/series/sample-record.ts';
+import { HOUR_MS } from '../../src/core/units.ts';
+import {
+  catchUp,
+  filesBelow,
+  LOAD,
+  openHistory,
+  PART,
+  START,
+  storeEntries,
+  storeParts,
+} from '../support/filled-history.ts';
+import { FOREVER } from '../support/open-store.ts';
 import { hostRows, sampleRecord } from '../support/rows.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { startVedette } from '../support/vedette-process.ts';
 
 const test = suite('vedette sql');
-const START = Date.UTC(2026, 11, 10, 6);
-const LOAD = { metric: 'load', labels: { cpu: '1' }, unit: '1', kind: 'gauge' } as const;
 
 async function sql(data: string, query: string): Promise<string> {
   const { child, output } = startVedette('sql', '--data', data, '--json', query);
@@ -25,11 +30,6 @@ async function sql(data: string, query: string): Promise<string> {
 
 test('shows samples, and summaries of minutes, but neither NaN nor stale markers', async () => {
   const data = tempDirectory('sql');
-  const store = createParquetStore({
-    ...{ disk: createNodeDisk(), directory: `${data}/history`, crc32c, warn: assert.unreachable },
-    engine: { ...createEngine(tempDirectory('sql-engine')), stop() {} },
-    retention: { rawMs: 1e15, minuteMs: 1e15, bytesMax: 1e15 },
-  });
   const markers = sampleRecord(
     'a',
     [LOAD],
@@ -38,8 +38,10 @@ test('shows samples, and summaries of minutes, but neither NaN nor stale markers
       [0, START + 4000, STALE],
     ],
   );
-  const chunks = [[hostRows('a', [LOAD], [START, START + 1000, START + 2000], [0.1, 1 / 3, 12]), markers], null];
-  await store.store(0, { first: 1, last: 1 }, async () => chunks.shift() ?? null);
+  await storeEntries(openHistory(data), 1, [
+    hostRows('a', [LOAD], [START, START + 1000, START + 2000], [0.1, 1 / 3, 12]),
+    markers,
+  ]);
 
   const samples = await sql(data, "select host, labels->>'cpu' as cpu, value from samples order by time");
   assert.equal(
@@ -47,10 +49,56 @@ test('shows samples, and summaries of minutes, but neither NaN nor stale markers
     ['0.1', '0.3333333333333333', '12'].map((value) => `{"host":"a","cpu":"1","value":${value}}\n`).join(''),
   );
   assert.is(await sql(data, 'select [count] as counts, max, last from minutes'), '{"counts":[3],"max":12,"last":12}\n');
-  const own = await (await DuckDBInstance.create()).connect();
-  const plain = await own.runAndReadAll(`select count(*)::integer, max(value) from '${data}/history/raw/*/*.parquet'`);
-  assert.equal(plain.getRows(), [[3, 12]]);
-  own.closeSync();
+});
+
+test('gives the same rows and types from Parquet, from a half converted history with copies, and from blocks', async () => {
+  const query = `select (select list(samples order by host, time) from samples) as samples, (select typeof(samples) from samples limit 1) as a,
+    (select list(minutes order by host, first_time) from minutes) as minutes, (select typeof(minutes) from minutes limit 1) as b`;
+  const old = tempDirectory('sql-old');
+  const parquet = openHistory(old, { usesBlocks: () => false });
+  await storeParts(parquet, 1, 3);
+  await catchUp(parquet);
+  const expected = await sql(old, query);
+  assert.is((JSON.parse(expected) as { samples: unknown[] }).samples.length, 3 * PART.samples);
+
+  const converting = openHistory(old, { keepsParquet: true });
+  for (let file = 0; file < 3; file++) await converting.catchUp();
+  assert.is(await sql(old, query), expected);
+
+  const fresh = tempDirectory('sql-blocks');
+  const blocks = openHistory(fresh, { keepsParquet: true });
+  await storeParts(blocks, 1, 3);
+  await catchUp(blocks);
+  assert.is(await sql(fresh, query), expected);
+});
+
+test('has the samples that outlast --retention, and one row for each of their minutes', async () => {
+  const data = tempDirectory('sql-lasting');
+  const store = openHistory(data, { retention: { ...FOREVER, rawMs: HOUR_MS } });
+  // These are three chunks, which end in the middle of a minute.
+  const times = Array.from({ length: 20_000 }, (_, at) => START + 15_000 * at);
+  await storeEntries(store, 1, [hostRows('a', [LOAD], times, times.keys())]);
+  await store.tidy(START + 200 * HOUR_MS);
+  assert.is(
+    await sql(
+      data,
+      'select count(*) as n, min(count) as least, sum(increase) as up, (select sum(value) from samples) = sum(sum) as same from minutes',
+    ),
+    '{"n":5000,"least":4,"up":15000,"same":true}\n',
+  );
+});
+
+test('reads only the chunks of the host or metric that a query names, and names a damaged block', async () => {
+  const data = tempDirectory('sql-damaged');
+  await storeEntries(openHistory(data), 1, [
+    hostRows('a', [LOAD], [START], [1]),
+    hostRows('b', [{ ...LOAD, metric: 'up' }], [START], [2]),
+  ]);
+  const [path = ''] = filesBelow(`${data}/history/blocks/minute`);
+  writeFileSync(path, readFileSync(path).fill(255, 0, 2));
+  assert.is(await sql(data, "select value from samples where host = 'b'"), '{"value":2}\n');
+  assert.is(await sql(data, "select max from minutes where metric = 'up'"), '{"max":2}\n');
+  assert.match(await sql(data, 'select value from samples'), `${path} is damaged`);
 });
 
 test('a new broker has empty tables with all columns', async () => {

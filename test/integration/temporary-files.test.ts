@@ -19,11 +19,11 @@ test('a broker that stops in the middle of a large merge leaves none', () => {
   const broker = `
     import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
     import { engineProcesses } from './src/actors/transports/engine-processes.ts';
-    const child = engineProcesses.spawn({ ready, answer() {}, exited() {} }, 'writer');
+    const child = engineProcesses.spawn({ ready, answer() {}, exited() {} });
     function ready() {
       const children = readFileSync('/proc/self/task/' + process.pid + '/children', 'utf8').trim().split(' ');
       const words = children.flatMap((pid) => readFileSync('/proc/' + pid + '/cmdline', 'utf8').split('\\0'));
-      const directory = words[words.indexOf('writer') - 1];
+      const directory = words.find((word) => word.includes('vedette-history-'));
       mkdirSync(directory);
       writeFileSync(directory + '/merge.tmp', 'rows');
       child.kill();

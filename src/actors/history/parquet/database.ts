@@ -52,7 +52,8 @@ export function pathAsGlob(path: string): string {
 export const filesOf = (paths: readonly string[], ...options: readonly string[]): string =>
   `read_parquet(${[`[${paths.map(pathAsGlob).map(quoted).join(', ')}]`, 'hive_partitioning = false', ...options].join(', ')})`;
 
-function numbersOf(vector: DuckDBVector): Numbers {
+/** Changes to the array reach DuckDB when the vector is flushed. */
+export function numbersOf(vector: DuckDBVector): Numbers {
   const items: unknown = Reflect.get(vector, 'items');
   assert(ArrayBuffer.isView(items), 'this version of DuckDB keeps numbers elsewhere');
   return items as Numbers;

@@ -2,8 +2,9 @@
 import type { DuckDBConnection } from '@duckdb/node-api';
 import { describeError } from '../../../core/errors.ts';
 import type { WrittenFile } from '../../../core/blocks/block-writer.ts';
+import { joinRuns } from '../../../core/history/series-runs.ts';
 import { KEYS } from './load.ts';
-import { marksIn, metadataIn } from './marks.ts';
+import { marksIn, metadataIn, packMarks, unpackMarks } from './marks.ts';
 import { filesOf } from './database.ts';
 import { storedRows } from './short-values.ts';
 import { copyTo, makeRoomForLabels, QUICK_KEY } from './write-files.ts';
@@ -38,4 +39,26 @@ export async function mergeFiles(
   await connection.run(`create temp table unsorted as ${rows}`);
   await connection.run(`create temp table sorted as ${sorted('unsorted')}; drop table unsorted`);
   return copy('sorted');
+}
+
+/** Writes the samples and marks of some files and of a newer one, which may have some of the same. Each is written once. */
+export async function joinFiles(
+  connection: DuckDBConnection,
+  earlier: readonly string[],
+  newer: string,
+  path: string,
+): Promise<WrittenFile> {
+  await makeRoomForLabels(connection, filesOf([...earlier, newer]));
+  const packed = [...(await marksIn(connection, earlier)), ...(await marksIn(connection, [newer]))];
+  const key = `${KEYS.join(', ')}, time`;
+  // As in a merge, the steps take turns, so that each has all the memory.
+  await connection.run(
+    `create temp table unsorted as from ${storedRows([newer])} anti join ${filesOf(earlier)} using (${key});
+     insert into unsorted by name from ${storedRows(earlier)};
+     create temp table sorted as from unsorted order by ${key}; drop table unsorted`,
+  );
+  return copyTo(connection, 'from sorted', path, {
+    isQuick: true,
+    marks: packMarks(joinRuns(packed.flatMap(unpackMarks))),
+  });
 }

@@ -1,6 +1,7 @@
 // All that the history does with Parquet. It needs DuckDB.
 import { mkdirSync, rmSync } from 'node:fs';
 import type { DuckDBConnection, DuckDBInstance } from '@duckdb/node-api';
+import type { WrittenFile } from '../../../core/blocks/block-writer.ts';
 import { limits } from '../../../core/limits.ts';
 import { createNodeDisk } from '../../stores/node-disk.ts';
 import { blockTools } from '../blocks/node-tools.ts';
@@ -9,11 +10,16 @@ import { checkFile } from './check-files.ts';
 import { convertFile } from './convert.ts';
 import { copyBlocks } from './copy.ts';
 import { openDatabase } from './database.ts';
-import { mergeFiles } from './merge.ts';
+import { joinFiles, mergeFiles } from './merge.ts';
 import { writeFiles } from './write-files.ts';
 
+export interface ExportEngine extends ParquetEngine {
+  /** See `joinFiles`. */
+  join(earlier: readonly string[], newer: string, path: string): Promise<WrittenFile>;
+}
+
 /** @param temporary see `openDatabase`. */
-export function createParquetEngine(temporary: string): ParquetEngine {
+export function createParquetEngine(temporary: string): ExportEngine {
   const ports = { disk: createNodeDisk(), tools: blockTools };
   // With several threads, the order of rows in a file could differ between brokers.
   const open = (directory: string) => openDatabase(1, limits.history.writeMemoryBytes, directory);
@@ -48,6 +54,10 @@ export function createParquetEngine(temporary: string): ParquetEngine {
     async convert(level, source, path) {
       await checkFile(source);
       return apart((...connections) => convertFile(ports, connections, level, source, path));
+    },
+    async join(earlier, newer, path) {
+      for (const source of earlier) await checkFile(source);
+      return apart((connection) => joinFiles(connection, earlier, newer, path));
     },
     copy: (level, blocks, path) => apart((connection) => copyBlocks(ports, connection, level, blocks, path)),
   };

@@ -80,6 +80,10 @@ export async function copyTo(
   await connection.run(
     `set preserve_insertion_order = false; copy (${query}) to ${quoted(resolve(path))} (${options.join(', ')})`,
   );
+  return synced(path);
+}
+
+export async function synced(path: string): Promise<WrittenFile> {
   const descriptor = openSync(path, 'r');
   fsyncSync(descriptor);
   closeSync(descriptor);

@@ -1,0 +1,118 @@
+// Writes the history of a broker to a directory as Parquet files, with the names that they have in its copy (parquet-copy.ts).
+//
+// Invariants
+//   1. No log entry is in two files of a folder, except between the rename of a new file and the removal of those that it replaces.
+//   2. A file is replaced only by one that has all its rows. So the folder keeps what has expired at the broker.
+import { copyFileSync, rmSync } from 'node:fs';
+import { VedetteError } from '../../../core/errors.ts';
+import { type PlannedCopy, planCopies } from '../../../core/history/copy-plan.ts';
+import {
+  covers,
+  type HistoryFile,
+  historyFile,
+  overlaps,
+  type Part,
+  parseHistoryFile,
+  sortFiles,
+} from '../../../core/history/files.ts';
+import { mergedTimes } from '../../../core/history/merge-plan.ts';
+import type { WrittenFile } from '../../../core/blocks/block-writer.ts';
+import type { Disk } from '../../stores/disk.ts';
+import { HISTORY_LEVELS as LEVELS, type HistoryLevel } from '../history-store.ts';
+import { type ListedFile, type ListedShard, withSize } from '../listed-files.ts';
+import { checkFile } from './check-files.ts';
+import type { ExportEngine } from './parquet-engine.ts';
+import { synced } from './write-files.ts';
+
+export interface ExportPorts {
+  readonly disk: Disk;
+  readonly engine: ExportEngine;
+}
+
+/** One file of the export. Its `blocks` may also be a single Parquet file that is not converted yet. */
+export interface ExportJob extends PlannedCopy<ListedFile> {
+  readonly level: HistoryLevel;
+  readonly folder: string;
+}
+
+const isWithin = (inner: Part, outer: Part): boolean => inner.first >= outer.first && inner.last <= outer.last;
+
+/** Leaves out the samples of a part if one of its two blocks is missing, because the file would look complete. */
+export function jobsOf(listed: ListedShard, target: string): ExportJob[] {
+  const blocksOf = (level: HistoryLevel) => listed[level].files.filter(({ format }) => format !== 'parquet');
+  const planned = planCopies(blocksOf('raw'), blocksOf('minute'));
+  const lost = LEVELS.flatMap((level) => listed[level].missing).filter(({ format }) => format === 'block');
+  return LEVELS.flatMap((level) =>
+    [
+      ...listed[level].files.flatMap((file) =>
+        file.format === 'parquet' ? { ...file, blocks: [file], isOld: false } : [],
+      ),
+      ...planned[level].filter((file) => level === 'minute' || !lost.some((one) => overlaps(one, file))),
+    ].map((file) => ({ ...file, level, folder: `${target}/${level}/shard-${listed.shard}` })),
+  );
+}
+
+/** The files in a folder of the export. Removes what an interrupted run has left. */
+export function exportedIn(disk: Disk, folder: string): readonly HistoryFile[] {
+  const names = disk.list(folder);
+  const files = names.flatMap((name) => parseHistoryFile(name) ?? []).filter(({ format }) => format === 'parquet');
+  const { current, leftovers } = sortFiles(files);
+  const drafts = names.filter((name) => /^\d+-\d+(?:\.joined)?\.part$/.test(name));
+  for (const name of [...drafts, ...leftovers.map((file) => file.name)]) disk.remove(`${folder}/${name}`);
+  return current;
+}
+
+/** @returns the size of the new file. @throws VedetteError DATA_LOSS if a file is damaged or gone. The field is its path. */
+export async function exportFile(ports: ExportPorts, job: ExportJob): Promise<number> {
+  const { disk, engine } = ports;
+  const { level, folder, blocks } = job;
+  const earlier = exportedIn(disk, folder).filter((file) => overlaps(file, job));
+  const paths = earlier.map(({ name }) => `${folder}/${name}`);
+  const hasAll = (file: Part) =>
+    isWithin(file, job) &&
+    covers(
+      blocks.filter(({ isLasting }) => isLasting === (level === 'minute')),
+      file,
+    );
+  const replaces = earlier.every(hasAll);
+  // Rollups that were cut at other entries cannot be matched. Only those of another broker are.
+  if (!replaces && level === 'minute')
+    throw new VedetteError(
+      'FAILED_PRECONDITION',
+      `${paths[0]} is from another broker, which has merged its files in another way. Export that broker, or use a new directory`,
+    );
+  disk.makeDirectory(folder);
+  const draft = `${folder}/${job.first}-${job.last}.part`;
+  const joined = `${folder}/${job.first}-${job.last}.joined.part`;
+  try {
+    const fresh = await writeDraft(ports, job, draft);
+    const { checksum, bytes } = replaces ? fresh : await engine.join(paths, draft, joined);
+    const all = replaces ? [job] : [job, ...earlier];
+    const first = Math.min(...all.map((file) => file.first));
+    const last = Math.max(...all.map((file) => file.last));
+    const { name } = historyFile({ first, last, ...mergedTimes(all), checksum, format: 'parquet' });
+    disk.rename(replaces ? draft : joined, `${folder}/${name}`);
+    disk.syncDirectory(folder);
+    for (const path of paths) disk.remove(path);
+    return bytes;
+  } finally {
+    for (const path of [draft, joined]) rmSync(path, { force: true });
+  }
+}
+
+async function writeDraft(
+  { disk, engine }: ExportPorts,
+  { level, blocks }: ExportJob,
+  draft: string,
+): Promise<WrittenFile> {
+  const [file] = blocks;
+  if (file?.format !== 'parquet')
+    return engine.copy(
+      level,
+      blocks.map((block) => withSize(disk, block)),
+      draft,
+    );
+  await checkFile(file.path);
+  copyFileSync(file.path, draft);
+  return synced(draft);
+}

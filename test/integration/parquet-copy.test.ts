@@ -1,0 +1,170 @@
+// level: full
+// Parquet becomes blocks and blocks become Parquet without a loss, and a broker with `--parquet on` keeps its copy up to date.
+import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { blockTools } from '../../src/actors/history/blocks/node-tools.ts';
+import { HISTORY_LEVELS } from '../../src/actors/history/history-store.ts';
+import { convertFile } from '../../src/actors/history/parquet/convert.ts';
+import { openDatabase } from '../../src/actors/history/parquet/database.ts';
+import { marksIn, unpackMarks } from '../../src/actors/history/parquet/marks.ts';
+import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
+import type { BlockTools } from '../../src/core/blocks/format.ts';
+import type { VedetteError } from '../../src/core/errors.ts';
+import { joinRuns } from '../../src/core/history/series-runs.ts';
+import { STALE } from '../../src/core/series/sample-record.ts';
+import { HOUR_MS } from '../../src/core/units.ts';
+import {
+  askParquet,
+  catchUp,
+  countParquet,
+  engine,
+  filesBelow,
+  LOAD,
+  openHistory,
+  PART,
+  START,
+  storeEntries,
+  storeParts,
+} from '../support/filled-history.ts';
+import { FOREVER } from '../support/open-store.ts';
+import { hostRows, sampleRecord } from '../support/rows.ts';
+import { tempDirectory } from '../support/temp.ts';
+import { until } from '../support/until.ts';
+
+const test = suite('Parquet and blocks');
+const database = await openDatabase(1, 2e8, tempDirectory('duckdb'));
+const connection = await database.connect();
+
+const AWKWARD = [
+  [0.1, 0.9126, -0.000001],
+  [1 / 3, Math.PI, -0],
+  [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, 1],
+  [Number.MAX_VALUE, Number.MIN_VALUE, 2 ** 53 + 2],
+  [123456.789, 0.001, 99999.5],
+  [2 ** 39, 7, 2 ** 39 + 1],
+];
+
+/** A merged file of each level, as release 0.3.0 writes them. */
+async function awkwardHistory(): Promise<string> {
+  const data = tempDirectory('awkward');
+  const store = openHistory(data, { usesBlocks: () => false });
+  const series = AWKWARD.map((_, at) => ({ ...LOAD, labels: { case: `${at} '"\n\u{1f600}` } }));
+  for (let entry = 1; entry <= 8; entry++) {
+    const times = [0, 1000, 2001].map((ms) => START + 25_000 * entry + ms);
+    const marks = [
+      [0, START + 25_000, entry],
+      [1, START + 25_000 * entry + 3000, entry % 2 === 0 ? STALE : Number.NaN],
+    ] as const;
+    await storeEntries(store, entry, [
+      ...['b', 'a'].map((host) => hostRows(host, series, times, AWKWARD.flat())),
+      sampleRecord('a', [series[0] ?? LOAD, { ...LOAD, metric: 'only.marks' }], marks),
+    ]);
+  }
+  await store.tidy(START + HOUR_MS);
+  await until('the merged files are gone', () => filesBelow(data, '.parquet').length === 2);
+  return data;
+}
+
+async function contentsOf(history: string) {
+  const packed = await marksIn(connection, filesBelow(`${history}/raw`, '.parquet'));
+  return {
+    raw: await askParquet(history, 'raw', 'from rows'),
+    minute: (await askParquet(history, 'minute', 'from rows')).sort(),
+    marks: joinRuns(packed.flatMap(unpackMarks))
+      .map((run) => [run.series.metric, run.labels, ...run.times, ...run.values].join())
+      .sort(),
+  };
+}
+
+test('awkward values and marks come back from a block as they were', async () => {
+  const data = await awkwardHistory();
+  const before = await contentsOf(`${data}/history`);
+  assert.equal([before.raw.length, before.marks.length], [8 * 2 * 18, 2]);
+  await catchUp(openHistory(data));
+  await until('the Parquet files are gone', () => filesBelow(data, '.parquet').length === 0);
+  await catchUp(openHistory(data, { keepsParquet: true }));
+  assert.equal(await contentsOf(`${data}/history`), before);
+});
+
+test('a conversion always gives the same block, and tells a damaged file from a wrong block', async () => {
+  const data = await awkwardHistory();
+  const block = `${data}/draft`;
+  const failure = (result: Promise<unknown>) =>
+    result.then(
+      () => 'none',
+      (error: VedetteError) => error.code,
+    );
+  const wrong: BlockTools = {
+    ...blockTools,
+    unpack(bytes, at, end, into, from, to) {
+      const next = blockTools.unpack(bytes, at, end, into, from, to);
+      for (let row = from; row < to; row++) if (into[row] === Math.PI) into[row] = 3;
+      return next;
+    },
+  };
+  for (const level of HISTORY_LEVELS) {
+    const [source = ''] = filesBelow(`${data}/history/${level}`, '.parquet');
+    const [one, other] = await Promise.all([
+      engine.convert(level, source, block),
+      engine.convert(level, source, `${block}2`),
+    ]);
+    assert.equal(one, other);
+    const connections = [await database.connect(), await database.connect()] as const;
+    assert.is(
+      await failure(convertFile({ disk: createNodeDisk(), tools: wrong }, connections, level, source, block)),
+      'INTERNAL',
+    );
+    assert.equal(filesBelow(data, 'draft'), []);
+    writeFileSync(source, readFileSync(source).fill(1, 20, 30));
+    assert.is(await failure(engine.convert(level, source, block)), 'DATA_LOSS');
+  }
+});
+
+test('the copy follows merges, is written again when it was removed, and has samples only for --retention', async () => {
+  const data = tempDirectory('copy');
+  const store = openHistory(data, { keepsParquet: true, retention: { ...FOREVER, rawMs: HOUR_MS } });
+  async function settle(now: number, files: number): Promise<void> {
+    await store.tidy(now);
+    await catchUp(store);
+    await until(`the copy has ${files} files`, () => filesBelow(data, '.parquet').length === files);
+  }
+  await storeParts(store, 1, 7);
+  await settle(START, 14);
+  await storeParts(store, 8);
+  await settle(START, 2);
+  rmSync(`${data}/history/raw`, { recursive: true });
+  await settle(START, 2);
+  assert.equal(await countParquet(`${data}/history`), [8 * PART.samples, 8 * PART.samples]);
+  assert.equal(store.missing(0, 'raw').damaged, []);
+
+  await settle(START + 3 * HOUR_MS, 1);
+  assert.equal(filesBelow(`${data}/history/raw`, '.parquet'), []);
+  await openHistory(data, { keepsParquet: false }).tidy(START + 3 * HOUR_MS);
+  await until('--parquet off has removed the copy', () => filesBelow(data, '.parquet').length === 0);
+});
+
+test('at the size limit, the copy goes first, with a warning and no alert', async () => {
+  const data = tempDirectory('copy-limit');
+  const unlimited = openHistory(data, { keepsParquet: true });
+  await storeParts(unlimited, 1, 4);
+  await catchUp(unlimited);
+  const bytesOf = (ending: string) => filesBelow(data, ending).reduce((sum, path) => sum + statSync(path).size, 0);
+  const bytesMax = bytesOf('.block') + bytesOf('.parquet') / 2;
+  const warnings: string[] = [];
+  const store = openHistory(data, {
+    keepsParquet: true,
+    retention: { ...FOREVER, bytesMax },
+    warn: (text) => warnings.push(text),
+  });
+  await store.tidy(START + HOUR_MS);
+  await catchUp(store);
+  await until('the files fit', () => bytesOf('.block') + bytesOf('.parquet') <= bytesMax);
+  assert.is(filesBelow(data, '.block').length, 8);
+  assert.match(filesBelow(`${data}/history/raw`, '.parquet').at(-1) ?? '', '/4-4.');
+  assert.is(warnings.length, 1);
+  assert.match(warnings[0] ?? '', 'the oldest files of its copy in Parquet are removed');
+  assert.not.ok(store.usage().removedEarlyAtMs);
+});
+
+test.run();
