@@ -56,7 +56,9 @@ function openWriter() {
     parts = new Set();
     const entry = store.storedThrough(0) + 1;
     const chunks = [records];
-    await store.store(0, { first: entry, last: entry }, async () => chunks.shift() ?? null);
+    const times = records.map((record) => record.times[0] ?? 0);
+    const gap = { afterMs: Math.max(...times.filter((time) => time < NOW)), beforeMs: Math.max(...times) };
+    await store.store(0, { first: entry, last: entry, gap }, async () => chunks.shift() ?? null);
     return parts.size;
   }
   async function valuesOf(kind: 'samples' | 'marks'): Promise<number[]> {

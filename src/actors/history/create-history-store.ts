@@ -13,7 +13,7 @@
 //   3. Until the cluster uses the format `blocks`, the files are Parquet, as older releases need them. Queries read their sidecars.
 import type { BlockTools } from '../../core/blocks/format.ts';
 import { VedetteError } from '../../core/errors.ts';
-import { covers } from '../../core/history/files.ts';
+import { covers, type FileTimes, mayHave } from '../../core/history/files.ts';
 import { timeUntilFull } from '../../core/history/growth.ts';
 import { sizedFile } from '../../core/history/merge-plan.ts';
 import type { Retention } from '../../core/history/retention.ts';
@@ -167,8 +167,13 @@ async function storePart(
   }
   const format = usesBlocks() ? 'block' : 'parquet';
   const drafts = { raw: files.raw.draftOf(entries, format), minute: files.minute.draftOf(entries, format) };
+  // Between the samples of an import and the live ones, there may be a year of blocks.
+  const isNear = (block: FileTimes) =>
+    part.gap === undefined ||
+    mayHave(block, range.startMs, part.gap.afterMs + 1) ||
+    mayHave(block, part.gap.beforeMs, range.endMs + 1);
   const written = await all.reading(() =>
-    engine.write({ name, chunks }, { ...drafts, format }, blocksFor(files, range)),
+    engine.write({ name, chunks }, { ...drafts, format }, blocksFor(files, range).filter(isNear)),
   );
   if (written === null) return;
   const stored = { ...entries, fromMs: written.fromMs, toMs: written.toMs, gap: part.gap, format } as const;

@@ -21,6 +21,7 @@ broker:
   - retention
   - retention-rollups
   - retention-bytes
+  - parquet
   - hold-formats
   - storage
   - remote-write
