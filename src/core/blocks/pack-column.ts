@@ -313,11 +313,21 @@ function findCorrections(values: Float64Array, from: number, count: number, powe
   return (lowBits === 0 ? 0 : HAS_LOW) | (highBits === 0 ? 0 : HAS_HIGH);
 }
 
+function isConstant(values: Float64Array, from: number, to: number): boolean {
+  if (values[from] !== values[to - 1]) return false;
+  const halves = halvesOf(values);
+  const low = halves[2 * from];
+  const high = halves[2 * from + 1];
+  for (let at = from + 1; at < to; at++) if (halves[2 * at] !== low || halves[2 * at + 1] !== high) return false;
+  return true;
+}
+
 /** Writes from one to `COLUMN_MAX` values. */
 export function packColumn(out: ByteWriter, values: Float64Array, from = 0, to = values.length): void {
   const { integers, lows, highs } = (scratch ??= createScratch());
-  const decimals = decimalsOf(values, from, to);
-  const count = to - from;
+  // A constant has the same bytes as a single value.
+  const count = isConstant(values, from, to) ? 1 : to - from;
+  const decimals = decimalsOf(values, from, from + count);
   const isExact = scale(values, from, count, decimals, integers);
   const flags = isExact ? 0 : findCorrections(values, from, count, POWERS[decimals] ?? 1);
   out.byte(Math.max(0, decimals) | flags);
