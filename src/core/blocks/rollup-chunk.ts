@@ -9,7 +9,7 @@ import type { PieceReader } from './format.ts';
 import { packColumn } from './pack-column.ts';
 
 export const TIMELINE_FIELDS = ['firstTimes', 'lastTimes', 'counts'] as const;
-export const VALUE_FIELDS = ['lasts', 'firsts', 'mins', 'maxs', 'sums', 'increases', 'squares'] as const;
+const VALUE_FIELDS = ['lasts', 'firsts', 'mins', 'maxs', 'sums', 'increases', 'squares'] as const;
 export const ROLLUP_COLUMNS = [...TIMELINE_FIELDS, ...VALUE_FIELDS] as const;
 export type RollupField = (typeof ROLLUP_COLUMNS)[number];
 /** Ascending by their first times. The columns that a reader has not asked for are empty. */
