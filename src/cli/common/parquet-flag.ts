@@ -5,7 +5,7 @@ import { type Flag, isOn, type Values } from './flags.ts';
 
 export const parquetFlag: Flag = {
   value: 'on|off',
-  help: 'keep a copy of the history in Parquet (default: off, but on for a data directory of release 0.3.0 or earlier)',
+  help: 'keep a copy of the history in Parquet (default: off, but on for a data directory of a release without blocks)',
 };
 
 /** An empty file. Earlier releases did not write it, and programs may read the Parquet files of those. */
