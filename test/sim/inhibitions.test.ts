@@ -383,7 +383,7 @@ test('saving warns of what has no effect, and older brokers get no new fields', 
   await rejects(put('alerts/inhibitions/i', { target: ['a="b"'] }), /source has no matcher/);
   await rejects(put('alerts/inhibitions/i', row('a="b"', 'a=~"("')), /^Error: target has "a=~\("/);
 
-  const old = await started({}, FEATURES.slice(0, -1));
+  const old = await started({}, FEATURES.slice(0, FEATURES.indexOf('release-0.4')));
   await rejects(old.put('alerts/inhibitions/i', row('a="b"', 'a="c"')), /"release-0.4" is off/);
   await rejects(old.put('checks/a', { heartbeat: '1h', host: '' }), /host needs the new formats/);
 });

@@ -98,7 +98,7 @@ test('a drill follows hours, rotations, escalations and silences, and leaves no 
 });
 
 test('hours and rotations are refused while their format is off', async () => {
-  const { put } = await alone({}, FEATURES.slice(0, -1));
+  const { put } = await alone({}, FEATURES.slice(0, FEATURES.indexOf('release-0.4')));
   await rejects(put('office', { during: OFFICE }), /during needs the new formats.*"release-0.4"/);
   await rejects(put('pager', { rotation: WEEKLY }), /rotation needs the new formats.*"release-0.4"/);
 });

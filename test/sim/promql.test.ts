@@ -183,18 +183,18 @@ test('a query over hours reads what has left memory from disk', async () => {
   };
   // Host a has a sample every 20 s.
   assert.equal(await valuesOf('changes(app_requests_total{instance="a"}[10m])'), { values: [29], isEstimate: false });
-  // If the samples are too many, the disk gives one for each minute.
-  const { samplesMax } = limits.history;
-  Object.assign(limits.history, { samplesMax: 400 });
+  // Such series have no rollups, so they are exact even if their samples are many.
+  const { exactSamplesMax } = limits.history;
+  Object.assign(limits.history, { exactSamplesMax: 400 });
   try {
     for (const [query, expected] of [
       ['increase(app_requests_total{instance="a"}[1m])', 60],
       ['count_over_time(app_load_ratio{instance="a"}[1m])', 3],
       ['sum_over_time(app_load_ratio{instance="a"}[40s])', 2],
     ] as const)
-      assert.equal(await valuesOf(query), { values: [expected], isEstimate: true }, query);
+      assert.equal(await valuesOf(query), { values: [expected], isEstimate: false }, query);
   } finally {
-    Object.assign(limits.history, { samplesMax });
+    Object.assign(limits.history, { exactSamplesMax });
   }
   assert.equal(cluster.failures, []);
 });

@@ -187,7 +187,8 @@ test('samples that have expired are missing in a repeated answer, too', async ()
   const startMs = NOW - 20_000;
   const options = { shards: 1, startMs, history: true, memoryBytes: 2_000, retentionMs: 3 * MINUTE_MS };
   const cluster = await started(options);
-  await writeRows(cluster, 'h', timesBetween(ago(120), ago(1), 5_000));
+  // The newest file of rollups always stays, and it would have samples that are further apart.
+  await writeRows(cluster, 'h', timesBetween(ago(120), ago(1), 4_000));
   await cluster.advance(20_000);
   await writeRows(cluster, 'h', timesBetween(ago(0.5), NOW, 5_000));
   await cluster.until('the hour is in a file', () => storedParts(cluster, FIRST).length > 0, 3 * MINUTE_MS);

@@ -23,7 +23,7 @@ export const FOR_EVER: Retention = {
 
 /** This disk answers within the same virtual moment. Released scenario files leave the history no time of its own. */
 export const createHistoryDisk = (freeBytes?: number): MemoryDisk =>
-  createMemoryDisk({ after: (_, act) => queueMicrotask(act) }, 0, freeBytes);
+  createMemoryDisk({ after: (_, act) => Promise.resolve().then(act) }, 0, freeBytes);
 
 export interface MemoryHistoryOptions {
   readonly disk?: MemoryDisk;
