@@ -156,6 +156,56 @@ async function listed(store: HistoryStore, query: Asked = {}): Promise<string[]>
   return found.series.map(({ host, definition }) => `${host} ${definition.metric}`).sort();
 }
 
+function checkRollups(check: (what: string, run: (tested: HistoryUnderTest) => Promise<void>) => void): void {
+  check(
+    'rollups stand in for the samples of a dense series: exactly between cuts, or as an estimate',
+    async ({ store }) => {
+      // A sample every two seconds, in parts of ten minutes. The counter is reset at 2,000 s, and one sample comes late.
+      const all = Array.from({ length: 1_800 }, (_, at) => [2 * at, at < 1_000 ? 10 + at : at - 999] as const);
+      for (let part = 0; part < 6; part++) {
+        const own = all.slice(300 * part, 300 * part + 300).filter(([second]) => second !== 80);
+        await store.store(0, { first: part + 1, last: part + 1 }, oneChunk([recordOf('a', UP, ...own)]));
+      }
+      await store.store(0, { first: 7, last: 7 }, oneChunk([recordOf('a', UP, [80, 50], [251, Number.NaN])]));
+      // A query does not wait for the rollups of Parquet files while it can read their samples.
+      while (await store.catchUp());
+      const read = async (rollups: Detail['rollups'], keep: Detail['keep'], workMax: number) => {
+        const cuts = Float64Array.of(START + 130_000);
+        const detail = {
+          rollups,
+          keep,
+          cuts,
+          needed: minutesAt([START], HOUR),
+          intervalMs: keep === 'counter' ? 60_000 : Infinity,
+        };
+        const [one] = await samplesIn(store, { detail, workMax, startMs: START - 7_000, endMs: START + HOUR + 52_999 });
+        assert.ok(typeof one === 'object' && one.times.length < 200);
+        return one;
+      };
+      const sumOf = (numbers: Iterable<number> = []) => [...numbers].reduce((sum, one) => sum + (one || 0), 0);
+
+      const sums = await read('uncut', 'sum', Infinity);
+      assert.equal(
+        [sumOf(sums.values), sumOf(sums.counts), sums.estimatedThroughMs],
+        [sumOf(all.map(([, value]) => value)), 1_801, undefined],
+      );
+      assert.is(
+        sumOf(sums.values.filter((_, at) => (sums.times[at] ?? 0) <= START + 130_000)),
+        sumOf(all.slice(0, 66).map(([, value]) => value)),
+      );
+      assert.ok(sums.values.includes(Number.NaN));
+      assert.is(Math.max(...(await read('uncut', 'max', Infinity)).values.filter((value) => value >= 0)), 1_009);
+
+      const { values, estimatedThroughMs } = await read('expired', 'counter', 10);
+      assert.ok(
+        values.every((value, at) => at === 0 || value >= (values[at - 1] ?? 0)),
+        'the reset is taken out',
+      );
+      assert.equal([values.length, values.at(-1), estimatedThroughMs], [61, 800, START + HOUR + 52_999]);
+    },
+  );
+}
+
 /** Creates the suite; call `.run()` on it. */
 export function historyContract(name: string, open: () => Promise<HistoryUnderTest>): Test {
   const test = suite(`HistoryStore: ${name}`);
@@ -491,53 +541,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
     }
   });
 
-  check(
-    'rollups stand in for the samples of a dense series: exactly between cuts, or as an estimate',
-    async ({ store }) => {
-      // A sample every two seconds, in parts of ten minutes. The counter is reset at 2,000 s, and one sample comes late.
-      const all = Array.from({ length: 1_800 }, (_, at) => [2 * at, at < 1_000 ? 10 + at : at - 999] as const);
-      for (let part = 0; part < 6; part++) {
-        const own = all.slice(300 * part, 300 * part + 300).filter(([second]) => second !== 80);
-        await store.store(0, { first: part + 1, last: part + 1 }, oneChunk([recordOf('a', UP, ...own)]));
-      }
-      await store.store(0, { first: 7, last: 7 }, oneChunk([recordOf('a', UP, [80, 50], [251, Number.NaN])]));
-      // A query does not wait for the rollups of Parquet files while it can read their samples.
-      while (await store.catchUp());
-      const read = async (rollups: Detail['rollups'], keep: Detail['keep'], workMax: number) => {
-        const cuts = Float64Array.of(START + 130_000);
-        const detail = {
-          rollups,
-          keep,
-          cuts,
-          needed: minutesAt([START], HOUR),
-          intervalMs: keep === 'counter' ? 60_000 : Infinity,
-        };
-        const [one] = await samplesIn(store, { detail, workMax, startMs: START - 7_000, endMs: START + HOUR + 52_999 });
-        assert.ok(typeof one === 'object' && one.times.length < 200);
-        return one;
-      };
-      const sumOf = (numbers: Iterable<number> = []) => [...numbers].reduce((sum, one) => sum + (one || 0), 0);
-
-      const sums = await read('uncut', 'sum', Infinity);
-      assert.equal(
-        [sumOf(sums.values), sumOf(sums.counts), sums.estimatedThroughMs],
-        [sumOf(all.map(([, value]) => value)), 1_801, undefined],
-      );
-      assert.is(
-        sumOf(sums.values.filter((_, at) => (sums.times[at] ?? 0) <= START + 130_000)),
-        sumOf(all.slice(0, 66).map(([, value]) => value)),
-      );
-      assert.ok(sums.values.includes(Number.NaN));
-      assert.is(Math.max(...(await read('uncut', 'max', Infinity)).values.filter((value) => value >= 0)), 1_009);
-
-      const { values, estimatedThroughMs } = await read('expired', 'counter', 10);
-      assert.ok(
-        values.every((value, at) => at === 0 || value >= (values[at - 1] ?? 0)),
-        'the reset is taken out',
-      );
-      assert.equal([values.length, values.at(-1), estimatedThroughMs], [61, 800, START + HOUR + 52_999]);
-    },
-  );
+  checkRollups(check);
 
   check('a series with few samples has no rollups, and is always exact', async ({ store }) => {
     await store.store(0, { first: 1, last: 1 }, oneChunk([recordOf('a', UP, [0, 1], [15, 2], [30, 3], [45, 4])]));

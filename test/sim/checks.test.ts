@@ -645,7 +645,7 @@ test('fields that an older broker cannot read wait for their format, and their d
 });
 
 test('retries, the name for the greeting of SMTP, and more kinds of mail wait for their format', async () => {
-  const { put } = await started(1, { readsFormats: FEATURES.filter((name) => name !== 'release-0.4') });
+  const { put } = await started(1, { readsFormats: FEATURES.slice(0, FEATURES.indexOf('release-0.4')) });
   assert.equal((await put('mail', { url: 'smtp://mail.test', retries: 1 })).retries, 1);
   for (const url of ['smtp://mail.test?hello=mon.example.com', 'smtps://mail.test', 'POP3://mail.test'])
     await assert.rejects(put('mail', { url }), /"release-0.4" is off/);

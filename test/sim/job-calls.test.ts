@@ -13,7 +13,7 @@ import { allReady, answerOf } from '../support/scenes.ts';
 const test = suite('the calls of jobs');
 const NOON = Date.UTC(2026, 0, 1, 12);
 const CHECK = '/api/v1/checks/backup';
-const OLDER_FORMATS = FEATURES.filter((name) => name !== 'release-0.4');
+const OLDER_FORMATS = FEATURES.slice(0, FEATURES.indexOf('release-0.4'));
 
 async function started(job: object, options: Parameters<World['start']>[1] = {}) {
   const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, heartbeatMs: 200, startMs: NOON });

@@ -231,7 +231,10 @@ test('the series of the exporters also tell of limits, refusals and restarts', a
 test('a threshold that was changed under release 0.3.0 applies to all limits after the upgrade', async () => {
   const role = 'pg_connections_ratio{limit=app}';
   const db: Page = { pg_up: 1, pg_stat_database_numbackends: 60, pg_settings_max_connections: 100, [role]: 0.7 };
-  const { news, cluster, id, alerts, ask } = await watched({ db }, { readsFormats: FEATURES.slice(0, FEATURES.indexOf('release-0.4')) });
+  const { news, cluster, id, alerts, ask } = await watched(
+    { db },
+    { readsFormats: FEATURES.slice(0, FEATURES.indexOf('release-0.4')) },
+  );
   await ask(alerts().putRule('postgresql-connections-full', { threshold: 0.5 }, undefined));
   assert.equal(await news(3 * MINUTE), ['ops: PostgreSQL on db uses 60 % of its connections']);
   cluster.crash(id);
@@ -409,7 +412,10 @@ test('an exporter that has never read its MySQL raises nothing, and a server tha
 
 test('a MySQL that stopped long before its rule began is told', async () => {
   const db: Page = { mysql_up: 1 };
-  const { news, cluster, id } = await watched({ 'db-1': db }, { readsFormats: FEATURES.slice(0, FEATURES.indexOf('release-0.4')) });
+  const { news, cluster, id } = await watched(
+    { 'db-1': db },
+    { readsFormats: FEATURES.slice(0, FEATURES.indexOf('release-0.4')) },
+  );
   await news(MINUTE);
   db['mysql_up'] = 0;
   assert.equal(await news(20 * MINUTE), []);
