@@ -8,6 +8,7 @@ import { HOUR_MS } from '../../src/core/units.ts';
 import type { Report } from '../support/figures.ts';
 import { historyFiles } from '../support/history-files.ts';
 import { usageOf } from '../support/process-usage.ts';
+import { openStore } from './open-store.ts';
 import { createSpans, type HostSpan, type SampleSet, startOf } from './sets.ts';
 
 export interface Filled {
@@ -63,9 +64,9 @@ function partsOf(set: SampleSet, schema: Schema, spans: readonly HostSpan[]): En
 }
 
 export async function fillHistory(set: SampleSet, data: string, report: Report): Promise<FilledHistory> {
-  // The search for damaged files has a fixed pace, whatever is written. The store reads that limit when it is loaded.
+  // The search for damaged files has a fixed pace, whatever is written.
   Object.assign(limits.history, { scrubBytes: 0 });
-  const store = (await import('./open-store.ts')).openStore(data);
+  const store = openStore(data);
   const schema = schemaOf(set.patterns.map(({ series }) => series));
   const nextSpans = createSpans(set);
   let samples = 0;

@@ -5,7 +5,7 @@ import { limits } from '../../core/limits.ts';
 import type { Crc32c } from '../../core/log/log-format.ts';
 import type { Disk } from '../stores/disk.ts';
 
-const { copyBytes, scrubBytes } = limits.history;
+const { copyBytes } = limits.history;
 
 /**
  * Returns a function that checks the next files in turn, until it has read `scrubBytes`, or all files. If a file is damaged, the function throws
@@ -20,7 +20,7 @@ export function createScrubber(disk: Disk, crc32c: Crc32c): (files: ReadonlyMap<
     const file = disk.open(path, 'read');
     let actual = 0;
     try {
-      for (let at = 0; at < bytes; at += copyBytes) actual = crc32c(await readChunk(file, at), actual);
+      for (let at = 0; at < bytes; at += copyBytes) actual = crc32c(await readChunk(file, at, bytes), actual);
     } catch (error) {
       throw damaged(`cannot be read: ${describeError(error)}`);
     } finally {
@@ -35,7 +35,7 @@ export function createScrubber(disk: Disk, crc32c: Crc32c): (files: ReadonlyMap<
     let read = 0;
     for (const path of next) {
       const file = files.get(path);
-      if (file === undefined || read >= scrubBytes) return;
+      if (file === undefined || read >= limits.history.scrubBytes) return;
       lastPath = path;
       read += file.bytes;
       await check(path, file);
@@ -43,7 +43,10 @@ export function createScrubber(disk: Disk, crc32c: Crc32c): (files: ReadonlyMap<
   };
 }
 
-const readChunk = (file: ReturnType<Disk['open']>, at: number): Promise<Uint8Array> =>
+/** Asks for one byte more than the file should have, so that a longer one is found. */
+const readChunk = (file: ReturnType<Disk['open']>, at: number, size: number): Promise<Uint8Array> =>
   new Promise((resolve, reject) => {
-    file.read(at, copyBytes, (error, bytes) => (error === null ? resolve(bytes) : reject(error)));
+    file.read(at, Math.min(copyBytes, size - at + 1), (error, bytes) =>
+      error === null ? resolve(bytes) : reject(error),
+    );
   });
