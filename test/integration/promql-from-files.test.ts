@@ -7,5 +7,5 @@ import { answersFromFiles } from '../prometheus/from-files.ts';
 answersFromFiles({
   hours: 4,
   hosts: 5,
-  limits: { partValuesMax: 0, partValuesMin: 12_000, samplesMax: 160_000, tidyMs: 300 },
+  limits: { partValuesMax: 0, partValuesMin: 12_000, tidyMs: 300 },
 }).run();

@@ -21,7 +21,7 @@ const BUNDLED_LIMITS = new URL('dist/bundle/limits.cjs', packageRoot);
 export interface Comparison {
   readonly hours: number;
   readonly hosts: number;
-  /** Replaces some of `limits.history`, so that few samples make many files and slices. */
+  /** Replaces some of `limits.history`, so that few samples make many files. */
   readonly limits: Readonly<Record<string, number>>;
 }
 
@@ -47,6 +47,9 @@ export function answersFromFiles({ hours, hosts, limits }: Comparison): Test {
     ...['increase', 'resets'].map((fn) => instant(`${fn}(jobs_total[${long}])`)),
     ...['changes', 'deriv', 'stddev_over_time'].map((fn) => instant(`${fn}(queue_length[${long}])`)),
     ...overTime.map((fn) => instant(`${fn}(wait_seconds[${long}])`)),
+    ...overTime.map((fn) => instant(`${fn}(pressure[${long}])`)),
+    range('rate(ticks_total[5m])', step),
+    range('max_over_time(pressure[1h])', 3_600),
     range('avg_over_time(queue_length[20m])', 1_200),
     range('max_over_time(wait_seconds{quantile="0.9"}[2m])', step),
     instant(`quantile_over_time(0.9, queue_length[${long}])`),
@@ -145,7 +148,7 @@ export function answersFromFiles({ hours, hosts, limits }: Comparison): Test {
     }
   });
 
-  test('beyond the retention, answers are close and say that they are estimates', async () => {
+  test('beyond the retention, answers about dense series are close and say that they are estimates', async () => {
     // The broker's own rows are new, and keep the files of their shard. The others expire.
     await restart('--retention', minutes(0.3));
     // Memory may have begun with all samples of the other shards, and would answer exactly. These fill it.
@@ -156,23 +159,23 @@ export function answersFromFiles({ hours, hosts, limits }: Comparison): Test {
     const timeseries = [{ labels: [{ name: '__name__', value: 'filler' }], samples }];
     const filler = SnappyJS.compress(Buffer.from(prometheus.WriteRequest.encode({ timeseries }).finish()));
     await store(`${url}/api/v1/write`, filler);
-    const old = instant(`avg(avg_over_time(queue_length[${long}]) < 100)`);
+    const old = instant(`avg(avg_over_time(pressure[${long}]) < 100)`);
     await until('samples have expired', async () => (await ask(url, ...old)).warnings !== undefined);
     const estimates = [
-      instant(`sum(count_over_time(queue_length[${long}]))`),
-      instant(`sum(increase(jobs_total[${long}]))`),
-      range('avg(avg_over_time(queue_length[1h]))', 1_800, 0.4),
+      instant(`sum(count_over_time(pressure[${long}]))`),
+      instant(`sum(increase(ticks_total[${long}]))`),
+      range('avg(avg_over_time(pressure[1h]))', 1_800, 0.4),
     ];
     assert.is(await problemsOf(estimates, { tolerance: 0.05, warning: /^[^,]* is an estimate: .*recent time$/ }), '');
-    assert.is(await problemsOf([range('irate(jobs_total[1m])', step, 0.75)]), '');
+    assert.is(await problemsOf([range('irate(ticks_total[1m])', step, 0.75)]), '');
 
     const put = { method: 'PUT', headers: { 'Content-Type': 'application/json' } };
-    const body = JSON.stringify({ promql: `sum(increase(jobs_total[${long}]))` });
+    const body = JSON.stringify({ promql: `sum(increase(ticks_total[${long}]))` });
     const saved = await fetch(new URL('/api/v1/recording-rules/jobs:increase', url), { ...put, body });
     assert.match(await saved.text(), /is an estimate/);
     await until('the log names the rule', () => /the rule with the query .* is an estimate/.test(broker.output()));
     const tenSeconds = new URLSearchParams({
-      metric: 'queue_length',
+      metric: 'pressure',
       start: String(startMs + 610_000),
       end: String(startMs + 620_000),
     });
@@ -180,6 +183,11 @@ export function answersFromFiles({ hours, hosts, limits }: Comparison): Test {
       await (await fetch(new URL(`/api/v1/aggregate?${tenSeconds}`, url))).text(),
       /"estimateReason":"the samples/,
     );
+  });
+
+  test('the other series stay exact', async () => {
+    const ofOthers = requests.filter(([, { query = '' }]) => !/pressure|ticks_total/.test(query));
+    assert.is(await problemsOf(ofOthers), '');
   });
 
   test('the old samples did come from the files', async () => {

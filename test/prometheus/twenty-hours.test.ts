@@ -7,5 +7,5 @@ import { answersFromFiles } from './from-files.ts';
 answersFromFiles({
   hours: 20,
   hosts: 6,
-  limits: { partValuesMax: 0, partValuesMin: 30_000, samplesMax: 400_000, tidyMs: 1_000 },
+  limits: { partValuesMax: 0, partValuesMin: 30_000, tidyMs: 1_000 },
 }).run();

@@ -7,6 +7,8 @@ import { createRandom } from '../../src/streams/random.ts';
 
 const MINUTE = 60_000;
 const EVERY_MS = 15_000;
+/** Such series get rollups. */
+const DENSE_MS = 2_000;
 /** Stands for the NaN of a stale marker until a request is encoded. */
 const MARKER = -1.2345e300;
 const MARKER_BYTES = Buffer.from(Float64Array.of(MARKER).buffer);
@@ -41,14 +43,15 @@ export function drawRequests(seed: number, startMs: number, endMs: number, hosts
         arrivesMs: arrivesMs + (isReplaced ? random.integer(20, 90) * MINUTE : 0),
       });
     };
+    const everyMs = named['job'] === 'dense' ? DENSE_MS : EVERY_MS;
     let time = fromMs + 1_000 * random.integer(0, 14);
-    for (; time < toMs; time += EVERY_MS) {
+    for (; time < toMs; time += everyMs) {
       add(time, next());
-      if (!chance(0.004) || time + EVERY_MS >= toMs) continue;
-      if (chance(0.5)) add((time += EVERY_MS), MARKER);
-      time += EVERY_MS * random.integer(0, 40);
+      if (!chance(0.004) || time + everyMs >= toMs) continue;
+      if (chance(0.5)) add((time += everyMs), MARKER);
+      time += everyMs * random.integer(0, 40);
     }
-    if (toMs < endMs - 20 * MINUTE && chance(0.5)) add(time + EVERY_MS, MARKER);
+    if (toMs < endMs - 20 * MINUTE && chance(0.5)) add(time + everyMs, MARKER);
   }
 
   // Counters stay far from zero, where Prometheus 2 extrapolates differently.
@@ -82,6 +85,8 @@ export function drawRequests(seed: number, startMs: number, endMs: number, hosts
           toMs,
         );
     }
+    draw(named('ticks_total', { job: 'dense' }), counter(), startMs, toMs);
+    draw(named('pressure', { job: 'dense' }), () => random.integer(0, 5_000) / 100, startMs, toMs);
     for (let fromMs = startMs; fromMs < toMs - 30 * MINUTE; fromMs += 20 * MINUTE)
       draw(named('pod_cpu_seconds_total', { pod: `pod-${fromMs}` }), counter(), fromMs, fromMs + 30 * MINUTE);
   }
