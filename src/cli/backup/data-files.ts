@@ -19,7 +19,10 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { HISTORY_LEVELS } from '../../actors/history/history-store.ts';
+import { sidecarName } from '../../actors/history/level-directories.ts';
 import { VedetteError } from '../../core/errors.ts';
+import { copiesAmong, parseHistoryFile } from '../../core/history/files.ts';
 import { LOST_AND_FOUND } from '../common/names-in.ts';
 
 export interface OpenFile {
@@ -34,6 +37,7 @@ export interface OpenFile {
 
 /** It is overwritten in place. So its copy would be ahead of the log's copy, which would then seem to have lost its end. */
 const END_MARK = 'log/end';
+const HISTORY_FILE = /^history\/(?:blocks\/)?(raw|minute)\/(shard-\d+)\/(.+)$/;
 const TRIES = 20;
 const PIECE_BYTES = 64 * 1024;
 
@@ -44,15 +48,36 @@ export function openDataFiles(source: string): OpenFile[] {
   for (let attempt = 0; attempt < TRIES; attempt++) {
     const files: OpenFile[] = [];
     try {
-      const names = list(source);
+      const names = wanted(source);
       for (const path of names) files.push(open(source, path));
-      if (list(source).join() === names.join()) return files;
+      if (wanted(source).join() === names.join()) return files;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
     }
     for (const { descriptor } of files) closeSync(descriptor);
   }
   throw new VedetteError('UNAVAILABLE', `the files in ${source} keep changing; try again`);
+}
+
+/** Leaves out what a broker makes again from its other files: sidecars, and the copy in Parquet. */
+function wanted(source: string): string[] {
+  const paths = list(source).filter((path) => !path.endsWith(sidecarName('.parquet')));
+  const files = paths.flatMap((path) => {
+    const [, level, shard, name = ''] = HISTORY_FILE.exec(path) ?? [];
+    const file = parseHistoryFile(name);
+    return file === null ? [] : { ...file, path, level, shard };
+  });
+  const copies = new Set<string>();
+  for (const shard of new Set(files.map((file) => file.shard))) {
+    const own = files.filter((file) => file.shard === shard);
+    const split = own.filter(({ format }) => format === 'block');
+    for (const level of HISTORY_LEVELS) {
+      const ofLevel = own.filter((file) => file.level === level);
+      const found = copiesAmong(ofLevel, split);
+      for (const file of ofLevel) if (found.has(file)) copies.add(file.path);
+    }
+  }
+  return paths.filter((path) => !copies.has(path));
 }
 
 /** The files of a broker, without locks and unfinished ones. Follows links, because the history may be on another disk. */

@@ -1,5 +1,5 @@
 // Finds the history that the copy of a broker's data lacks.
-import { basename, join } from 'node:path';
+import { basename, join, relative } from 'node:path';
 import type { RecoveryPlan } from '../../actors/control/recovery.ts';
 import { checkFile } from '../../actors/history/parquet/check-files.ts';
 import { HISTORY_LEVELS } from '../../actors/history/history-store.ts';
@@ -53,7 +53,7 @@ export function missingHistory(target: string, { plan, recovery }: OpenCopy, ide
       const { damaged, accepted: given } = files[level].missing;
       const lost = damaged.filter((file) => !given.includes(file));
       const textOf = (some: readonly HistoryFile[]) =>
-        `${filesText(some.length)} in history/${level}/${group}, with rows ${rangeText(timesOfFiles(some))}: ${shortList(
+        `${filesText(some.length)} in ${relative(target, files[level].directories.directoryOf(some[0]?.name ?? ''))}, with rows ${rangeText(timesOfFiles(some))}: ${shortList(
           some.map(({ name }) => name),
           NAMED_MAX,
         )}`;

@@ -2,6 +2,7 @@
 import { chmodSync, copyFileSync, mkdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { HISTORY_LEVELS } from '../../actors/history/history-store.ts';
+import { levelRoots } from '../../actors/history/level-directories.ts';
 import { historyDirectories } from '../../actors/history/shard-files.ts';
 import { readIdentity } from '../../actors/stores/identity.ts';
 import type { BrokerLog, LogWrite } from '../../actors/stores/log-store.ts';
@@ -123,7 +124,7 @@ async function adoptMissing(
     await adoptShard(group, theirs.recovery.log, mine.recovery.log);
     // The markers and the list of an incomplete history would not fit the other broker's files.
     const { directory, lists } = historyDirectories(target);
-    for (const folder of [lists, ...HISTORY_LEVELS.map((level) => join(directory, level))])
+    for (const folder of [lists, ...HISTORY_LEVELS.flatMap((level) => Object.values(levelRoots(directory, level)))])
       rmSync(join(folder, group), { recursive: true, force: true });
     copyFiles(other, target, (path) => path.startsWith(`snapshots/${group}-`) || path.includes(`/${group}/`));
   }
