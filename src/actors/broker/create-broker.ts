@@ -3,7 +3,6 @@
 //   agents ─▶ ingest ─▶ shards on this broker, or rpc to another     peers ◀─▶ one stream each: Raft of all groups, requests, heartbeats
 //   clients ─▶ queries, subscriptions ─▶ shards, or other brokers    control group: the cluster's id and its members
 import { BehaviorSubject, merge, ReplaySubject } from 'rxjs';
-import { NO_GAPS } from '../../core/history/gaps.ts';
 import {
   type BrokerId,
   type ClusterId,
@@ -22,6 +21,7 @@ import type { Broker, BrokerHealth, BrokerPorts } from './broker.ts';
 import { createStatusLog } from './status-log.ts';
 import { createBrokerService } from './broker-service.ts';
 import { createMemoryGuard } from './memory-guard.ts';
+import { historyReport } from './history-reports.ts';
 import { createOverloadWatch, type OverloadWatch } from './overload-watch.ts';
 import { createHealth, createReadiness, watchHealth } from './broker-health.ts';
 import { createBrokerSnapshots } from '../raft/snapshots/broker-snapshots.ts';
@@ -288,7 +288,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     slowingForMs: parts.pacing.slowingForMs,
     isAnnouncing: () => clients.alerts.isAnnouncingOverload(),
     ownClock: () => ({ doubtsClock: clock.hasWarned(), countedMs: clock.countedMs() }),
-    historyGaps: () => history?.gaps() ?? NO_GAPS,
+    history: () => historyReport(history),
     storageProblem: () => storage.status().reason,
     heartbeatMs: () => control.config['agents.heartbeatMs'],
     clock,
@@ -327,7 +327,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     links: links.status,
     overloaded: () => overload.trouble().overloaded,
     doubtedClocks: () => overload.trouble().doubtedClocks,
-    missingHistory: overload.missingHistory,
+    historyStatus: overload.historyStatus,
   });
   const admin = createAdminService({
     control,

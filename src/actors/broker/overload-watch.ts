@@ -8,7 +8,6 @@
 //   2. Lost time is brought up to date when it is read, because after a pause the timer of a host may fire before the probe's.
 //   3. A broker that stays silent costs only the time that its agents need to leave it.
 import { CoveredTime } from '../../core/covered-time.ts';
-import { type HistoryGaps, isComplete } from '../../core/history/gaps.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { LostTime } from '../../machines/host-session.ts';
@@ -20,18 +19,20 @@ import type { Inspector } from '../../streams/inspector.ts';
 import { alignedDelay, repeat } from '../../streams/repeat.ts';
 import { runMachine } from '../../streams/run-machine.ts';
 import type { ClusterTrouble } from '../alerts/excuses.ts';
+import type { HistoryStatus } from '../control/cluster-view.ts';
 import type { Ingest } from '../ingest/ingest.ts';
 import type { Pacing } from '../ingest/pacing.ts';
 import type { RowQueue } from '../ingest/row-queue.ts';
 import type { Peers } from '../peers/peers.ts';
+import { type HistoryReport, historyStatus } from './history-reports.ts';
 
 export interface OverloadWatch {
   lostTime(): LostTime;
   trouble(): ClusterTrouble;
   /** For each broker that was heard lately, why its storage is degraded; '' if it is ready. */
   storageProblems(): ReadonlyMap<BrokerId, string>;
-  /** The brokers that were heard lately, and lack history. */
-  missingHistory(): (HistoryGaps & { readonly broker: BrokerId })[];
+  /** The brokers that were heard lately, and lack or convert history. */
+  historyStatus(): HistoryStatus;
   /** The latest time that a broker has counted; 0 if none has told one. A count stands still while its broker is stopped. */
   countedMs(): Millis;
   /** The longest time that a request which is handled now may have waited for this broker. */
@@ -52,7 +53,8 @@ export interface OverloadWatchPorts {
   /** The reports also tell the other brokers of a wrong clock. The broker's own rows cannot, because they have the wrong time. */
   readonly ownClock: () => Pick<LoadReport, 'doubtsClock' | 'countedMs'>;
   readonly storageProblem: () => string;
-  readonly historyGaps: () => HistoryGaps;
+  /** It is called only where it is needed, because a broker makes its own report every few milliseconds. */
+  readonly history: () => HistoryReport;
   /** The heartbeat interval of agents. */
   readonly heartbeatMs: () => Millis;
   readonly clock: Clock;
@@ -97,16 +99,6 @@ const where = (reports: Map<BrokerId, LoadReport | null>, matches: (report: Load
 
 const delaysAny = (peers: Iterable<Peer>, at: Millis): boolean =>
   [...peers].some(({ report, reportedAt }) => report?.delaysHeartbeats === true && at - reportedAt < silentMs);
-
-/** Gaps are added only where they are needed, because a broker makes its own report every few milliseconds. */
-const withGaps = (report: LoadReport, historyGaps: HistoryGaps): LoadReport =>
-  isComplete(historyGaps) && historyGaps.acceptedFiles === 0 ? report : { ...report, historyGaps };
-
-const gapsIn = (reports: ReadonlyMap<BrokerId, LoadReport | null>) =>
-  [...reports.keys()].sort().flatMap((broker) => {
-    const gaps = reports.get(broker)?.historyGaps;
-    return gaps === undefined ? [] : [{ broker, ...gaps }];
-  });
 
 export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
   const { self, peers, clock, warn } = ports;
@@ -216,7 +208,7 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
   }
 
   function sendReport(to: BrokerId): void {
-    const load = withGaps(ownReport(clock.monotonic()), ports.historyGaps());
+    const load = { ...ownReport(clock.monotonic()), ...ports.history() };
     peers.send(to, { kind: 'hostHeartbeats', hosts: [], relay: false, load });
   }
 
@@ -280,8 +272,8 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
     },
     storageProblems: () =>
       new Map([...reports(clock.monotonic())].map(([id, report]) => [id, report?.storageProblem ?? ''])),
-    missingHistory: () =>
-      gapsIn(reports(clock.monotonic()).set(self, withGaps(ownReport(clock.monotonic()), ports.historyGaps()))),
+    historyStatus: () =>
+      historyStatus(reports(clock.monotonic()).set(self, { ...ownReport(clock.monotonic()), ...ports.history() })),
     countedMs: () => Math.max(...Array.from(reports(clock.monotonic()).values(), (one) => one?.countedMs ?? 0)),
     recentWaitMs,
     isStrained: () => recentWaitMs() > usualWaitMs || delaysAny(others.values(), clock.monotonic()),

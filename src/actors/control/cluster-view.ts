@@ -39,8 +39,10 @@ export interface ClusterViewPorts {
   readonly links: () => LinkStatus[];
   readonly overloaded: () => readonly BrokerId[];
   readonly doubtedClocks: () => readonly BrokerId[];
-  readonly missingHistory: () => NonNullable<ClusterStatus['missingHistory']>;
+  readonly historyStatus: () => HistoryStatus;
 }
+
+export type HistoryStatus = Pick<ClusterStatus, 'missingHistory' | 'convertingHistory'>;
 
 const EVENTS_SHOWN = 20;
 
@@ -60,7 +62,7 @@ export function createClusterView({
   links,
   overloaded,
   doubtedClocks,
-  missingHistory,
+  historyStatus,
 }: ClusterViewPorts): ClusterView {
   /** The role of a broker in the control group, as far as this broker knows. */
   function roleOf(id: BrokerId): string {
@@ -119,7 +121,6 @@ export function createClusterView({
       const { term, leader } = control.raft.status;
       const overloadedIds = [...overloaded()];
       const doubtedIds = [...doubtedClocks()];
-      const gaps = missingHistory();
       const expires = certificateExpiresMs();
       const fullDisks = directory.brokers.map(({ id }) => id).filter(isDiskFull);
       return {
@@ -148,7 +149,7 @@ export function createClusterView({
           .slice(-EVENTS_SHOWN)
           .map(({ atMs, subject, state, message }) => ({ atMs, subject, state, message })),
         ...(fullDisks.length === 0 ? {} : { fullDisks }),
-        ...(gaps.length === 0 ? {} : { missingHistory: gaps }),
+        ...historyStatus(),
         ringVersion: layouts.current.version,
         formats: formats(),
         ...(history?.retention ? { retention: shownRetention(history.retention, history.usage()) } : {}),

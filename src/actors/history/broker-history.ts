@@ -53,6 +53,7 @@ function gapFigures({ missingFiles, acceptedFiles, copyingShards }: HistoryGaps)
 export interface BrokerHistory extends HistoryQueries {
   figures(): HistoryFigures;
   gaps(): HistoryGaps;
+  readonly unconverted: HistoryStore['unconverted'];
   /** See `HistoryStore.acceptLoss`. The search for copies goes on. */
   acceptLoss(): Promise<number>;
   /** The time of the newest sample in the files of a shard; 0 if there are none. */
@@ -261,6 +262,7 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
       daysUntilFull: Math.round((10 * fullInMs) / DAY_MS) / 10,
     }),
     gaps: () => gapsOf(store, directory, isPlanned),
+    unconverted: store.unconverted,
     acceptLoss: () => store.acceptLoss([...directory.shards.keys()]),
     ...createHistoryQueries({ store, histories, shards: () => directory.shards, clock: ports.clock }),
     storedThroughMs: (shard) => store.files(shard, 'raw').reduce((newest, { toMs }) => Math.max(newest, toMs), 0),

@@ -86,6 +86,10 @@ const ClusterStatus = z.object({
     .array(MissingHistory)
     .exactOptional()
     .describe('The brokers that lack history. Missing if there are none.'),
+  convertingHistory: z
+    .array(z.object({ broker: text, filesLeft: count.describe('Parquet files that wait for their conversion.') }))
+    .exactOptional()
+    .describe('The brokers that convert their history to blocks. Missing if there are none.'),
   ringVersion: count.describe('The version of the layout: which broker has which shards.'),
   formats: z
     .object({

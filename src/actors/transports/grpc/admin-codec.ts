@@ -35,6 +35,7 @@ export function adminAnswers(admin: AdminService): Answers {
         doubtedClocks = [],
         fullDisks = [],
         missingHistory = [],
+        convertingHistory = [],
         formats,
         ...rest
       } = admin.status();
@@ -42,6 +43,7 @@ export function adminAnswers(admin: AdminService): Answers {
         ...rest,
         fullDisks: [...fullDisks],
         missingHistory: [...missingHistory],
+        convertingHistory: [...convertingHistory],
         events: [...events],
         overloaded: [...overloaded],
         doubtedClocks: [...doubtedClocks],
@@ -110,10 +112,15 @@ function movingToProto({ to, from, fetching }: ShardMove): vedette.v1.IShardMove
 /** Converts gRPC responses to the JSON of the HTTP API. */
 export function statusFromProto(status: vedette.v1.ClusterStatus): ClusterStatus {
   const missingHistory = status.missingHistory.map((gaps) => ({ broker: gaps.broker ?? '', ...gapsFrom(gaps) }));
+  const convertingHistory = status.convertingHistory.map(({ broker, filesLeft }) => ({
+    broker: broker ?? '',
+    filesLeft: filesLeft ?? 0,
+  }));
   return {
     clusterId: status.clusterId || null,
     ...(status.fullDisks.length === 0 ? {} : { fullDisks: status.fullDisks }),
     ...(missingHistory.length === 0 ? {} : { missingHistory }),
+    ...(convertingHistory.length === 0 ? {} : { convertingHistory }),
     term: status.term,
     leader: status.leader || null,
     brokers: status.brokers.map(brokerFromProto),
