@@ -53,7 +53,7 @@ for (const [at, name] of names.entries()) {
   const unbuilt = [programs[at], first].find(({ status }) => status === 'rejected');
   if (unbuilt !== undefined) check('the releases are built', false, unbuilt.reason.message);
   else
-    await upgradeCluster(programs[at].value, first.value, join(work, `cluster-${at}`), check).catch((error) =>
+    await upgradeCluster(programs[at].value, first.value, join(work, `cluster-${at}`), check, at === 0).catch((error) =>
       check('the upgrade runs to its end', false, error.stack),
     );
   await killAll();

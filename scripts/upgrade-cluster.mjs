@@ -3,9 +3,12 @@
 //   b1 with --hold-formats ─▶ b2 ─▶ b3 ─▶ b2 goes back ─▶ b1 without the flag ─▶ b2 ─▶ the switch ─▶ the release is refused
 //
 // No row of an agent, no sample of remote write and no document may be missing afterwards. An agent of release 0.1.0 reports all the time.
+// If the cluster has two days of history (upgrade-past.mjs), its answers about them must stay the same.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { recordAnswers } from './upgrade-answers.mjs';
+import { PAST_HOSTS, storePast } from './upgrade-past.mjs';
 import { becomes, isRunning, start, stop, THIS_VERSION, until } from './upgrade-processes.mjs';
 import { INSTANCES, startSending } from './upgrade-samples.mjs';
 
@@ -19,7 +22,7 @@ const FIRST_AGENT = 'first-release';
 
 const getJson = async (address, path) => (await fetch(`http://${address}${path}`)).json();
 
-async function createCluster(work) {
+async function createCluster(work, shards) {
   // This module exists only after the set-up, so it cannot be imported above.
   const { freePortBase } = await import(join(THIS_VERSION, 'dist/scenarios/engine/live/ports.js'));
   const base = await freePortBase(7);
@@ -30,9 +33,9 @@ async function createCluster(work) {
   const startClient = (program, command, ...flags) =>
     start(command, program, command, '--brokers', BROKERS.map(grpcOf).join(), ...flags);
   return {
-    ...{ work, httpOf, dashboard, beganMs: Date.now() },
+    ...{ work, grpcOf, httpOf, dashboard, beganMs: Date.now() },
     startBroker(id, program, ...flags) {
-      const addresses = ['--grpc', grpcOf(id), '--http', httpOf(id), '--peers', peers];
+      const addresses = ['--grpc', grpcOf(id), '--http', httpOf(id), '--peers', peers, '--shards', String(shards)];
       return start(id, program, 'broker', '--id', id, '--data', join(work, id), ...addresses, ...flags);
     },
     startFleet: (program) => startClient(program, 'fleet', '--hosts', String(HOSTS)),
@@ -43,6 +46,7 @@ async function createCluster(work) {
       start(FIRST_AGENT, program, 'agent', '--brokers', BROKERS.map(grpcOf).join(), ...flags);
     },
     ready: (id) => until(`${id} is not ready`, async () => (await getJson(httpOf(id), '/readyz')).ready),
+    statusAt: (id) => getJson(httpOf(id), '/api/v1/cluster/status'),
     formatsAt: async (id) => (await getJson(httpOf(id), '/api/v1/cluster/status')).formats,
   };
 }
@@ -75,7 +79,7 @@ async function putDocuments(address, stored) {
 }
 
 /** @returns the paths of the stored documents, and whether the cluster has formats that the release lacks. */
-async function upgradeBrokers(cluster, old, check) {
+async function upgradeBrokers(cluster, old, answers, check) {
   const { enabled: before } = await cluster.formatsAt('b1');
   const stored = [];
   async function restart(id, program, ...flags) {
@@ -97,15 +101,18 @@ async function upgradeBrokers(cluster, old, check) {
 
   await putDocuments(cluster.httpOf('b1'), stored);
   await restart('b1', THIS_VERSION, '--hold-formats');
+  await answers?.checkAll('in the mixed cluster', { b1: THIS_VERSION });
   await restart('b2', THIS_VERSION);
   await checkHeld('b1 holds them', await restart('b3', THIS_VERSION), 'b1 runs with --hold-formats');
   await restart('b2', old);
   await checkHeld('b2 is back on the release', await restart('b1', THIS_VERSION), 'b2 runs an older version');
+  await answers?.checkAll('with b2 back on the release', { b2: old });
   await restart('b2', THIS_VERSION);
   const all = () => Promise.all(BROKERS.map(cluster.formatsAt));
   const isSwitched = await becomes(async () => (await all()).every(({ pending }) => pending.length === 0));
   const after = await all();
   check('the last broker turns all formats on', isSwitched, JSON.stringify(after));
+  await answers?.checkAll('right after the switch', { b1: THIS_VERSION });
   return { stored, hasNewFormats: after[0].enabled.length > before.length };
 }
 
@@ -136,7 +143,9 @@ async function upgradeClients(cluster) {
 async function checkWhole(cluster, written, stored, check) {
   const { hosts } = await getJson(cluster.dashboard, '/api/v1/hosts');
   // One of the synthetic hosts fails now and then.
-  const steady = hosts.filter(({ hostId }) => !['web-2', AGENT, FIRST_AGENT, ...INSTANCES].includes(hostId));
+  const steady = hosts.filter(
+    ({ hostId }) => !['web-2', AGENT, FIRST_AGENT, ...INSTANCES, ...PAST_HOSTS].includes(hostId),
+  );
   const results = await Promise.all(steady.map(({ hostId }) => rowsOf(cluster, hostId)));
   const sum = (field) => results.reduce((total, result) => total + result[field], 0);
   const hasRows = steady.length === HOSTS - 1 && sum('missing') === 0;
@@ -162,6 +171,15 @@ async function checkWhole(cluster, written, stored, check) {
   check(`every broker has the ${stored.length} documents of all steps`, lost.length === 0, lost.join('\n'));
 }
 
+async function checkConverted(cluster, answers, check) {
+  const isDone = async () => (await cluster.statusAt('b1')).convertingHistory === undefined;
+  // The conversion begins within a minute of the switch.
+  const isConverted = (await becomes(isDone)) || (await becomes(isDone));
+  const status = await cluster.statusAt('b1');
+  check('all files are converted, and none is missing', isConverted && !status.missingHistory, JSON.stringify(status));
+  await answers.checkAll('after the conversion', Object.fromEntries(BROKERS.map((id) => [id, THIS_VERSION])));
+}
+
 async function checkRefused(cluster, old, check) {
   await stop('b3');
   const first = cluster.startBroker('b3', old);
@@ -184,21 +202,31 @@ async function checkFirstRefused(cluster, first, check) {
   check('the cluster refuses a broker of 0.1.0, and says what to do', isRefused, output());
 }
 
-/** Leaves processes running. @param first the program of release 0.1.0. @param check gets a claim, whether it is true, and evidence for the case that it is not. */
-export async function upgradeCluster(old, first, work, check) {
-  const cluster = await createCluster(work);
+/**
+ * Leaves processes running.
+ * @param first the program of release 0.1.0. @param check gets a claim, whether it is true, and evidence for the case that it is not.
+ * @param hasPast true to begin with two days of history.
+ */
+export async function upgradeCluster(old, first, work, check, hasPast) {
+  // Each shard has files of its own, so more shards would take longer.
+  const cluster = await createCluster(work, hasPast ? 4 : 16);
+  const past = hasPast ? await storePast(cluster, BROKERS, old) : null;
   for (const id of BROKERS) cluster.startBroker(id, old);
   await Promise.all(BROKERS.map(cluster.ready));
   cluster.startFleet(old);
+  const answers = past && (await recordAnswers(cluster, BROKERS, old, past, check));
   cluster.startDashboard(old);
   cluster.startAgent(old);
   cluster.startFirstAgent(first);
   await until('the agent of the release has not reported', () => rowsOf(cluster, AGENT));
   const samples = startSending([...BROKERS.map(cluster.httpOf), cluster.dashboard]);
+  const asking = answers?.keepAsking();
   try {
     await sleep(STEP_MS);
-    const { stored, hasNewFormats } = await upgradeBrokers(cluster, old, check);
+    const { stored, hasNewFormats } = await upgradeBrokers(cluster, old, answers, check);
     await upgradeClients(cluster);
+    if (answers) await checkConverted(cluster, answers, check);
+    await asking?.check();
     await stop('fleet');
     await checkWhole(cluster, await samples.check(cluster.dashboard), stored, check);
     if (hasNewFormats) await checkRefused(cluster, old, check);
@@ -206,5 +234,6 @@ export async function upgradeCluster(old, first, work, check) {
     await checkFirstRefused(cluster, first, check);
   } finally {
     samples.stop();
+    await asking?.stop();
   }
 }

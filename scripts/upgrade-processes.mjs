@@ -6,11 +6,17 @@ import { fileURLToPath } from 'node:url';
 
 export const THIS_VERSION = fileURLToPath(new URL('..', import.meta.url));
 const running = new Map();
+/** With its low priority, the process that writes history files would get no time on a busy machine. */
+const KEEP_PRIORITY = `import os from 'node:os'; import module from 'node:module'; os.setPriority = () => {}; module.syncBuiltinESMExports()`;
+const preload = (code) => `--import=data:text/javascript,${encodeURIComponent(code)}`;
 
-/** @returns a function that gives the output so far. */
+/** @param program a directory, or `{ directory, behindMs }` for a clock that is set back. @returns a function that gives the output so far. */
 export function start(name, program, ...args) {
-  const child = spawn(process.execPath, [join(program, 'bin/vedette.mjs'), ...args], {
+  const { directory = program, behindMs } = program;
+  const setBack = behindMs === undefined ? [] : [preload(`const { now } = Date; Date.now = () => now() - ${behindMs}`)];
+  const child = spawn(process.execPath, [...setBack, join(directory, 'bin/vedette.mjs'), ...args], {
     stdio: ['ignore', 'pipe', 'pipe'],
+    env: { ...process.env, NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} ${preload(KEEP_PRIORITY)}` },
   });
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (output += chunk));

@@ -7,7 +7,8 @@ const SERIES_EACH = 20;
 const EVERY_MS = 500;
 const METRIC = 'upgrade_sample';
 
-const varint = (number) => (number < 128 ? [number] : [(number % 128) + 128, ...varint(Math.floor(number / 128))]);
+export const varint = (number) =>
+  number < 128 ? [number] : [(number % 128) + 128, ...varint(Math.floor(number / 128))];
 const field = (number, bytes) => [number * 8 + 2, ...varint(bytes.length), ...bytes];
 const label = ([name, value]) => field(1, [...field(1, Buffer.from(name)), ...field(2, Buffer.from(value))]);
 const sample = (time, value) => field(2, [9, ...new Uint8Array(Float64Array.of(value).buffer), 16, ...varint(time)]);
