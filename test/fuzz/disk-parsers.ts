@@ -221,7 +221,11 @@ export const diskParsers: readonly Parser[] = [
   ),
   ofText(
     'names of history files',
-    ['shard-3.1700000000000-1700003600000.1-900.parquet', 'x.parquet'],
+    [
+      '1-8123.20261217T060000Z-20261217T070002Z.9f8e7d6c.block',
+      '8124-8190.20261120T060000Z-20261120T080000Z.20261217T070002Z-20261217T070009Z.1a2b3c4d.70123.converted.block',
+      '1-9.20261217T060000Z-20261217T070002Z.9f8e7d6c.parquet',
+    ],
     parseHistoryFile,
   ),
   ofText(

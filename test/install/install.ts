@@ -48,7 +48,7 @@ export async function installAndRun(source: string): Promise<void> {
     const script = /<script[^>]* src="([^"]+)"/.exec(page)?.[1];
     assert.ok(script !== undefined, page);
     assert.equal((await fetch(new URL(script, cluster.url))).status, 200);
-    // This loads DuckDB, which a broker needs only after an hour.
+    // This loads DuckDB, which a broker needs only for Parquet.
     const sql = run(folder, 'node_modules/.bin/vedette', 'sql', 'select 1 as one', '--json', '--data', cluster.data);
     assert.deepEqual(JSON.parse(sql), { one: 1 });
   } finally {

@@ -42,9 +42,9 @@ const filesIn = (path: string) => readdirSync(path, { recursive: true, encoding:
 /** The name has the checksum of the text 'rows'. Brokers ignore this folder. */
 function writeHistory(data: string, shard: number, text: string): void {
   const checksum = crc32c(Buffer.from('rows')).toString(16).padStart(8, '0');
-  const folder = join(data, `history/test/shard-${shard}`);
+  const folder = join(data, `history/blocks/test/shard-${shard}`);
   mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, `1-1.20260101T000000Z-20260101T010000Z.${checksum}.parquet`), text);
+  writeFileSync(join(folder, `1-1.20260101T000000Z-20260101T010000Z.${checksum}.block`), text);
 }
 
 test('running brokers are saved, and one new broker has the shards of all of them', async () => {
@@ -74,7 +74,7 @@ test('running brokers are saved, and one new broker has the shards of all of the
   }
   const kept = ['b1', 'b2']
     .flatMap((id) => filesIn(at(id)))
-    .filter((path) => /^snapshots\/shard-|\.20260101T.*\.parquet$/.test(path));
+    .filter((path) => /^snapshots\/shard-|\.20260101T.*\.block$/.test(path));
   assert.ok(kept.length >= 2 * shards.length, kept.join());
 
   for (const id of ['b1', 'b2']) {
@@ -111,7 +111,7 @@ test('a backup fails if the data is old, or a history file is damaged', async ()
   const { code, output } = await run('backup', at('old'), '--data', at('b2'));
   assert.is(code, 1, output);
   assert.match(output, 'b2 has written nothing since 2026-01-01T00:00:00.000Z');
-  assert.match(output, '.parquet has the wrong checksum');
+  assert.match(output, '.block has the wrong checksum');
 });
 
 test('a damaged backup is refused, and nothing is written', async () => {

@@ -5,19 +5,11 @@ import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } 
 import { constants, getPriority } from 'node:os';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ask, askAtOnce, openDatabase } from '../../src/actors/history/engine/database.ts';
-import { createEngine } from '../../src/actors/history/engine/engine.ts';
-import { mergeFiles } from '../../src/actors/history/engine/merge.ts';
-import { exactRows } from '../../src/actors/history/engine/short-values.ts';
-import { copyTo } from '../../src/actors/history/engine/write-part.ts';
-import {
-  createEngineClient,
-  type EngineClient,
-  type EngineProcess,
-  type EngineProcesses,
-} from '../../src/actors/history/engine-client.ts';
-import { createFileExchange, type FileExchange } from '../../src/actors/history/file-exchange.ts';
-import type { HistoryEngine } from '../../src/actors/history/history-engine.ts';
+import { ask, openDatabase } from '../../src/actors/history/parquet/database.ts';
+import { mergeFiles } from '../../src/actors/history/parquet/merge.ts';
+import { exactRows } from '../../src/actors/history/parquet/short-values.ts';
+import { copyTo } from '../../src/actors/history/parquet/write-files.ts';
+import type { EngineProcess, EngineProcesses } from '../../src/actors/history/engine-client.ts';
 import {
   type CopiedFile,
   HISTORY_LEVELS,
@@ -25,9 +17,6 @@ import {
   type HistoryStore,
   type PartCopy,
 } from '../../src/actors/history/history-store.ts';
-import { createParquetStore, type ParquetStorePorts } from '../../src/actors/history/parquet-store.ts';
-import type { Disk } from '../../src/actors/stores/disk.ts';
-import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
 import { engineProcesses } from '../../src/actors/transports/engine-processes.ts';
 import { copyDataFile, openDataFiles } from '../../src/cli/backup/data-files.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
@@ -39,9 +28,18 @@ import type { BrokerId, HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
 import { STALE } from '../../src/core/series/sample-record.ts';
 import { finish } from '../../src/core/work.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
-import { createRealClock } from '../../src/streams/real-clock.ts';
+import { damage, damagedIn, mortalDisk, pair } from '../support/history-faults.ts';
+import {
+  engineHere,
+  FOREVER,
+  noPause,
+  openStore,
+  samplesIn,
+  shared,
+  startEngine,
+  type StoreOptions,
+} from '../support/open-store.ts';
 import { hostRows, sampleRecord } from '../support/rows.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
@@ -50,38 +48,16 @@ const test = suite('history files');
 const HOUR = 3_600_000;
 const START = Date.UTC(2026, 11, 10, 6);
 const LOAD = { metric: 'load', labels: {}, unit: '1', kind: 'gauge' } as const;
-const FOREVER = { rawMs: 1e15, minuteMs: 1e15, bytesMax: 1e15 };
 
-function startEngine(processes: EngineProcesses = engineProcesses): EngineClient {
-  const clock = createRealClock();
-  return createEngineClient({
-    id: 'b1/history',
-    processes,
-    clock,
-    inspector: createInspector({ clock }),
-    random: createRandom(1),
-    warn: () => {},
-  });
-}
+const sharedEngine = engineHere();
 
-/** Starting a process takes longer than most tests, so they share this one. */
-const sharedEngine = startEngine();
-test.after(() => sharedEngine.stop());
+const open = (directory: string, options: Partial<StoreOptions> = {}): HistoryStore =>
+  openStore({ directory, engine: sharedEngine, ...options });
 
-const open = (
-  directory: string,
-  {
-    retention = FOREVER,
-    engine = { ...sharedEngine, stop() {} },
-    disk = createNodeDisk(),
-    warn = () => {},
-  }: Partial<ParquetStorePorts> = {},
-): HistoryStore => createParquetStore({ disk, directory, engine, retention, crc32c, warn });
-
-/** Every part is an hour of one host: a row every ten seconds. */
-const ROWS = 360;
+/** Every part is an hour of one host: a row every four seconds, which is often enough for rollups. */
+const ROWS = 900;
 function storePart(store: HistoryStore, part: number, copy?: PartCopy): Promise<void> {
-  const times = Array.from({ length: ROWS }, (_, row) => START + (part - 1) * HOUR + row * 10_000);
+  const times = Array.from({ length: ROWS }, (_, row) => START + (part - 1) * HOUR + row * 4_000);
   const rows = [
     [
       hostRows(
@@ -118,30 +94,27 @@ const queryFor = (fn: string, stepMs: number | null = null): HistoryReduce => ({
 /** Counts in rollups; with a step that is no whole minute, in samples. */
 async function count(store: HistoryStore, stepMs: number | null = null): Promise<number> {
   const query = queryFor('count', stepMs);
-  const [group] = finish(merge(query.request, [await store.reduce(query)])).groups;
+  const [group] = finish(merge(query.request, [await store.reduce(query, noPause)])).groups;
   return group?.samples.reduce((sum, samples) => sum + samples, 0) ?? 0;
 }
 const ODD_STEP = HOUR + 1_000;
 
-test('all threads that write files give way to the broker, and those that answer queries do not', async () => {
-  const store = open(tempDirectory('history-priority'));
+test('all threads that write files give way to the broker, also those of DuckDB', async () => {
+  const store = open(tempDirectory('history-priority'), { engine: startEngine(), usesBlocks: () => false });
   await storePart(store, 1);
-  assert.is(await count(store), ROWS);
   const children = readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8').trim().split(' ');
-  function prioritiesOf(role: string): number[] {
-    const child = children.find((pid) => readFileSync(`/proc/${pid}/cmdline`, 'utf8').endsWith(`${role}\0`));
-    return [...new Set(readdirSync(`/proc/${child}/task`).map((thread) => getPriority(Number(thread))))];
-  }
-  assert.equal(prioritiesOf('writer'), [constants.priority.PRIORITY_LOW]);
-  assert.equal(prioritiesOf('reader'), [getPriority()]);
+  const child = children.find((pid) => !readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('esbuild'));
+  const priorities = readdirSync(`/proc/${child}/task`).map((thread) => getPriority(Number(thread)));
+  store.stop();
+  assert.equal([...new Set(priorities)], [constants.priority.PRIORITY_LOW]);
 });
 
 test('a query is answered while the process that writes gets no processor time', async () => {
   let isStarved = false;
   const processes: EngineProcesses = {
-    spawn(on, role) {
-      const child = engineProcesses.spawn(on, role);
-      return role === 'reader' ? child : { ...child, send: (call) => isStarved || child.send(call) };
+    spawn(on) {
+      const child = engineProcesses.spawn(on);
+      return { ...child, send: (call) => isStarved || child.send(call) };
     },
   };
   const store = open(tempDirectory('history-starved'), { engine: startEngine(processes) });
@@ -163,8 +136,7 @@ test('a process that is killed at any moment of writing or merging loses and dou
   const directory = tempDirectory('history-killed');
   let child: EngineProcess | null = null;
   const processes: EngineProcesses = {
-    spawn: (on, role) =>
-      role === 'reader' ? engineProcesses.spawn(on, role) : (child = engineProcesses.spawn(on, role)),
+    spawn: (on) => (child = engineProcesses.spawn(on)),
   };
   const random = createRandom(7);
   let store = open(directory, { engine: startEngine(processes) });
@@ -198,53 +170,12 @@ test('a process that is killed at any moment of writing or merging loses and dou
   await until('everything is counted once', async () => (await count(store).catch(() => 0)) === 16 * ROWS);
   assert.ok(killed > 0);
   store.stop();
-  const names = readdirSync(`${directory}/raw/shard-0`);
+  const names = readdirSync(`${directory}/blocks/raw/shard-0`);
   assert.ok(names.length < 16, 'files were merged');
 });
 
-/** A disk for a broker that is killed: after some changes, there are no more, and nothing is answered. Changes that have begun are carried out. */
-function mortalDisk(changes: number): { readonly disk: Disk; readonly death: Promise<void> } {
-  const real = createNodeDisk();
-  let left = changes;
-  let begun = 0;
-  let die = () => {};
-  const death = new Promise<void>((resolve) => {
-    die = resolve;
-  });
-  const changing = new Set<PropertyKey>(['makeDirectory', 'create', 'rename', 'publish', 'remove', 'discard']);
-  /** These do not answer through a callback. */
-  const immediate = new Set<PropertyKey>(['makeDirectory', 'rename', 'remove']);
-  const disk = new Proxy(real, {
-    get(_, name: keyof Disk) {
-      const method = real[name] as (...args: unknown[]) => unknown;
-      if (!changing.has(name)) return method;
-      return (...args: unknown[]) => {
-        const isAlive = left-- > 0;
-        if (immediate.has(name)) {
-          if (isAlive) return method(...args);
-          if (begun === 0) die();
-          throw new Error('killed');
-        }
-        if (!isAlive) {
-          if (begun === 0) die();
-          return undefined;
-        }
-        begun++;
-        const answer = args.pop() as (...results: unknown[]) => void;
-        return method(...args, (...results: unknown[]) => {
-          begun--;
-          if (left >= 0) answer(...results);
-          else if (begun === 0) die();
-        });
-      };
-    },
-  });
-  return { disk, death };
-}
-
 test('a broker that is killed between any two changes of its files loses and doubles nothing', async () => {
-  // In this process, because a child process has a low priority.
-  const engine = { ...createEngine(tempDirectory('history-engine')), stop() {} };
+  const engine = sharedEngine;
   const template = tempDirectory('history-template');
   const before = open(template, { engine });
   const parts = 8;
@@ -287,7 +218,7 @@ test('old samples go before their rollups, and answers say what is missing', asy
   assert.ok(store.usage().bytes > 0 && store.usage().bytes < before.bytes);
   // Hours five and six are left as samples, and hours three to six as rollups.
   const byHour = queryFor('count', HOUR);
-  const result = finish(merge(byHour.request, [await store.reduce(byHour)]));
+  const result = finish(merge(byHour.request, [await store.reduce(byHour, noPause)]));
   assert.equal([...(result.groups[0]?.values ?? [])].map((value) => value || 0).slice(0, 7), [
     0,
     0,
@@ -301,10 +232,10 @@ test('old samples go before their rollups, and answers say what is missing', asy
   // Within a minute that is left only as a rollup, the whole minute counts.
   const seconds = queryFor('count');
   const [startMs, endMs] = [START + 2 * HOUR + 10_000, START + 2 * HOUR + 50_000];
-  const minute = await store.reduce({ ...seconds, request: { ...seconds.request, startMs, endMs } });
-  assert.is(finish(merge(seconds.request, [minute])).groups[0]?.values[0], 6);
+  const minute = await store.reduce({ ...seconds, request: { ...seconds.request, startMs, endMs } }, noPause);
+  assert.is(finish(merge(seconds.request, [minute])).groups[0]?.values[0], 15);
   assert.equal([minute.isWidened, result.isWidened], [true, undefined]);
-  const refused = await store.reduce(queryFor('p95')).then(() => '', describeError);
+  const refused = await store.reduce(queryFor('p95'), noPause).then(() => '', describeError);
   assert.match(refused, /p95 needs all samples, and they are complete only since 2026-12-10T10:00:00/);
   store.stop();
 });
@@ -342,41 +273,13 @@ test('a file with rows from the future keeps no later file, and does not make an
     [5, 6, 7],
   );
   const range = { startMs: START + 5 * HOUR, endMs: START + 7 * HOUR };
-  const read = await store.read({ shard: 0, host: 'a' as HostId, ...range, metrics: [], maxRows: 1_000, recent: [] });
+  const read = await store.read(
+    { shard: 0, host: 'a' as HostId, ...range, metrics: [], maxRows: 2_000, recent: [] },
+    noPause,
+  );
   assert.equal([read.timestamps.length, read.missingThroughMs], [2 * ROWS, null]);
   store.stop();
 });
-
-/** Two brokers that hold the same shard, and copy files from each other. */
-function pair(one: HistoryStore, other: HistoryStore, replicas = ['a', 'b'] as BrokerId[]) {
-  const [a, b] = ['a', 'b'] as BrokerId[] as [BrokerId, BrokerId];
-  const exchangeOf = (self: BrokerId, store: HistoryStore, peer: () => FileExchange): FileExchange =>
-    createFileExchange(
-      {
-        self,
-        brokers: () => [{ id: a }, { id: b }],
-        replicasOf: () => replicas,
-        nextOf: () => 0,
-        client: () => ({ readHistory: (request) => peer().answer(request) }),
-      },
-      store,
-      () => {},
-    );
-  const first: FileExchange = exchangeOf(a, one, () => second);
-  const second: FileExchange = exchangeOf(b, other, () => first);
-  return { first, second };
-}
-
-const damagedIn = (store: HistoryStore): number =>
-  HISTORY_LEVELS.flatMap((level) => store.missing(0, level).damaged).length;
-
-/** Flips a bit. */
-function damage(folder: string, prefix: string): void {
-  const [victim = ''] = readdirSync(folder).filter((name) => name.startsWith(prefix));
-  const bytes = readFileSync(`${folder}/${victim}`);
-  bytes[bytes.length >> 1] = (bytes[bytes.length >> 1] ?? 0) ^ 4;
-  writeFileSync(`${folder}/${victim}`, bytes);
-}
 
 test('a new replica copies the files; a flipped bit is found, said, and repaired from the other broker', async () => {
   const [here, there] = [tempDirectory('history-here'), tempDirectory('history-there')];
@@ -389,13 +292,13 @@ test('a new replica copies the files; a flipped bit is found, said, and repaired
   assert.is(await count(other), parts * ROWS);
   store.stop();
 
-  damage(`${here}/minute/shard-0`, '1-');
+  damage(`${here}/blocks/minute/shard-0`, '1-');
   const log: string[] = [];
   const damaged = open(here, { warn: (line) => log.push(line) });
   const query = queryFor('count');
-  const partial = await damaged.reduce(query);
+  const partial = await damaged.reduce(query, noPause);
   assert.is(finish(merge(query.request, [partial])).groups[0]?.values[0], (parts - 1) * ROWS);
-  assert.is(partial.missingThroughMs, START + HOUR - 10_000);
+  assert.is(partial.missingThroughMs, START + HOUR - 4_000);
   assert.is(damagedIn(damaged), 1);
 
   // Meanwhile the other broker has merged its files.
@@ -424,7 +327,7 @@ test('the copy of a part is stored only if it is intact; otherwise the part is w
       }),
     )) as [CopiedFile, CopiedFile];
     if (part === 2) minute.contents[10] = (minute.contents[10] ?? 0) ^ 1;
-    const engine = { ...sharedEngine, stop() {} };
+    const engine = shared(sharedEngine);
     engine.write = (...all) => (written.push(part), sharedEngine.write(...all));
     await storePart(open(directory, { engine }), part, { raw, minute });
   }
@@ -435,7 +338,7 @@ test('the copy of a part is stored only if it is intact; otherwise the part is w
   assert.equal(names(follower), names(leader));
 });
 
-test('stale markers go with their file to another broker and into a backup, and expire with its samples', async () => {
+test('stale markers go with their file to another broker and into a backup, and stay as long as its samples', async () => {
   const [here, there, restored] = [tempDirectory('marks'), tempDirectory('marks-copy'), tempDirectory('marks-backup')];
   const [store, other] = [open(here), open(there)];
   // The second file has no rows at all.
@@ -446,18 +349,17 @@ test('stale markers go with their file to another broker and into a backup, and 
     await store.store(0, { first: hour + 1, last: hour + 1 }, async () => chunks.shift() ?? null);
   }
   async function valuesIn(one: HistoryStore) {
-    const found = await one.samples({
-      ...{ shards: [0], hosts: [{ host: 'a' as HostId, sinceMs: 0 }], matchers: [], recent: [] },
-      ...{ startMs: START, endMs: START + 3 * HOUR, seriesMax: 10, samplesMax: 10 },
-    });
-    return found.kind === 'found' ? [[...found.values], found.missingThroughMs] : null;
+    const query = { hosts: [{ host: 'a' as HostId, sinceMs: 0 }], startMs: START, endMs: START + 3 * HOUR };
+    const { series, missingThroughMs } = await samplesIn(one, query);
+    return [series[0]?.values, series[0]?.ends.map((time) => time - START), missingThroughMs];
   }
   assert.ok(await pair(store, other).second.copyMissing(0, 0));
   for (const file of openDataFiles(here)) await copyDataFile(file, `${restored}/${file.path}`);
-  const fromBackup = open(restored, { retention: { ...FOREVER, rawMs: 1.5 * HOUR } });
-  for (const one of [other, fromBackup]) assert.equal(await valuesIn(one), [parts.flat(), null]);
+  const fromBackup = open(restored, { retention: { ...FOREVER, rawMs: HOUR, minuteMs: 1.5 * HOUR } });
+  for (const one of [other, fromBackup])
+    assert.equal(await valuesIn(one), [[1, Number.NaN, 3], [1, HOUR, 2 * HOUR + 2], null]);
   await fromBackup.tidy(START + 3 * HOUR);
-  assert.equal(await valuesIn(fromBackup), [parts[2], START + HOUR + 59_999]);
+  assert.equal(await valuesIn(fromBackup), [[Number.NaN, 3], [2 * HOUR + 2], START + HOUR + 59_999]);
 });
 
 test('files with many series and few samples each are merged, although the sort needs all memory', async () => {
@@ -486,20 +388,9 @@ test('files with many series and few samples each are merged, although the sort 
   connection.closeSync();
 });
 
-test('a result that is longer than expected still has each row once', async () => {
-  const connection = await (await openDatabase(2, 1e8, tempDirectory('history-at-once'))).connect();
-  for (const length of [0, 5_000, 5_001, 9_000]) {
-    const found: number[] = [];
-    for await (const rows of askAtOnce(connection, `select range::double from range(${length})`, 5_000))
-      found.push(...rows.numbers(0));
-    assert.equal(found, [...Array(length).keys()]);
-  }
-  connection.closeSync();
-});
-
 test('files of earlier versions are read and merged together with new ones', async () => {
   const directory = tempDirectory('history-earlier');
-  const store = open(directory);
+  const store = open(directory, { usesBlocks: () => false });
   const parts = 8;
   for (let part = 1; part <= parts; part++) await storePart(store, part);
   store.stop();
@@ -518,7 +409,7 @@ test('files of earlier versions are read and merged together with new ones', asy
       rmSync(`${folder}/${name}`);
     }
   }
-  const mixed = open(directory);
+  const mixed = open(directory, { usesBlocks: () => false });
   const check = async () => {
     const read = {
       shard: 0,
@@ -528,11 +419,11 @@ test('files of earlier versions are read and merged together with new ones', asy
       metrics: [],
       recent: [],
     };
-    const { columns } = await mixed.read({ ...read, maxRows: parts * ROWS });
+    const { columns } = await mixed.read({ ...read, maxRows: parts * ROWS }, noPause);
     const expected = Array.from({ length: parts * ROWS }, (_, row) => (row % ROWS) / 10);
     assert.equal([...(columns[0]?.values ?? [])], expected);
     const query = queryFor('max', HOUR);
-    const [group] = finish(merge(query.request, [await mixed.reduce(query)])).groups;
+    const [group] = finish(merge(query.request, [await mixed.reduce(query, noPause)])).groups;
     assert.equal(
       [...(group?.values ?? [])].slice(0, parts),
       Array.from({ length: parts }, () => (ROWS - 1) / 10),
@@ -552,7 +443,7 @@ test('damage of a file that is in use, or that nobody reads, is found in the bac
   assert.is(await count(store), 2 * ROWS);
   await store.tidy(START);
   assert.is(damagedIn(store), 0);
-  damage(`${directory}/raw/shard-0`, '2-');
+  damage(`${directory}/blocks/raw/shard-0`, '2-');
   await store.tidy(START);
   assert.is(damagedIn(store), 1);
   store.stop();
@@ -562,43 +453,12 @@ test('a file that has gone is found in the background', async () => {
   const directory = tempDirectory('history-lost');
   const store = open(directory);
   await storePart(store, 1);
-  const folder = `${directory}/raw/shard-0`;
+  const folder = `${directory}/blocks/raw/shard-0`;
   for (const name of readdirSync(folder)) rmSync(`${folder}/${name}`);
   await store.tidy(START);
   assert.is(damagedIn(store), 1);
   assert.is(damagedIn(open(directory)), 1, 'also after a restart');
   store.stop();
-});
-
-test('a query that began before a repair is answered from the repaired file', async () => {
-  const [directory, intact] = [tempDirectory('history-repair'), open(tempDirectory('history-intact'))];
-  const before = open(directory);
-  const parts = 3;
-  for (const store of [before, intact]) for (let part = 1; part <= parts; part++) await storePart(store, part);
-  damage(`${directory}/minute/shard-0`, '2-');
-
-  let release = () => {};
-  const repaired = new Promise<void>((resolve) => {
-    release = resolve;
-  });
-  /** The first result arrives late. */
-  let isFirst = true;
-  const reduce: HistoryEngine['reduce'] = async (query) => {
-    const isLate = isFirst;
-    isFirst = false;
-    const result = sharedEngine.reduce(query);
-    if (isLate) await Promise.allSettled([result, repaired]);
-    return result;
-  };
-  const store = open(directory, { engine: { ...sharedEngine, reduce, stop() {} } });
-  const early = count(store);
-  assert.is(await count(store), (parts - 1) * ROWS);
-  assert.ok(await pair(store, intact).first.copyMissing(0, 0));
-  release();
-  assert.is(await early, parts * ROWS);
-  assert.is(damagedIn(store), 0);
-  store.stop();
-  intact.stop();
 });
 
 test('the files of a shard that has moved away are needed until the new replica has copied them', async () => {
@@ -616,23 +476,23 @@ for (const isKnown of [true, false])
     const [from, to] = [tempDirectory('a'), tempDirectory('b')];
     const [source, intact] = [open(from), open(tempDirectory('c'))];
     for (const store of [source, intact]) for (let part = 1; part <= 3; part++) await storePart(store, part);
-    damage(`${from}/minute/shard-0`, '2-');
+    damage(`${from}/blocks/minute/shard-0`, '2-');
     if (isKnown) await source.tidy(START);
     assert.ok(await pair(source, open(to)).second.copyMissing(0, 3));
 
     const restarted = open(to);
-    assert.is(await count(restarted), 2 * ROWS);
-    assert.is((await restarted.reduce(queryFor('count'))).missingThroughMs, START + 2 * HOUR - 10_000);
+    assert.is(await count(restarted), 3 * ROWS, 'the samples stand in for their rollups');
+    assert.is((await restarted.reduce(queryFor('count'), noPause)).missingThroughMs, START + 2 * HOUR - 4_000);
     await pair(intact, restarted).second.copyMissing(0, 3);
     assert.is(await count(restarted), 3 * ROWS);
-    assert.is((await restarted.reduce(queryFor('count'))).missingThroughMs, null);
+    assert.is((await restarted.reduce(queryFor('count'), noPause)).missingThroughMs, null);
   });
 
 test('files that were lost while the broker was stopped are reported, not merged over, and repaired', async () => {
   const [directory, intact] = [tempDirectory('a'), tempDirectory('b')];
   for (let part = 1; part <= 10; part++) await storePart(open(directory), part);
   cpSync(directory, intact, { recursive: true });
-  for (const folder of HISTORY_LEVELS.map((level) => `${directory}/${level}/shard-0`))
+  for (const folder of HISTORY_LEVELS.map((level) => `${directory}/blocks/${level}/shard-0`))
     for (const name of readdirSync(folder).filter((one) => one.startsWith('2-'))) rmSync(`${folder}/${name}`);
   const store = open(directory);
   assert.is(damagedIn(store), 2);
@@ -641,11 +501,11 @@ test('files that were lost while the broker was stopped are reported, not merged
     store.files(0, 'minute').map(({ first, last }) => `${first}-${last}`),
     ['1-1', '3-10'],
   );
-  assert.is((await store.reduce(queryFor('count'))).missingThroughMs, START + 2 * HOUR - 10_000);
+  assert.is((await store.reduce(queryFor('count'), noPause)).missingThroughMs, START + 2 * HOUR - 4_000);
   await pair(store, open(intact)).first.copyMissing(0, 0);
   assert.equal([await count(store), damagedIn(store)], [10 * ROWS, 0]);
 
-  rmSync(`${intact}/minute`, { recursive: true });
+  rmSync(`${intact}/blocks/minute`, { recursive: true });
   assert.is(await count(open(intact), ODD_STEP), 10 * ROWS, 'samples stay without their rollups');
 });
 
@@ -661,14 +521,13 @@ test('a late row does not hide that retention has removed samples, not even on a
 
   for (const one of [store, open(directory), replica]) {
     const query = queryFor('p95');
-    const refusal = one.reduce({ ...query, request: { ...query.request, startMs: START + HOUR } });
+    const refusal = one.reduce({ ...query, request: { ...query.request, startMs: START + HOUR } }, noPause);
     assert.match(await refusal.then(() => '', describeError), 'complete only since 2026-12-10T08:00:00');
   }
 });
 
 test('a part is not stored with half of its rows if the process has ended between them', async () => {
-  const start = () => ({ ...createEngine(tempDirectory('history-engine')), stop() {} });
-  const engine = start();
+  const engine = engineHere();
   const store = open(tempDirectory('a'), { engine });
   // The first rows fill a message to the process.
   const times = Array.from({ length: limits.history.chunkBytes / 8 }, (_, at) => START + at);
@@ -680,7 +539,7 @@ test('a part is not stored with half of its rows if the process has ended betwee
     };
     return store.store(0, { first: 1, last: 1 }, rows);
   };
-  assert.match(await attempt(() => Object.assign(engine, start())).then(() => '', describeError), 'has ended');
+  assert.match(await attempt(() => Object.assign(engine, engineHere())).then(() => '', describeError), 'has ended');
   assert.is(store.storedThrough(0), 0);
   await attempt(() => {});
   assert.is(await count(store), times.length + 1);
@@ -691,7 +550,7 @@ test('a merge that fails is reported, and the other files are still checked', as
   const engine = { ...sharedEngine, merge: () => Promise.reject(new Error('no space')), stop() {} };
   const store = open(directory, { engine });
   for (let part = 1; part <= 8; part++) await storePart(store, part);
-  damage(`${directory}/raw/shard-0`, '2-');
+  damage(`${directory}/blocks/raw/shard-0`, '2-');
   assert.match(await store.tidy(START).then(() => '', describeError), 'no space');
   assert.is(damagedIn(store), 1);
 });
@@ -709,7 +568,7 @@ test('samples survive a restart while their rollup is damaged', async () => {
   const directory = tempDirectory('a');
   const store = open(directory);
   await storePart(store, 1);
-  damage(`${directory}/minute/shard-0`, '1-1');
+  damage(`${directory}/blocks/minute/shard-0`, '1-1');
   await store.tidy(START);
   assert.is(damagedIn(store), 1);
   assert.equal(open(directory).files(0, 'raw').length, 1);

@@ -3,17 +3,14 @@
 import { cpSync, mkdirSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createEngine } from '../../src/actors/history/engine/engine.ts';
 import type { HistoryStore } from '../../src/actors/history/history-store.ts';
-import { createParquetStore } from '../../src/actors/history/parquet-store.ts';
-import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
 import { parseFunction } from '../../src/core/compute/functions.ts';
 import { merge } from '../../src/core/compute/partial.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
 import type { HostRows, SeriesDefinition } from '../../src/core/frame.ts';
 import type { HostId } from '../../src/core/ids.ts';
 import { finish } from '../../src/core/work.ts';
 import { hostRows } from '../support/rows.ts';
+import { engineHere, noPause, openStore } from '../support/open-store.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { startVedette } from '../support/vedette-process.ts';
 
@@ -22,7 +19,7 @@ const HOUR = 3_600_000;
 const START = Date.UTC(2026, 11, 10, 6);
 const END = START + 48 * HOUR;
 const host = 'a' as HostId;
-const engine = { ...createEngine(tempDirectory('inputs-engine')), stop() {} };
+const engine = engineHere();
 
 const gauge = (labels: Record<string, string> = {}, unit = '', metric = 'm'): SeriesDefinition => ({
   metric,
@@ -31,11 +28,14 @@ const gauge = (labels: Record<string, string> = {}, unit = '', metric = 'm'): Se
   kind: 'gauge',
 });
 
-const open = (data: string): HistoryStore =>
-  createParquetStore({
-    ...{ disk: createNodeDisk(), directory: `${data}/history`, engine, crc32c, warn: assert.unreachable },
-    retention: { rawMs: 1e15, minuteMs: 1e15, bytesMax: 1e15 },
-  });
+/** Each test runs on blocks, and on the Parquet files of a cluster that holds its formats. */
+function testBoth(name: string, run: (open: (data: string) => HistoryStore) => Promise<void>): void {
+  for (const isOn of [true, false])
+    test(`${isOn ? 'blocks' : 'Parquet'}: ${name}`, () =>
+      run((data) =>
+        openStore({ directory: `${data}/history`, engine, usesBlocks: () => isOn, warn: assert.unreachable }),
+      ));
+}
 
 function write(store: HistoryStore, part: number, rows: HostRows): Promise<void> {
   const chunks = [[rows]];
@@ -43,7 +43,7 @@ function write(store: HistoryStore, part: number, rows: HostRows): Promise<void>
 }
 
 const read = (store: HistoryStore, metrics: string[] = []) =>
-  store.read({ shard: 0, host, startMs: START, endMs: END, metrics, maxRows: 100, recent: [] });
+  store.read({ shard: 0, host, startMs: START, endMs: END, metrics, maxRows: 100, recent: [] }, noPause);
 
 async function reduce(store: HistoryStore, fn: string, by: string[], metrics = ['m'], stepMs: number | null = null) {
   const request = {
@@ -52,11 +52,11 @@ async function reduce(store: HistoryStore, fn: string, by: string[], metrics = [
   };
   const hosts = [{ host, labels: {}, sinceMs: 0 }];
   return finish(
-    merge(request, [await store.reduce({ shards: [0], beforeMs: END, recent: [], next: [], hosts, request })]),
+    merge(request, [await store.reduce({ shards: [0], beforeMs: END, recent: [], next: [], hosts, request }, noPause)]),
   ).groups;
 }
 
-test('units that SQL cannot hold are written, merged and read', async () => {
+testBoth('units that SQL cannot hold are written, merged and read', async (open) => {
   const store = open(tempDirectory('units'));
   const units = ['s\0', 's\0x', '\ud800', '\udc00', "it's", '\ufffd'];
   const series = units.map((unit, at) => gauge({ n: `${at}` }, unit));
@@ -70,7 +70,7 @@ test('units that SQL cannot hold are written, merged and read', async () => {
   );
 });
 
-test('series that differ only in where their labels end stay apart', async () => {
+testBoth('series that differ only in where their labels end stay apart', async (open) => {
   const store = open(tempDirectory('labels'));
   const series = [
     gauge({ a: '1,b=2' }),
@@ -90,7 +90,7 @@ test('series that differ only in where their labels end stay apart', async () =>
   assert.is((await reduce(store, 'max', ['a', 'b'])).length, series.length);
 });
 
-test('a query for a name that SQL cannot hold finds nothing', async () => {
+testBoth('a query for a name that SQL cannot hold finds nothing', async (open) => {
   const store = open(tempDirectory('names'));
   await write(store, 1, hostRows(host, [gauge()], [START], [1]));
   for (const name of ['m\0', 'm\0*', '\ud800', "m'"]) {
@@ -99,7 +99,7 @@ test('a query for a name that SQL cannot hold finds nothing', async () => {
   }
 });
 
-test('extreme values come back unchanged, and every function has an answer', async () => {
+testBoth('extreme values come back unchanged, and every function has an answer', async (open) => {
   const store = open(tempDirectory('values'));
   const { MAX_VALUE, MIN_VALUE, POSITIVE_INFINITY, NEGATIVE_INFINITY } = Number;
   const values = [
@@ -121,7 +121,7 @@ test('extreme values come back unchanged, and every function has an answer', asy
       assert.is((await reduce(store, fn, [], ['m'], stepMs))[0]?.samples[0], values.flat().length, fn);
 });
 
-test('the path of the data directory is never interpreted', async () => {
+testBoth('the path of the data directory is never interpreted', async (open) => {
   const root = tempDirectory('paths');
   // The globs below match this directory, too.
   await write(open(`${root}/disk1`), 1, hostRows(host, [gauge()], [START], [1]));
@@ -137,7 +137,7 @@ test('the path of the data directory is never interpreted', async () => {
   }
 });
 
-test('a relative path is not taken for a home directory or a URL', async () => {
+testBoth('a relative path is not taken for a home directory or a URL', async (open) => {
   const { cwd, home } = { cwd: process.cwd(), home: process.env['HOME'] };
   process.chdir(tempDirectory('relative'));
   process.env['HOME'] = tempDirectory('home');
@@ -153,16 +153,16 @@ test('a relative path is not taken for a home directory or a URL', async () => {
   }
 });
 
-test('a read of a host with many series gives only the values that fit into a page', async () => {
+testBoth('a read of a host with many series gives only the values that fit into a page', async (open) => {
   const store = open(tempDirectory('wide'));
   const series = Array.from({ length: 2_500 }, (_, at) => gauge({ n: `${at}` }));
   const times = Array.from({ length: 420 }, (_, row) => START + 15_000 * row);
   await write(store, 1, hostRows(host, series, times, new Float64Array(series.length * times.length)));
   const query = { shard: 0, host, startMs: START, endMs: END, metrics: [], maxRows: 10_000, recent: [] };
-  const { timestamps, columns, more } = await store.read(query);
+  const { timestamps, columns, more } = await store.read(query, noPause);
   assert.equal([[...timestamps], columns.length, more], [times.slice(0, 100), 2_500, true]);
 
-  const half = await store.read({ ...query, startMs: times[270] ?? 0, group: { index: 0, count: 2 } });
+  const half = await store.read({ ...query, startMs: times[270] ?? 0, group: { index: 0, count: 2 } }, noPause);
   assert.equal([[...half.timestamps], half.more], [times.slice(270), false]);
 });
 

@@ -14,7 +14,7 @@ const directory = tempDirectory('missing-history');
 const data = `${directory}/b1`;
 const base = await freePortBase(2);
 const [grpc, http] = [`127.0.0.1:${base + 1}`, `127.0.0.1:${base + 2}`];
-const RAW = `${data}/history/raw/shard-0`;
+const RAW = `${data}/history/blocks/raw/shard-0`;
 
 async function run(...args: string[]): Promise<{ code: number | null; output: string }> {
   const { closed, output } = startVedette(...args);
@@ -82,7 +82,7 @@ test('everything says that the newest samples are lost, and backups fail until a
     });
     await send(Date.now() - (1 - at) * HOUR_MS);
     const stored = () =>
-      readdirSync(data, { recursive: true, encoding: 'utf8' }).filter((path) => /minute.*parquet$/.test(path));
+      readdirSync(data, { recursive: true, encoding: 'utf8' }).filter((path) => /minute.*block$/.test(path));
     await until('the file is written', () => stored().length > at, 90_000);
   }
   assert.is((await backup()).code, 0);

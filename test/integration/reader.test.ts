@@ -4,32 +4,25 @@
 import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';
 import { createInlinePool } from '../../src/actors/compute/reduce-pool.ts';
-import { createEngineClient } from '../../src/actors/history/engine-client.ts';
-import { createParquetStore } from '../../src/actors/history/parquet-store.ts';
 import { createReader } from '../../src/actors/reader/create-reader.ts';
 import type { Reader, SeriesSet } from '../../src/actors/reader/reader.ts';
 import type { Files } from '../../src/actors/reader/sources.ts';
 import type { Shard } from '../../src/actors/shard/shard.ts';
 import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
 import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
-import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
-import { engineProcesses } from '../../src/actors/transports/engine-processes.ts';
 import { parseFunction } from '../../src/core/compute/functions.ts';
 import { merge } from '../../src/core/compute/partial.ts';
 import { reduce } from '../../src/core/compute/reduce.ts';
 import type { ReduceRequest } from '../../src/core/compute/request.ts';
 import { decodeSeries } from '../../src/core/compute/series-group.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
 import type { HostRows, SeriesDefinition } from '../../src/core/frame.ts';
 import type { HostId } from '../../src/core/ids.ts';
 import { seriesKey } from '../../src/core/names.ts';
 import { selectSeries } from '../../src/core/prometheus/selector.ts';
 import { finish } from '../../src/core/work.ts';
 import type { Pace } from '../../src/streams/run-work.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createRealClock } from '../../src/streams/real-clock.ts';
 import { emptyStore, hostRows, sampleRecord, valuesOf } from '../support/rows.ts';
+import { engineHere, noPause, openStore } from '../support/open-store.ts';
 import { tempDirectory } from '../support/temp.ts';
 
 const test = suite('reader');
@@ -96,28 +89,13 @@ function open(fromMs: number, files: Files | null) {
   return { reader: createReader({ budget, pool: createInlinePool(reduce), files }), shard, window };
 }
 
-const clock = createRealClock();
-const store = createParquetStore({
-  disk: createNodeDisk(),
-  directory: tempDirectory('reader'),
-  engine: createEngineClient({
-    id: 'b1/history',
-    processes: engineProcesses,
-    clock,
-    inspector: createInspector({ clock }),
-    random: createRandom(1),
-    warn: () => {},
-  }),
-  retention: { rawMs: 1e15, minuteMs: 1e15, bytesMax: 1e15 },
-  crc32c,
-  warn: () => {},
-});
+const store = openStore({ directory: tempDirectory('reader'), engine: engineHere() });
 const recent = ROWS.filter((rows) => timeOf(rows) >= STORED);
 const files: Files = {
-  reduce: (query) => store.reduce({ ...query, recent }),
-  read: (query) => store.read({ ...query, recent: recent.filter(({ host }) => host === query.host) }),
-  samples: (query) => store.samples({ ...query, recent }),
-  series: (query) => store.series({ ...query, recent }),
+  reduce: (query) => store.reduce({ ...query, recent }, noPause),
+  read: (query) => store.read({ ...query, recent: recent.filter(({ host }) => host === query.host) }, noPause),
+  samples: (query) => store.samples({ ...query, recent }, noPause),
+  series: (query) => store.series({ ...query, recent }, noPause),
   storedThroughMs: () => STORED,
   hasAll: () => true,
   hosts: async () => ({ hosts: [], missingThroughMs: null }),

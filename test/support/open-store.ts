@@ -1,15 +1,19 @@
 // Opens the history's store on a real disk.
 import { blockTools } from '../../src/actors/history/blocks/node-tools.ts';
 import { createHistoryStore, type HistoryStorePorts } from '../../src/actors/history/create-history-store.ts';
+import { createEngine } from '../../src/actors/history/engine/engine.ts';
 import { createEngineClient, type EngineClient, type EngineProcesses } from '../../src/actors/history/engine-client.ts';
 import type { HistoryEngine } from '../../src/actors/history/history-engine.ts';
-import type { HistoryStore } from '../../src/actors/history/history-store.ts';
+import type { HistorySamples, HistoryStore } from '../../src/actors/history/history-store.ts';
 import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
 import { engineProcesses } from '../../src/actors/transports/engine-processes.ts';
+import { type Matcher, selectSeries } from '../../src/core/prometheus/selector.ts';
+import { finish } from '../../src/core/work.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createRealClock } from '../../src/streams/real-clock.ts';
 import type { Pace } from '../../src/streams/run-work.ts';
+import { tempDirectory } from './temp.ts';
 
 export const FOREVER = { rawMs: 1e15, minuteMs: 1e15, bytesMax: 1e15 };
 
@@ -32,6 +36,19 @@ export function startEngine(processes: EngineProcesses = engineProcesses): Engin
 /** Starting a process takes longer than most tests, so stores share an engine, and do not stop it. */
 export const shared = (engine: HistoryEngine): EngineClient => ({ ...engine, stop() {} });
 
+/** The engine in this process. It is quicker than a child process, which has a low priority. */
+export const engineHere = (): EngineClient =>
+  shared(
+    createEngine({
+      disk: createNodeDisk(),
+      tools: blockTools,
+      parquet: async () =>
+        (await import('../../src/actors/history/parquet/parquet-engine.ts')).createParquetEngine(
+          tempDirectory('engine'),
+        ),
+    }),
+  );
+
 export type StoreOptions = Partial<HistoryStorePorts> & Pick<HistoryStorePorts, 'directory' | 'engine'>;
 
 /** By default, the store writes blocks, keeps them for ever, and has no copy in Parquet. */
@@ -46,3 +63,32 @@ export const openStore = (options: StoreOptions): HistoryStore =>
     warn: () => {},
     ...options,
   });
+
+export const selecting = (matchers: readonly Matcher[]) => finish(selectSeries(matchers));
+
+/** Reads the samples of shard 0 as PromQL does. By default, it reads all series of the hosts. `ends` are the times of stale markers. */
+export async function samplesIn(
+  store: HistoryStore,
+  query: Pick<HistorySamples, 'hosts' | 'startMs' | 'endMs'> & Partial<HistorySamples>,
+) {
+  const found = await store.samples(
+    { shard: 0, recent: [], selector: selecting([]), seriesMax: 1e6, ...query },
+    noPause,
+  );
+  if (found.kind !== 'found') throw new Error(`too many ${found.of}`);
+  const series = [];
+  for await (const batch of found.batches)
+    for (const one of batch) {
+      const { times, values, ends } = finish(one.read());
+      series.push({
+        host: one.host,
+        metric: one.definition.metric,
+        times: [...times],
+        values: [...values],
+        ends: [...ends],
+      });
+    }
+  found.close();
+  series.sort((a, b) => a.host.localeCompare(b.host) || a.metric.localeCompare(b.metric));
+  return { series, missingThroughMs: found.missingThroughMs() };
+}

@@ -1,31 +1,35 @@
-// A broker knows which history files it has lost, and when its files will fill the disk. The files are fakes on a real disk.
+// A broker knows which history files it has lost, and when its files will fill the disk. The files are empty blocks on a real disk.
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { blockTools } from '../../src/actors/history/blocks/node-tools.ts';
 import { createFileExchange } from '../../src/actors/history/file-exchange.ts';
 import type { HistoryEngine } from '../../src/actors/history/history-engine.ts';
 import { HISTORY_LEVELS, type HistoryStore } from '../../src/actors/history/history-store.ts';
-import { createParquetStore } from '../../src/actors/history/parquet-store.ts';
 import { historyDirectories, ShardFiles } from '../../src/actors/history/shard-files.ts';
 import type { Identity } from '../../src/actors/stores/identity.ts';
 import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
 import { missingHistory } from '../../src/cli/backup/missing-history.ts';
 import type { OpenCopy } from '../../src/cli/backup/open-copy.ts';
+import { BlockWriter } from '../../src/core/blocks/block-writer.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
 import { timeUntilFull } from '../../src/core/history/growth.ts';
 import type { Retention } from '../../src/core/history/retention.ts';
 import type { BrokerId, HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
 import { DAY_MS, HOUR_MS } from '../../src/core/units.ts';
+import { noPause, openStore, shared, type StoreOptions } from '../support/open-store.ts';
 import { tempDirectory } from '../support/temp.ts';
 
 const test = suite('missing history');
 const START = Date.UTC(2026, 11, 10);
 const FOREVER = { rawMs: 1e15, minuteMs: 1e15, bytesMax: Number.POSITIVE_INFINITY };
-const ROWS = Buffer.from('rows');
+const pieces: Uint8Array[] = [];
+new BlockWriter(blockTools, (bytes) => void pieces.push(bytes.slice())).finish();
+const ROWS = Buffer.concat(pieces);
 const WRITTEN = { checksum: crc32c(ROWS), bytes: ROWS.length };
 
-function createBroker(retention: Retention = FOREVER, disk = createNodeDisk()) {
+function createBroker(retention: Retention = FOREVER, options: Partial<StoreOptions> = {}) {
   const data = tempDirectory('missing');
   let hour = 0;
   const engine: Partial<HistoryEngine> = {
@@ -38,17 +42,17 @@ function createBroker(retention: Retention = FOREVER, disk = createNodeDisk()) {
         toMs: START + hour * HOUR_MS - 1_000,
       };
     },
-    async merge(_paths, draft) {
+    async convert(_level, _source, draft) {
       writeFileSync(draft, ROWS);
       return WRITTEN;
     },
-    read: async () => ({ timestamps: new Float64Array(0), columns: [], more: false, missingThroughMs: null }),
+    async merge(_files, _format, draft) {
+      writeFileSync(draft, ROWS);
+      return WRITTEN;
+    },
   };
   const open = () =>
-    createParquetStore({
-      ...{ disk, ...historyDirectories(data), retention, crc32c, warn() {} },
-      engine: { ...(engine as HistoryEngine), stop() {} },
-    });
+    openStore({ ...options, ...historyDirectories(data), retention, engine: shared(engine as HistoryEngine) });
   const broker = {
     data,
     store: open(),
@@ -61,7 +65,7 @@ function createBroker(retention: Retention = FOREVER, disk = createNodeDisk()) {
       return broker;
     },
     restart: () => (broker.store = open()),
-    /** @param paths folders, or the beginning of a file's path, such as `history/raw/shard-0/11-`. */
+    /** @param paths folders, or the beginning of a file's path, such as `history/blocks/raw/shard-0/11-`. */
     remove(...paths: string[]) {
       const all = readdirSync(data, { recursive: true, encoding: 'utf8' });
       for (const path of all.filter((each) =>
@@ -80,12 +84,15 @@ const markedIn = (store: HistoryStore, kind: 'damaged' | 'accepted' = 'damaged')
 
 async function isComplete(store: HistoryStore, hour: number): Promise<boolean> {
   const range = { startMs: START + (hour - 0.75) * HOUR_MS, endMs: START + (hour - 0.25) * HOUR_MS };
-  const read = await store.read({ shard: 0, host: 'a' as HostId, ...range, metrics: [], maxRows: 1, recent: [] });
+  const read = await store.read(
+    { shard: 0, host: 'a' as HostId, ...range, metrics: [], maxRows: 1, recent: [] },
+    noPause,
+  );
   assert.is(store.hasAll([0], range.startMs, range.endMs), read.missingThroughMs === null);
   return read.missingThroughMs === null;
 }
 
-const [RAW, MINUTE] = ['history/raw/shard-0', 'history/minute/shard-0'];
+const [RAW, MINUTE] = ['history/blocks/raw/shard-0', 'history/blocks/minute/shard-0'];
 const [ALL_RAW, ALL_MINUTE] = ['raw 1-10, raw 11-20, raw 21-30', 'minute 1-10, minute 11-20, minute 21-30'];
 
 /** What is removed, an hour that it has, and what is missing: with the list, and in the directory of an older release. */
@@ -99,7 +106,7 @@ const LOSSES: readonly (readonly [string[], number, string, string?])[] = [
   [[`${RAW}/11-`, `${MINUTE}/11-`], 2, 'minute 11-20, raw 11-20'],
   [[`${RAW}/21-`, `${MINUTE}/21-`], 3, 'minute 21-30, raw 21-30', ''],
   [[RAW], 3, ALL_RAW],
-  [['history/minute'], 3, ALL_MINUTE],
+  [['history/blocks/minute'], 3, ALL_MINUTE],
   [['history'], 3, `${ALL_MINUTE}, ${ALL_RAW}`, ''],
 ];
 
@@ -117,14 +124,23 @@ for (const [paths, hour, missing, withoutList = missing] of LOSSES)
     }
   });
 
-test('the newest samples are missed even if their rollups were merged', async () => {
-  const broker = await createBroker({ ...FOREVER, rawMs: 24 * HOUR_MS }).write(1, 2, 3, 4, 5, 6, 7, 8);
+test('the newest samples in Parquet are missed even if their rollups were merged', async () => {
+  const broker = await createBroker({ ...FOREVER, rawMs: 24 * HOUR_MS }, { usesBlocks: () => false }).write(
+    1,
+    2,
+    3,
+    4,
+    5,
+    6,
+    7,
+    8,
+  );
   await broker.store.tidy(START);
   assert.equal(
     HISTORY_LEVELS.map((level) => broker.store.files(0, level).length),
     [8, 1],
   );
-  broker.remove(`${RAW}/71-`, 'history-lists');
+  broker.remove('history/raw/shard-0/71-', 'history-lists');
   assert.is(markedIn(broker.restart()), 'raw 71-80');
   assert.equal([await isComplete(broker.store, 7), await isComplete(broker.store, 8)], [true, false]);
 });
@@ -239,7 +255,7 @@ test('the disk is predicted to fill only if retention does not stop the growth i
     const retention = { rawMs: 7 * DAY_MS, minuteMs: 400 * DAY_MS, bytesMax: Number.POSITIVE_INFINITY, ...changed };
     const filesOf = (bytes: number, keptMs: number) =>
       Array.from({ length: Math.min(ageDays * 24, keptMs / HOUR_MS) }, (_, age) => ({
-        ...{ name: '', first: 1, last: 1, checksum: 0, bytes },
+        ...{ name: '', first: 1, last: 1, checksum: 0, bytes, format: 'block' as const },
         ...{ fromMs: START - (age + 1) * HOUR_MS, toMs: START - age * HOUR_MS },
       }));
     const kept = { raw: filesOf(1e9, retention.rawMs), minute: filesOf(1e8, retention.minuteMs) };
@@ -255,7 +271,7 @@ test('the disk is predicted to fill only if retention does not stop the growth i
 
 test('the disk counts as full when the log refuses writes', async () => {
   const disk = { ...createNodeDisk(), free: () => limits.log.reserveBytes + 48 * 2 * ROWS.length };
-  const { store } = await createBroker(FOREVER, disk).write(1, 2, 3);
+  const { store } = await createBroker(FOREVER, { disk }).write(1, 2, 3);
   assert.is(Math.round(store.timeUntilFull(START + 3 * HOUR_MS) / DAY_MS), 2);
 });
 

@@ -5,7 +5,8 @@
 //
 // Invariants
 //   1. A block gets its name only after it was synced, read again, and compared with its Parquet file. So a kill loses nothing.
-//   2. The work in the background leaves the log its reserve on the disk.
+//   2. The work in the background leaves the log its reserve on the disk. Sidecars leave room for new files, too, and the oldest give way.
+//   3. Toward the size limit, a block counts for no more than its Parquet file did. So retention removes nothing for the conversion.
 import { VedetteError } from '../../core/errors.ts';
 import { mayHave } from '../../core/history/files.ts';
 import { sizedFile } from '../../core/history/merge-plan.ts';
@@ -16,7 +17,7 @@ import type { AllFiles } from './all-files.ts';
 import type { HistoryStorePorts } from './create-history-store.ts';
 import type { HistoryFolder, StoredFile } from './history-folder.ts';
 import { HISTORY_LEVELS as LEVELS } from './history-store.ts';
-import type { ParquetCopy } from './parquet-copy.ts';
+import { type ParquetCopy, SPARE_SHARE } from './parquet-copy.ts';
 import type { ShardFiles } from './shard-files.ts';
 
 /** Both inclusive. */
@@ -30,7 +31,7 @@ interface Waiting {
   readonly file: StoredFile;
 }
 
-/** A block is usually smaller than its Parquet file, and never came near this multiple of it. */
+/** A block is usually smaller than its Parquet file, and seldom reaches this multiple of it. */
 const ROOM_FACTOR = 2;
 
 const newestFirst = (a: Waiting, b: Waiting): number => b.file.toMs - a.file.toMs;
@@ -54,8 +55,8 @@ export class Conversion {
   readonly #ports: HistoryStorePorts;
   readonly #inTurn = createQueryQueue({ atOnce: 1, waitingMax: Number.POSITIVE_INFINITY });
   readonly #queued = new Map<StoredFile, Promise<void>>();
-  /** Files that could not be converted. They come last, so that they do not hold up the others. */
-  readonly #failed = new WeakSet<StoredFile>();
+  /** Counts the failed attempts. These files come last, and take turns, so that none holds up the others. */
+  readonly #failed = new WeakMap<StoredFile, number>();
   #isShortOfRoom = false;
 
   constructor(all: AllFiles, copy: ParquetCopy, ports: HistoryStorePorts) {
@@ -72,17 +73,18 @@ export class Conversion {
 
   /** Converts one file. Returns false if none waits, or the disk has no room for it. */
   async next(): Promise<boolean> {
-    const all = this.waiting().sort(newestFirst);
-    const usable = all.filter(({ file }) => !this.#failed.has(file));
-    const candidates = usable.length > 0 ? usable : all;
-    const [first] = candidates;
+    const spareBytes = SPARE_SHARE * this.#all.bytes();
+    this.#dropSidecars(spareBytes / 2 - this.#all.freeBytes());
+    const failuresOf = ({ file }: Waiting) => this.#failed.get(file) ?? 0;
+    const all = this.waiting().sort((a, b) => failuresOf(a) - failuresOf(b) || newestFirst(a, b));
+    const [first] = all;
     if (first === undefined) return false;
     this.#copy.trim(ROOM_FACTOR * first.file.bytes);
     // With the format on, a small file makes room for a larger one.
-    const chosen = candidates.find((one) => this.#hasRoomFor(one));
+    const chosen = all.find((one) => this.#hasRoomFor(one, this.#ports.usesBlocks() ? 0 : spareBytes));
     if (chosen === undefined && !this.#isShortOfRoom)
       this.#ports.warn(
-        `the disk is too full to convert ${all.length} history files to blocks. Until it has room, queries of their time are incomplete`,
+        `the disk is too full to convert ${all.length} history files to blocks. Until it has room, queries of their time may be incomplete`,
       );
     this.#isShortOfRoom = chosen === undefined;
     if (chosen === undefined) return false;
@@ -117,8 +119,21 @@ export class Conversion {
     });
   }
 
-  #hasRoomFor({ file }: Waiting): boolean {
-    return this.#all.freeBytes() > ROOM_FACTOR * file.bytes;
+  #hasRoomFor({ file }: Waiting, spareBytes = 0): boolean {
+    return this.#all.freeBytes() > ROOM_FACTOR * file.bytes + spareBytes;
+  }
+
+  #dropSidecars(bytes: number): void {
+    if (bytes <= 0) return;
+    const sidecars = this.#all
+      .folders()
+      .flatMap((folder) => Array.from(folder.sidecars.values(), (file) => ({ folder, file })));
+    let left = bytes;
+    for (const { folder, file } of sidecars.sort(newestFirst).reverse()) {
+      if (left <= 0) return;
+      folder.dropSidecar(file.name);
+      left -= file.bytes;
+    }
   }
 
   #isWaiting({ folder, file }: Waiting): boolean {
@@ -142,12 +157,13 @@ export class Conversion {
       const written = await this.#all.reading(() => engine.convert(folder.directories.level, file.path, draft));
       // Meanwhile, the file may have been merged, or may have expired.
       if (!folder.files.includes(file)) return;
-      if (usesBlocks()) await folder.publish(draft, sizedFile({ ...file, format }, written));
+      const countedBytes = written.bytes > file.bytes ? file.bytes : undefined;
+      if (usesBlocks()) await folder.publish(draft, sizedFile({ ...file, format, countedBytes }, written));
       else await folder.publishSidecar(draft, file, written.bytes);
     } catch (error) {
       // A damaged file was set aside.
-      if (error instanceof VedetteError && error.code === 'DATA_LOSS') return;
-      this.#failed.add(file);
+      if (error instanceof VedetteError && error.code === 'DATA_LOSS' && !folder.files.includes(file)) return;
+      this.#failed.set(file, (this.#failed.get(file) ?? 0) + 1);
       throw error;
     } finally {
       if (disk.exists(draft)) disk.remove(draft);

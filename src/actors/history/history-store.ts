@@ -141,7 +141,7 @@ export interface HistoryStore {
    * reaches back as far as rollups do. @throws like `samples`.
    */
   series(query: HistorySeries, pace: Pace): Promise<FoundSeries | TooMany>;
-  /** False if rows of the range have expired at both levels, or are in damaged files. Both ends are inclusive. */
+  /** False if rows of the range have expired at both levels, or are in files that are damaged or not converted yet. Both ends are inclusive. */
   hasAll(shards: readonly ShardId[], startMs: Millis, endMs: Millis): boolean;
   /** The hosts in the files that overlap with a range. @throws like `read`. */
   hosts(shards: readonly ShardId[], startMs: Millis, endMs: Millis): Promise<FiledHosts>;

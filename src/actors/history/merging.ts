@@ -1,7 +1,10 @@
 // Merges the small files of a shard (core/history/merge-plan.ts).
 //
 // The two blocks of a part are merged with the same neighbours, so that they go on having the same entries, and one Parquet file can stand
-// for both. The levels of other formats are independent.
+// for both. The levels of Parquet files are independent.
+//
+// Converted blocks are not merged. Their files were, and replicas convert at their own speeds. If they merged different neighbours, they could
+// not repair each other.
 import { type FileFormat, overlaps, type Part } from '../../core/history/files.ts';
 import { mergedTimes, planMerge, sizedFile } from '../../core/history/merge-plan.ts';
 import type { Millis } from '../../core/ids.ts';
@@ -37,7 +40,7 @@ export async function mergeSmallFiles(all: AllFiles, files: ShardFiles, ports: H
   }
 
   for (const level of LEVELS)
-    await mergeLevel(level, spanOf(level), () => candidates(level, ports.usesBlocks() ? 'converted.block' : 'parquet'));
+    await mergeLevel(level, spanOf(level), () => (ports.usesBlocks() ? [] : candidates(level, 'parquet')));
   const rawFrom = () =>
     Math.min(...[...files.raw.files.slice(0, 1), ...files.raw.missing.damaged].map(({ first }) => first));
   await mergeLevel('minute', spanOf('minute'), () => {

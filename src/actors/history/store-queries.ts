@@ -101,8 +101,10 @@ export function createStoreQueries(
       ids.every((id) => {
         const files = all.of(id);
         const keptFromMs = Math.min(files.keptFrom('raw'), files.keptFrom('minute'));
+        const range = { startMs, endMs };
         return (
-          latest(expiredThrough(keptFromMs, { startMs, endMs }), damagedThrough(files, { startMs, endMs })) === null
+          latest(expiredThrough(keptFromMs, range), damagedThrough(files, range)) === null &&
+          neededFor(files, range).length === 0
         );
       }),
     reduce(query, pace) {

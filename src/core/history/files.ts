@@ -8,6 +8,8 @@
 //
 //   8124-8190.20261120T060000Z-20261120T080000Z.20261217T070002Z-20261217T070009Z.1a2b3c4d.block
 //
+// A converted block that is larger than its Parquet file has the size of that file after the checksum: NAME.9f8e7d6c.70123.converted.block
+//
 // Invariant: a file whose entries are all in another file of the same directory is left over from a merge, and is never read.
 import type { LogIndex, Millis } from '../ids.ts';
 import { HOUR_MS } from '../units.ts';
@@ -42,10 +44,12 @@ export interface HistoryFile extends Part, FileTimes {
   readonly format: FileFormat;
   readonly name: string;
   readonly checksum: number;
+  /** Only for a converted block: the size with which it counts toward the size limit, if that is less than its own. */
+  readonly countedBytes?: number | undefined;
 }
 
 const NAME =
-  /^(\d+)-(\d+)\.(\d{8}T\d{6}Z)-(?:(\d{8}T\d{6}Z)\.(\d{8}T\d{6}Z)-)?(\d{8}T\d{6}Z)\.([0-9a-f]{8})\.(block|parquet|converted\.block)$/;
+  /^(\d+)-(\d+)\.(\d{8}T\d{6}Z)-(?:(\d{8}T\d{6}Z)\.(\d{8}T\d{6}Z)-)?(\d{8}T\d{6}Z)\.([0-9a-f]{8})\.(?:(\d+)\.(?=converted))?(block|parquet|converted\.block)$/;
 
 const timeText = (ms: Millis): string => new Date(ms).toISOString().replace(/[-:]|\.\d+/g, '');
 const timeOf = (text: string): Millis =>
@@ -63,13 +67,15 @@ export function historyFile({
   gap,
   checksum,
   format,
+  countedBytes,
 }: Omit<HistoryFile, 'name'>): HistoryFile {
   const [from, to] = [secondBefore(fromMs), secondAfter(toMs)];
   const [afterMs, beforeMs] = [secondAfter(gap?.afterMs ?? 0), secondBefore(gap?.beforeMs ?? 0)];
   const hasGap = afterMs >= from && beforeMs <= to && beforeMs - afterMs > HOUR_MS;
   const middle = hasGap ? `${timeText(afterMs)}.${timeText(beforeMs)}-` : '';
   const sum = (checksum >>> 0).toString(16).padStart(8, '0');
-  const name = `${first}-${last}.${timeText(from)}-${middle}${timeText(to)}.${sum}.${format}`;
+  const isCounted = countedBytes !== undefined && format === 'converted.block';
+  const name = `${first}-${last}.${timeText(from)}-${middle}${timeText(to)}.${sum}.${isCounted ? `${countedBytes}.` : ''}${format}`;
   return {
     name,
     format,
@@ -79,6 +85,7 @@ export function historyFile({
     toMs: to,
     ...(hasGap && { gap: { afterMs, beforeMs } }),
     checksum: checksum >>> 0,
+    ...(isCounted && { countedBytes }),
   };
 }
 
@@ -90,7 +97,8 @@ export const mayHave = (file: FileTimes, fromMs: Millis, beforeMs: Millis): bool
 
 /** Returns null if the name is not that of a history file. */
 export function parseHistoryFile(name: string): HistoryFile | null {
-  const [, first = '', last = '', from = '', after, before = '', to = '', sum = '', format] = NAME.exec(name) ?? [];
+  const [, first = '', last = '', from = '', after, before = '', to = '', sum = '', counted, format] =
+    NAME.exec(name) ?? [];
   if (first === '') return null;
   return {
     name,
@@ -101,6 +109,7 @@ export function parseHistoryFile(name: string): HistoryFile | null {
     toMs: timeOf(to),
     ...(after !== undefined && { gap: { afterMs: timeOf(after), beforeMs: timeOf(before) } }),
     checksum: Number.parseInt(sum, 16),
+    ...(counted !== undefined && { countedBytes: Number(counted) }),
   };
 }
 

@@ -57,11 +57,12 @@ export function expiredFiles<File extends SizedFile>(
   const removed = new Set(expired);
   const byAge = (files: readonly File[]) => files.filter((file) => !removed.has(file)).sort((a, b) => a.toMs - b.toMs);
   const remaining = [...byAge(raw), ...byAge(minute)];
-  let bytes = remaining.reduce((sum, file) => sum + file.bytes, 0);
+  const sizeOf = (file: File) => file.countedBytes ?? file.bytes;
+  let bytes = remaining.reduce((sum, file) => sum + sizeOf(file), 0);
   for (const file of remaining) {
     if (bytes <= bytesMax) break;
     expired.push(file);
-    bytes -= file.bytes;
+    bytes -= sizeOf(file);
   }
   return expired;
 }

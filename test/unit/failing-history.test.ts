@@ -5,15 +5,15 @@ import * as assert from 'uvu/assert';
 import { createFileExchange } from '../../src/actors/history/file-exchange.ts';
 import type { HistoryEngine } from '../../src/actors/history/history-engine.ts';
 import type { HistoryStore } from '../../src/actors/history/history-store.ts';
-import { createParquetStore } from '../../src/actors/history/parquet-store.ts';
 import type { Disk } from '../../src/actors/stores/disk.ts';
 import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { vedette } from '../../src/core/proto.ts';
+import { openStore, shared } from '../support/open-store.ts';
 import { tempDirectory } from '../support/temp.ts';
 
-const test = suite('parquet-store');
+const test = suite('failing history');
 
 test('a part whose second file could not be renamed is stored by the next attempt', async () => {
   const disk = createNodeDisk();
@@ -29,7 +29,7 @@ test('a part whose second file could not be renamed is stored by the next attemp
   };
   const rows = Buffer.from('rows');
   const written = { checksum: crc32c(rows), bytes: rows.length };
-  const storedBefore: (readonly string[])[] = [];
+  const storedBefore: unknown[] = [];
   const engine = {
     async write(_part, paths, stored) {
       storedBefore.push(stored);
@@ -37,10 +37,7 @@ test('a part whose second file could not be renamed is stored by the next attemp
       return { raw: written, minute: written, fromMs: 0, toMs: 1_000 };
     },
   } as Partial<HistoryEngine> as HistoryEngine;
-  const store = createParquetStore({
-    ...{ disk: failing, directory: tempDirectory('history'), engine: { ...engine, stop() {} }, crc32c, warn() {} },
-    retention: { rawMs: 1e15, minuteMs: 1e15, bytesMax: 1e15 },
-  });
+  const store = openStore({ disk: failing, directory: tempDirectory('history'), engine: shared(engine) });
   const attempt = () => store.store(0, { first: 1, last: 5 }, async () => null);
 
   assert.match(String(await attempt().catch((error: unknown) => error)), 'EIO');
