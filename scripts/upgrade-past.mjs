@@ -10,8 +10,8 @@ import { varint } from './upgrade-samples.mjs';
 
 const HOUR_MS = 3_600_000;
 /** Each run of the brokers makes a file of this much time. */
-const RUN_MS = 12 * HOUR_MS;
-const RUNS = 4;
+const RUN_MS = 16 * HOUR_MS;
+const RUNS = 3;
 const ROWS_AT_ONCE = 900;
 const AGENTS = ['past-1', 'past-2', 'past-3'];
 const EXPORTERS = new Map([
@@ -42,8 +42,15 @@ function frameOf(n, timestampsMs, { MetricKind }) {
   return { timestampsMs, columns };
 }
 
-/** Reports as a simple agent does, a batch at a time. */
+/** A busy broker may end a session. The next one goes on with the rows that were not acknowledged. */
 async function sendRows(address, hostId, fromMs) {
+  const waiting = timesOf(fromMs, RUN_MS, ROWS_AT_ONCE * 1000);
+  for (let attempt = 1; waiting.length > 0; attempt++)
+    await report(address, hostId, waiting).catch((error) => (attempt < 10 ? null : Promise.reject(error)));
+}
+
+/** Reports as a simple agent does, a batch at a time. @param waiting the start of each batch. It loses those that are acknowledged. */
+async function report(address, hostId, waiting) {
   const { v1 } = (await messages()).vedette;
   const session = connect(`http://${address}`);
   const stream = session.request({
@@ -75,11 +82,12 @@ async function sendRows(address, hostId, fromMs) {
     await once(session, 'connect');
     send({ hello: { agentId: hostId, hostId } });
     let response = await receive();
-    for (const [at, startMs] of timesOf(fromMs, RUN_MS, ROWS_AT_ONCE * 1000).entries()) {
+    for (let sequence = 1; waiting.length > 0; sequence++) {
       while (response.sendWindow === 0) response = await receive();
-      const frame = frameOf(AGENTS.indexOf(hostId), timesOf(startMs, ROWS_AT_ONCE * 1000, 1000), v1);
-      send({ batch: { sequence: at + 1, frames: [frame] } });
-      while (Number(response.ackedSequence) <= at) response = await receive();
+      const frame = frameOf(AGENTS.indexOf(hostId), timesOf(waiting[0], ROWS_AT_ONCE * 1000, 1000), v1);
+      send({ batch: { sequence, frames: [frame] } });
+      while (Number(response.ackedSequence) < sequence) response = await receive();
+      waiting.shift();
     }
   } finally {
     session.destroy();

@@ -221,14 +221,7 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
     fullInMs = store.timeUntilFull(ports.clock.now());
     // Tidying may have found more damage.
     await repair();
-    await dropMoved();
-  }
-
-  /** Removes the files of shards that have moved to other brokers, once those have copied them. */
-  async function dropMoved(): Promise<void> {
-    for (const id of store.shards())
-      if (!directory.shards.has(id) && (await exchange.replicasHaveFiles(id)) && !directory.shards.has(id))
-        store.drop(id);
+    await dropMoved(store, directory, exchange);
   }
 
   const changes = consume(directory.changes, followShards);
@@ -283,6 +276,17 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
       store.stop();
     },
   };
+}
+
+/** Removes the files of shards that have moved to other brokers, once those have copied them. */
+async function dropMoved(
+  store: HistoryStore,
+  directory: BrokerHistoryPorts['directory'],
+  exchange: FileExchange,
+): Promise<void> {
+  for (const id of store.shards())
+    if (!directory.shards.has(id) && (await exchange.replicasHaveFiles(id)) && !directory.shards.has(id))
+      store.drop(id);
 }
 
 /** One write at a time, so that the memory for it does not depend on the number of shards. */
