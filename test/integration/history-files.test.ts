@@ -1,7 +1,7 @@
 // level: slow
 // History files on a real disk: crashes at any moment, retention, SQL.
 // watchdog: 180s
-import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { constants, getPriority } from 'node:os';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
