@@ -187,19 +187,17 @@ test('samples that have expired are missing in a repeated answer, too', async ()
   const startMs = NOW - 20_000;
   const options = { shards: 1, startMs, history: true, memoryBytes: 2_000, retentionMs: 3 * MINUTE_MS };
   const cluster = await started(options);
-  // The newest file of rollups always stays, and it would have samples that are further apart.
-  await writeRows(cluster, 'h', timesBetween(ago(120), ago(1), 4_000));
+  await writeRows(cluster, 'h', timesBetween(ago(120), ago(1), 5_000));
   await cluster.advance(20_000);
   await writeRows(cluster, 'h', timesBetween(ago(0.5), NOW, 5_000));
   await cluster.until('the hour is in a file', () => storedParts(cluster, FIRST).length > 0, 3 * MINUTE_MS);
   await ask(cluster, 'queue', [100, 40]);
   const whole = await ask(cluster, 'queue', [100, 40]);
   assert.equal([whole.reused, whole.text.includes('warnings')], [61, false]);
-  await cluster.until(
-    'the file has expired',
-    () => storedParts(cluster, FIRST).every(({ first }) => first > 1),
-    8 * MINUTE_MS,
-  );
+  // The newest file of rollups always stays, so the next hour must be stored.
+  cluster.clockOf(FIRST).leap(60 * MINUTE_MS);
+  const hasExpired = () => storedParts(cluster, FIRST, 'minute').every(({ first }) => first > 1);
+  await cluster.until('the file has expired', hasExpired, 8 * MINUTE_MS);
   assert.match((await ask(cluster, 'queue', [100, 40])).text, 'warnings');
 });
 
