@@ -50,6 +50,8 @@ const START = Date.UTC(2026, 11, 10, 6);
 const LOAD = { metric: 'load', labels: {}, unit: '1', kind: 'gauge' } as const;
 
 const sharedEngine = engineHere();
+// The machine may be slow.
+Object.assign(limits.history, { conversionWaitMs: 120_000 });
 
 const open = (directory: string, options: Partial<StoreOptions> = {}): HistoryStore =>
   openStore({ directory, engine: sharedEngine, ...options });

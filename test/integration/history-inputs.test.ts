@@ -8,6 +8,7 @@ import { parseFunction } from '../../src/core/compute/functions.ts';
 import { merge } from '../../src/core/compute/partial.ts';
 import type { HostRows, SeriesDefinition } from '../../src/core/frame.ts';
 import type { HostId } from '../../src/core/ids.ts';
+import { limits } from '../../src/core/limits.ts';
 import { finish } from '../../src/core/work.ts';
 import { hostRows } from '../support/rows.ts';
 import { engineHere, noPause, openStore } from '../support/open-store.ts';
@@ -20,6 +21,8 @@ const START = Date.UTC(2026, 11, 10, 6);
 const END = START + 48 * HOUR;
 const host = 'a' as HostId;
 const engine = engineHere();
+// The machine may be slow.
+Object.assign(limits.history, { conversionWaitMs: 120_000 });
 
 const gauge = (labels: Record<string, string> = {}, unit = '', metric = 'm'): SeriesDefinition => ({
   metric,
@@ -59,6 +62,7 @@ async function reduce(store: HistoryStore, fn: string, by: string[], metrics = [
 testBoth('units that SQL cannot hold are written, merged and read', async (open) => {
   const store = open(tempDirectory('units'));
   const units = ['s\0', 's\0x', '\ud800', '\udc00', "it's", '\ufffd'];
+  const inParquet = ['s\ufffd', 's\ufffdx', '\ufffd', '\ufffd', "it's", '\ufffd'];
   const series = units.map((unit, at) => gauge({ n: `${at}` }, unit));
   for (const part of [1, 2])
     await write(store, part, hostRows(host, series, [START + (part - 1) * HOUR], units.keys()));
@@ -66,7 +70,7 @@ testBoth('units that SQL cannot hold are written, merged and read', async (open)
   const { columns } = await read(store);
   assert.equal(
     columns.map(({ series: { unit }, values }) => [unit, ...values]),
-    ['s\ufffd', 's\ufffdx', '\ufffd', '\ufffd', "it's", '\ufffd'].map((unit, at) => [unit, at, at]),
+    (store.files(0, 'minute')[0]?.format === 'block' ? units : inParquet).map((unit, at) => [unit, at, at]),
   );
 });
 

@@ -46,7 +46,7 @@ export async function reduceBlocks(
   const { request, hosts } = query;
   const tests = metricTests(request.metrics, 'metric');
   const filter = filterOf(tests, hosts, ...minutesOf(query));
-  const recent = new SeriesTable();
+  const recent = tableFor(request);
   const reduction = new Reduction(query);
   await runPaced(
     addRecent(recent, query.recent, { ...filter, startMs: request.startMs, endMs: endOf(query) - 1 }),
@@ -67,7 +67,7 @@ export async function reduceBlocks(
     );
     for await (const [some, loaded] of read.load(planned)) await runPaced(reduction.addAll(some, loaded), read.pace);
   }
-  for (const shard of shards) await reduceAll((await read.find(shard.blocks, filter)).all, shard);
+  for (const shard of shards) await reduceAll((await read.find(shard.blocks, filter, tableFor(request))).all, shard);
   await reduceAll([...onlyRecent], NO_BLOCKS);
   const missingThroughMs = latest(reduction.expiredMs, ...shards.map((shard) => shard.missingThroughMs()));
   return {
@@ -77,12 +77,18 @@ export async function reduceBlocks(
   };
 }
 
+/** As in memory, a counter goes on growing when its unit changes. */
+const tableFor = ({ fn }: HistoryReduce['request']): SeriesTable =>
+  fn.kind === 'rate' || fn.kind === 'increase'
+    ? new SeriesTable(({ series, labels }) => `${series.metric} ${labels}`)
+    : new SeriesTable();
+
 const NO_BLOCKS: ShardBlocks = { blocks: [], samplesFromMs: 0, hasAllRollups: true, missingThroughMs: () => null };
 
 class Reduction {
   readonly cells: SeriesCells;
   /** See `HistoryReduce.next`. */
-  readonly next = new SeriesTable();
+  readonly next: SeriesTable;
   /** The last time whose samples were needed, and have expired. */
   expiredMs: Millis | null = null;
   /** True if a rollup at either end has samples from beyond the range. */
@@ -94,6 +100,7 @@ class Reduction {
 
   constructor(query: HistoryReduce) {
     this.cells = new SeriesCells(query.request);
+    this.next = tableFor(query.request);
     this.#query = query;
     this.#hosts = new Map(query.hosts.map((one) => [one.host, one]));
   }
