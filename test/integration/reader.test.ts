@@ -15,6 +15,7 @@ import { merge } from '../../src/core/compute/partial.ts';
 import { reduce } from '../../src/core/compute/reduce.ts';
 import type { ReduceRequest } from '../../src/core/compute/request.ts';
 import { decodeSeries } from '../../src/core/compute/series-group.ts';
+import { unavailable } from '../../src/core/errors.ts';
 import type { HostRows, SeriesDefinition } from '../../src/core/frame.ts';
 import type { HostId } from '../../src/core/ids.ts';
 import { seriesKey } from '../../src/core/names.ts';
@@ -246,6 +247,18 @@ test('rows that leave memory while a read pauses are reported as missing', async
   window.begin('c' as HostId, RANGE.endMs, EVICTED);
   for await (const batch of set.batches) assert.ok(batch.length > 0);
   assert.equal(set.missingThroughMs(), EVICTED);
+});
+
+test('while the files cannot be read, the samples of a target that has left memory are reported as missing', async () => {
+  const { reader, shard } = open(0, {
+    ...files,
+    hosts: async () => ({ hosts: [['gone' as HostId]], missingThroughMs: null }),
+    samples: () => Promise.reject(unavailable('this broker is stopping')),
+  });
+  Object.defineProperty(shard.series, 'floor', { value: STORED });
+  const set = await reader.samples([shard], EVERYTHING, GO_ON);
+  for await (const batch of set.batches) assert.ok(batch.length > 0);
+  assert.equal(set.missingThroughMs(), STORED);
 });
 
 test.run();

@@ -45,6 +45,12 @@ interface Unjoined {
   readonly stored: Map<string, StoredSeries>;
 }
 
+/** Also those that memory no longer knows. Without the files, their samples are missing. */
+function allHostsOf({ shard, inMemory, selection }: ShardRead): FoundHost[] {
+  const known = new Set(inMemory.map(({ id }) => id));
+  return [...inMemory, ...selection.hosts.flatMap(({ host }) => (known.has(host) ? [] : foundHost(shard, host)))];
+}
+
 class SampleRead {
   missingThroughMs: Millis | null = null;
   isEstimate = false;
@@ -125,7 +131,7 @@ class SampleRead {
           : await filesOrMemory<FoundSamples | TooMany | null>(files, 0, ask, () => null);
       if (found?.kind === 'tooMany') throw refusal(found, selection.seriesMax);
       try {
-        yield* found === null ? this.fromMemory(read.inMemory) : this.#joined(read, found);
+        yield* found === null ? this.fromMemory(allHostsOf(read)) : this.#joined(read, found);
       } finally {
         found?.close();
       }
