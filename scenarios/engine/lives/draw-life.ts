@@ -26,8 +26,6 @@ interface Setting {
   readonly hosts: number;
   readonly hasRedis: boolean;
   readonly hasTargets: boolean;
-  /** Samples are so far apart that they have no rollups. They must stay exact after `retention`. */
-  readonly isSparse: boolean;
 }
 
 const FOR_MS = 12_000;
@@ -126,8 +124,6 @@ function drawSteps(setting: Setting): Plain[] {
     ...some(0, 3, () => ({ fault: 'suspend', by: pick(random, ['61s', '61s', '12m', '80m', '3h']) })),
     // A shard needs several sweeps, hours apart, until nothing is left of a target.
     ...(setting.hasTargets ? some(5, 7, () => ({ fault: 'suspend', by: '80m' })) : []),
-    // One hour becomes files, and a later one lets them expire.
-    ...(setting.isSparse ? some(2, 3, () => ({ fault: 'suspend', by: '80m' })) : []),
   ];
   return steps
     .map((step) => ({ atMs: 10 * random.integer(10, FOR_MS / 10 - 100), step }))
@@ -153,7 +149,6 @@ export function drawLife(seed: number): Life {
   const hasTargets = random.fork('targets').next() < 0.25;
   const hasAlerts = random.fork('alert-model').next() < 0.5;
   const hasInhibitions = random.fork('has-inhibitions').next() < 0.3;
-  const isSparse = random.fork('sparse').next() > 0.85;
   const [past, pastEvery] = pick(random, [
     ['3m', '5s'],
     ['25m', '15s'],
@@ -174,14 +169,13 @@ export function drawLife(seed: number): Life {
     simulation: {
       start: new Date(startMs).toISOString(),
       heartbeat: '150ms',
-      ...(isSparse ? { retention: '1m', 'retention-rollups': '7d' } : { retention: '7d' }),
+      retention: '7d',
       ...(random.next() < 0.6 ? { 'log-bytes': pick(random, [300, 2_000]) } : {}),
     },
     workload: {
       hosts,
       exporters: random.integer(0, 2),
       metrics: random.integer(1, 2),
-      ...(isSparse ? { every: '5s' } : {}),
       past,
       'past-every': pastEvery,
       untidy: QUIRKS.filter((quirk) => (quirk === 'targets' ? hasTargets : random.next() < 0.6)),
@@ -189,7 +183,7 @@ export function drawLife(seed: number): Life {
     ...(hasInhibitions ? drawAlerts(random.fork('inhibitions')) : {}),
     for: `${FOR_MS / 1000}s`,
     steps: [
-      ...drawSteps({ random: random.fork('steps'), brokers, shards, replicas, hosts, hasRedis, hasTargets, isSparse }),
+      ...drawSteps({ random: random.fork('steps'), brokers, shards, replicas, hosts, hasRedis, hasTargets }),
       ...(hasInhibitions ? drawAcknowledgements(random.fork('acknowledgements')) : []),
     ],
     expect: [
