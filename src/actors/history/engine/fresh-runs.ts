@@ -23,13 +23,15 @@ export interface FreshRun {
 
 /** A rollup takes about as much room as twelve samples, which is one every five seconds. The limit leaves those room to jitter. */
 const DENSE_MS = 4_500;
+/** A short part may have only two or three samples of a series, and those may be close by chance. */
+const DENSE_STEPS_MIN = 4;
 /** The runs that are objects at the same time. They take about 10 MB. */
 const BATCH_RUNS = 20_000;
 
 function isDense({ times }: SeriesRun): boolean {
   let short = 0;
   for (let at = 1; at < times.length; at++) if ((times[at] ?? 0) - (times[at - 1] ?? 0) < DENSE_MS) short++;
-  return 2 * short >= times.length;
+  return short >= DENSE_STEPS_MIN && 2 * short >= times.length;
 }
 
 /**
