@@ -117,16 +117,6 @@ export async function* askInChunks(connection: DuckDBConnection, sql: string): A
   assert(result.returnType !== ResultReturnType.INVALID, 'DuckDB has failed in the middle of a result');
 }
 
-/**
- * Like `askInChunks`, but gives a result of up to `rowsMax` rows in one piece. That is much quicker for a selective query: a stream has a
- * small chunk for each chunk that is scanned, and each one passes between threads. A longer result is computed again, as a stream.
- */
-export async function* askAtOnce(connection: DuckDBConnection, sql: string, rowsMax: number): AsyncIterable<Result> {
-  const result = await connection.run(`${sql} limit ${rowsMax + 1}`);
-  if (result.rowCount > rowsMax) yield* askInChunks(connection, sql);
-  else yield new Result(await result.fetchAllChunks());
-}
-
 /** Creates a temporary table from columns of texts and of doubles. Unlike SQL text, it takes long labels in any number. */
 export async function loadTable(
   connection: DuckDBConnection,
