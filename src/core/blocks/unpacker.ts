@@ -120,7 +120,7 @@ export class Unpacker {
     if (chunks.length === 0) return later;
     const values = this.#take(countOf(chunks) + later.times.length);
     if (!areInOrder(chunks)) return overlaid(yield* merged(loaded, chunks, endMs, values), later);
-    const held = this.#heldFor(chunks, endMs) ?? (yield* this.#hold(loaded, chunks, endMs));
+    const held = this.#heldFor(chunks, endMs) ?? (yield* this.#hold(loaded, chunks, endMs, later.times));
     const count = held.times.length;
     let from = 0;
     for (const chunk of chunks) {
@@ -178,15 +178,18 @@ export class Unpacker {
     return chunks.every((chunk, at) => haveEqualTimes(chunk, held.chunks[at])) ? held : null;
   }
 
-  *#hold(loaded: LoadedChunks, chunks: readonly Chunk[], endMs: Millis): Work<HeldTimes> {
-    const times = new Float64Array(countOf(chunks));
+  *#hold(loaded: LoadedChunks, chunks: readonly Chunk[], endMs: Millis, later: Float64Array): Work<HeldTimes> {
+    // New memory costs more than filling it, so the later times share it.
+    const all = new Float64Array(countOf(chunks) + later.length);
     let from = 0;
     for (const chunk of chunks) {
-      readTimes(loaded, chunk, times, from);
+      readTimes(loaded, chunk, all, from);
       from += chunk.timeline.count;
       yield CHUNK_UNITS + chunk.timeline.count / 2;
     }
-    this.#held = { chunks, endMs, times: times.subarray(0, firstAtLeast(times, Math.floor(endMs) + 1)), joined: NONE };
+    const count = firstAtLeast(all.subarray(0, from), Math.floor(endMs) + 1);
+    all.set(later, count);
+    this.#held = { chunks, endMs, times: all.subarray(0, count), joined: all.subarray(0, count + later.length) };
     return this.#held;
   }
 }
