@@ -102,7 +102,16 @@ export async function recordAnswers(cluster, brokers, old, range, check) {
     return difference && `${id} ${path}: ${difference}`;
   }
 
+  /** It is odd while a broker of the release stops. */
+  let stops = 0;
+
   return {
+    /** A query that meets a stopping broker of 0.3.0 may be empty, and not say so. Answers of that time do not count. */
+    async whileReleaseStops(stop) {
+      stops++;
+      await stop();
+      stops++;
+    },
     /** Every broker must give each answer whole. @param programs those that run `vedette sql`, by broker. */
     async checkAll(when, programs) {
       const differences = [];
@@ -126,7 +135,9 @@ export async function recordAnswers(cluster, brokers, old, range, check) {
       let isStopped = false;
       async function askOnce(id, path) {
         const { convertingHistory } = await cluster.statusAt(id);
+        const before = stops;
         const difference = await compare(id, path);
+        if (before !== stops || stops % 2 === 1) return;
         if (difference === 'incomplete') counts.incomplete++;
         else if (difference === '') counts.equal++;
         else differences.add(difference);

@@ -82,8 +82,10 @@ async function putDocuments(address, stored) {
 async function upgradeBrokers(cluster, old, answers, check) {
   const { enabled: before } = await cluster.formatsAt('b1');
   const stored = [];
+  const programs = new Map(BROKERS.map((id) => [id, old]));
   async function restart(id, program, ...flags) {
-    await stop(id);
+    await (answers && programs.get(id) === old ? answers.whileReleaseStops(() => stop(id)) : stop(id));
+    programs.set(id, program);
     cluster.startBroker(id, program, ...flags);
     await cluster.ready(id);
     console.log(`  ${id} runs ${[program === old ? 'the release' : 'this version', ...flags].join(' with ')}`);

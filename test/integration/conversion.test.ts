@@ -21,6 +21,7 @@ import { STALE } from '../../src/core/series/sample-record.ts';
 import { HOUR_MS } from '../../src/core/units.ts';
 import { finish } from '../../src/core/work.ts';
 import { createRandom } from '../../src/streams/random.ts';
+import { storeEntries } from '../support/filled-history.ts';
 import { damage, damagedIn, mortalDisk, pair } from '../support/history-faults.ts';
 import { engineHere, FOREVER, noPause, openStore, samplesIn, type StoreOptions } from '../support/open-store.ts';
 import { hostRows, sampleRecord } from '../support/rows.ts';
@@ -243,6 +244,28 @@ test('a file that cannot be converted stays, and keeps no other file from being 
   for (let attempt = 0; attempt < 4; attempt++) await store.catchUp().catch(() => {});
   assert.deepEqual([store.unconverted(), damagedIn(store)], [1, 0]);
   assert.ok(!(await answersOf(store)).missing.includes(null));
+});
+
+test('a file that cannot be converted does not stop the writes of its shard', async () => {
+  const log: string[] = [];
+  const convert = () => Promise.reject(new Error('it differs'));
+  const store = open(await oldData(1), { engine: { ...engine, convert }, warn: (line) => log.push(line) });
+  const late = [hostRows('agent', [gauge('load')], [START + 500], [1])];
+  for (let attempt = 0; attempt < 5; attempt++) await assert.rejects(storeEntries(store, 2, late), /it differs/);
+  await storeEntries(store, 2, late);
+  assert.equal(store.storedThrough(0), 2);
+  assert.match(log.join(), /cannot be converted/);
+});
+
+test('the size limit removes only a small share of the lasting samples at a time', async () => {
+  const store = open(tempDirectory('limit'), { retention: { ...FOREVER, bytesMax: 200_000 }, warn() {} });
+  for (let hour = 0; hour < 120; hour++) {
+    const times = Array.from({ length: 240 }, (_, at) => START + hour * 3_600_000 + at * 15_000);
+    await storeEntries(store, hour + 1, [hostRows('exporter', [gauge('load')], times, times.map(Math.sin))]);
+    await store.tidy(START + hour * 3_600_000);
+    if (store.usage().removedEarlyAtMs > 0) assert.ok(store.usage().bytes > 180_000, `hour ${hour}`);
+  }
+  assert.ok(store.usage().removedEarlyAtMs > 0);
 });
 
 test('sidecars leave room for new files, and give way on a disk that fills', async () => {

@@ -27,12 +27,7 @@ export interface Comparison {
 
 type Request = readonly [path: string, parameters: Readonly<Record<string, string>>];
 
-/** Creates the suite; call `.run()` on it. */
-export function answersFromFiles({ hours, hosts, limits }: Comparison): Test {
-  const test = suite(`the answers of Prometheus for ${hours} hours, from files`);
-  const endMs = Math.floor(Date.now() / 60_000) * 60_000;
-  const startMs = endMs - hours * HOUR;
-  const data = tempDirectory('from-files');
+function questionsAbout(startMs: number, hours: number) {
   // Queries are 3 s after a minute, so that no step of a subquery is on an edge.
   const at = (share: number) => String(Math.floor((startMs + share * hours * HOUR) / 60_000) * 60 + 3);
   const instant = (query: string, share = 1): Request => ['query', { query, time: at(share) }];
@@ -66,6 +61,16 @@ export function answersFromFiles({ hours, hosts, limits }: Comparison): Test {
     range(`delta(queue_length{queue="a\\\\b\\nc"}[3m] offset ${minutes(0.4)})`, 600),
     range(`jobs_total - jobs_total @ ${at(0.25)}`, 900),
   ];
+  return { at, instant, range, minutes, long, step, requests };
+}
+
+/** Creates the suite; call `.run()` on it. */
+export function answersFromFiles({ hours, hosts, limits }: Comparison): Test {
+  const test = suite(`the answers of Prometheus for ${hours} hours, from files`);
+  const endMs = Math.floor(Date.now() / 60_000) * 60_000;
+  const startMs = endMs - hours * HOUR;
+  const data = tempDirectory('from-files');
+  const { at, instant, range, minutes, long, step, requests } = questionsAbout(startMs, hours);
   let reference: Awaited<ReturnType<typeof startPrometheus>>;
   let broker: VedetteProcess;
   let [port, url] = [0, ''];

@@ -18,6 +18,7 @@ import { parseFunction } from '../../src/core/compute/functions.ts';
 import { merge } from '../../src/core/compute/partial.ts';
 import { reduce } from '../../src/core/compute/reduce.ts';
 import type { ReduceRequest } from '../../src/core/compute/request.ts';
+import { unavailable } from '../../src/core/errors.ts';
 import type { SeriesDefinition } from '../../src/core/frame.ts';
 import type { HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
@@ -351,6 +352,18 @@ test('without files, every kind of query says what is missing', async () => {
     await reader.rows(shards[0], { host, startMs: START, endMs: END, metrics: [], maxRows: 10, ownRows: true }),
   ];
   assert.deepEqual(new Set(answers.map(({ missingThroughMs }) => missingThroughMs)), new Set([FLOOR]));
+});
+
+test('a query fails, and is not empty, if its broker stops while it waits for the files', async () => {
+  const stopping = async () => {
+    for (const shard of cluster.shards) {
+      shard.series.clear();
+      Object.assign(shard, { isStopped: true, window: createHotWindow(createWindowBudget(() => 0)) });
+    }
+    throw unavailable('the history has stopped');
+  };
+  const cluster: Cluster = open(FLOOR, { ...FILES, reduce: stopping });
+  await assert.rejects(aggregated(cluster, 'count'), /has left this broker/);
 });
 
 test.run();

@@ -34,6 +34,9 @@ interface Waiting {
 /** A block is usually smaller than its Parquet file, and seldom reaches this multiple of it. */
 const ROOM_FACTOR = 2;
 
+/** After so many failures, parts are written without the file. Otherwise the log would fill, and the shard would refuse rows. */
+const ATTEMPTS_FOR_WRITE = 5;
+
 const newestFirst = (a: Waiting, b: Waiting): number => b.file.toMs - a.file.toMs;
 
 /** The files without a block that a read of the range needs. It needs the rollups of Parquet only where its samples have expired. */
@@ -94,12 +97,18 @@ export class Conversion {
   }
 
   /** Converts the files that a write needs. Writing frees the log, so it does not wait for room. */
-  async all(files: ShardFiles, range: Range): Promise<void> {
-    for (const one of neededFor(files, range).filter(({ folder }) => folder === files.raw)) await this.#convert(one);
+  async forWrite(files: ShardFiles, range: Range, isNear: (file: StoredFile) => boolean): Promise<void> {
+    for (const one of neededFor(files, range).filter(({ folder, file }) => folder === files.raw && isNear(file))) {
+      if ((this.#failed.get(one.file) ?? 0) < ATTEMPTS_FOR_WRITE) await this.#convert(one);
+      else
+        this.#ports.warn(
+          `${one.file.path} cannot be converted. If samples in it were sent again, aggregates may count them twice`,
+        );
+    }
   }
 
   /** Converts the files that a query needs, for at most `conversionWaitMs`. Errors are left to `next`. */
-  soon(shards: readonly ShardFiles[], range: Range): Promise<void> | null {
+  forQuery(shards: readonly ShardFiles[], range: Range): Promise<void> | null {
     const needed = shards.flatMap((files) => neededFor(files, range)).filter(({ file }) => !this.#failed.has(file));
     if (needed.length === 0) return null;
     return new Promise((resolve) => {

@@ -153,6 +153,11 @@ async function storePart(
   const entries = { first: files.storedThrough + 1, last: part.last };
   const name = `${shard}/${part.first}-${part.last}`;
   const range = { startMs: Number.POSITIVE_INFINITY, endMs: Number.NEGATIVE_INFINITY };
+  // Between the samples of an import and the live ones, there may be a year of blocks.
+  const isNear = (block: FileTimes) =>
+    part.gap === undefined ||
+    mayHave(block, range.startMs, part.gap.afterMs + 1) ||
+    mayHave(block, part.gap.beforeMs, range.endMs + 1);
   let chunks = 0;
   try {
     for await (const chunk of chunksOf(rows)) {
@@ -160,18 +165,13 @@ async function storePart(
       range.endMs = Math.max(range.endMs, chunk.toMs);
       await engine.add(name, chunks++, chunk);
     }
-    await conversion.all(files, range);
+    await conversion.forWrite(files, range, isNear);
   } catch (error) {
     engine.forget(name).catch(() => {});
     throw error;
   }
   const format = usesBlocks() ? 'block' : 'parquet';
   const drafts = { raw: files.raw.draftOf(entries, format), minute: files.minute.draftOf(entries, format) };
-  // Between the samples of an import and the live ones, there may be a year of blocks.
-  const isNear = (block: FileTimes) =>
-    part.gap === undefined ||
-    mayHave(block, range.startMs, part.gap.afterMs + 1) ||
-    mayHave(block, part.gap.beforeMs, range.endMs + 1);
   const written = await all.reading(() =>
     engine.write({ name, chunks }, { ...drafts, format }, blocksFor(files, range).filter(isNear)),
   );

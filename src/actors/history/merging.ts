@@ -3,8 +3,8 @@
 // The two blocks of a part are merged with the same neighbours, so that they go on having the same entries, and one Parquet file can stand
 // for both. The levels of Parquet files are independent.
 //
-// Converted blocks are not merged. Their files were, and replicas convert at their own speeds. If they merged different neighbours, they could
-// not repair each other.
+// Converted blocks are not merged. Their Parquet files were merged already, and replicas convert at different speeds. If they merged different
+// neighbours, they could not repair each other.
 import { type FileFormat, overlaps, type Part } from '../../core/history/files.ts';
 import { mergedTimes, planMerge, sizedFile } from '../../core/history/merge-plan.ts';
 import type { Millis } from '../../core/ids.ts';
@@ -17,6 +17,8 @@ import type { ShardFiles } from './shard-files.ts';
 
 /** The longest time that one merged file may cover. It is also at most a quarter of the retention. */
 const SPANS = { raw: DAY_MS, minute: 30 * DAY_MS };
+/** The size limit removes whole files, so one may take only this share of its shard's room. */
+const LIMIT_SHARE = 1 / 16;
 
 const entriesOf = (files: readonly Part[]): Part => ({
   first: Math.min(...files.map(({ first }) => first)),
@@ -25,6 +27,7 @@ const entriesOf = (files: readonly Part[]): Part => ({
 
 export async function mergeSmallFiles(all: AllFiles, files: ShardFiles, ports: HistoryStorePorts): Promise<void> {
   const spanOf = (level: HistoryLevel): Millis => Math.min(SPANS[level], ports.retention[`${level}Ms`] / 4);
+  const bytesMax = (LIMIT_SHARE * ports.retention.bytesMax) / all.shards().length;
   const candidates = (level: HistoryLevel, format: FileFormat, damagedIn: readonly HistoryLevel[] = [level]) =>
     files
       .filesOf(level)
@@ -35,8 +38,8 @@ export async function mergeSmallFiles(all: AllFiles, files: ShardFiles, ports: H
       );
 
   async function mergeLevel(level: HistoryLevel, spanMs: Millis, choose: () => readonly StoredFile[]): Promise<void> {
-    for (let some = planMerge(choose(), spanMs); some !== null; some = planMerge(choose(), spanMs))
-      if (!(await merge(all, files[level], some, ports))) return;
+    const plan = () => planMerge(choose(), spanMs, ports.usesBlocks() ? bytesMax : undefined);
+    for (let some = plan(); some !== null; some = plan()) if (!(await merge(all, files[level], some, ports))) return;
   }
 
   for (const level of LEVELS)
@@ -54,21 +57,14 @@ export async function mergeSmallFiles(all: AllFiles, files: ShardFiles, ports: H
     const pairs = candidates('minute', 'block', LEVELS).flatMap((file) =>
       file.last < first ? [] : { ...file, file, bytes: file.bytes + (rawBytes.get(file.last) ?? 0) },
     );
-    const planned = planMerge(pairs, spanOf('raw'));
+    const planned = planMerge(pairs, spanOf('raw'), bytesMax);
     if (planned === null) return;
     const entries = entriesOf(planned);
     const within = raw.filter((file) => file.first >= entries.first && file.last <= entries.last);
     // A merge that was interrupted has left one file.
     if (within.length > 1 && !(await merge(all, files.raw, within, ports))) return;
-    if (
-      !(await merge(
-        all,
-        files.minute,
-        planned.map(({ file }) => file),
-        ports,
-      ))
-    )
-      return;
+    const lasting = planned.map(({ file }) => file);
+    if (!(await merge(all, files.minute, lasting, ports))) return;
   }
 }
 

@@ -37,8 +37,13 @@ function lastIn(files: readonly Pick<StoredFile, 'fromMs' | 'toMs'>[], { startMs
 const damagedThrough = (files: ShardFiles, range: Range): Millis | null =>
   lastIn([...files.raw.missing.damaged, ...files.minute.missing.damaged], range);
 
-const expiredThrough = (keptFromMs: Millis, { startMs, endMs }: Range): Millis | null =>
-  keptFromMs > 0 && startMs < keptFromMs ? Math.min(keptFromMs - 1, endMs) : null;
+/** The last time of the range of which retention has left nothing; null if there is none. */
+function removedThrough(files: ShardFiles, { startMs, endMs }: Range): Millis | null {
+  // The level `raw` of a Parquet file has all samples, also those whose rollups have expired.
+  const hasLasting = files.minute.missing.expired?.format === 'block';
+  const keptFromMs = Math.min(files.keptFrom('minute'), hasLasting ? Number.POSITIVE_INFINITY : files.keptFrom('raw'));
+  return keptFromMs > 0 && startMs < keptFromMs ? Math.min(keptFromMs - 1, endMs) : null;
+}
 
 function shardBlocks(files: ShardFiles, range: Range, read: BlockRead): ShardBlocks {
   const blocks = blocksFor(files, range);
@@ -47,7 +52,7 @@ function shardBlocks(files: ShardFiles, range: Range, read: BlockRead): ShardBlo
   const unconverted = files.filesOf('minute').filter((file) => files.minute.blockOf(file) === undefined);
   // A copy may replace a damaged file during the read, but too late for it.
   const atStart = latest(
-    expiredThrough(Math.min(samplesFromMs, rollupsFromMs), range),
+    removedThrough(files, range),
     damagedThrough(files, range),
     lastIn(
       neededFor(files, range).map(({ file }) => file),
@@ -80,7 +85,7 @@ export function createStoreQueries(
 
   async function begin(ids: readonly ShardId[], range: Range, pace: Pace) {
     const files = ids.map((id) => all.of(id));
-    await conversion.soon(files, range);
+    await conversion.forQuery(files, range);
     const { setAside, end } = all.use(files);
     const read = new BlockRead(cache, pace, setAside);
     return { read, shards: files.map((own) => shardBlocks(own, range, read)), end };
@@ -100,10 +105,9 @@ export function createStoreQueries(
     hasAll: (ids, startMs, endMs) =>
       ids.every((id) => {
         const files = all.of(id);
-        const keptFromMs = Math.min(files.keptFrom('raw'), files.keptFrom('minute'));
         const range = { startMs, endMs };
         return (
-          latest(expiredThrough(keptFromMs, range), damagedThrough(files, range)) === null &&
+          latest(removedThrough(files, range), damagedThrough(files, range)) === null &&
           neededFor(files, range).length === 0
         );
       }),

@@ -51,7 +51,7 @@ export function readFiledSamples({ history, shard, gap, signal, ...ports }: File
     if (startMs > lastMs) return null;
     // A new leader may repeat samples from before the gap. They have slices of their own, so a refusal costs no others.
     const endMs = Math.min(startMs + lengthMs - 1, startMs <= gap.fromMs ? gap.fromMs : lastMs);
-    const { shards } = await withGone(history, [shard], { startMs, endMs });
+    const { shards, missingThroughMs } = await withGone(history, [shard], { startMs, endMs });
     const hosts = storedHosts(shards, []);
     const isShortest = lengthMs <= sliceMinMs;
     const max = isShortest ? limits.history.samplesMax : sliceSamples;
@@ -67,7 +67,7 @@ export function readFiledSamples({ history, shard, gap, signal, ...ports }: File
     if (found === null)
       return { found: null, endMs, lost: { fromMs, toMs: endMs, reason: `there are more than ${max} samples` } };
     if (found.count < sliceSamples / 4) lengthMs = Math.min(sliceMaxMs, 2 * lengthMs);
-    const toMs = Math.min(found.missingThroughMs ?? 0, endMs);
+    const toMs = Math.min(Math.max(found.missingThroughMs ?? 0, missingThroughMs ?? 0), endMs);
     const reason = 'their files have expired or are damaged';
     return { found: found.all, endMs, lost: toMs < Math.max(fromMs, gap.fromMs) ? null : { fromMs, toMs, reason } };
   }

@@ -48,13 +48,18 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
   ): Promise<Set> {
     const names = hostsOf(selector.matchers).slice(0, 1);
     const { shards, missingThroughMs } = await withTargets(all, { startMs: startMs - leadMs, endMs }, names);
-    return withMissing(await read(shards), missingThroughMs);
+    const set = withMissing(await read(shards), missingThroughMs);
+    return {
+      ...set,
+      missingThroughMs: () => (shards.some(({ isStopped }) => isStopped) ? endMs : set.missingThroughMs()),
+    };
   }
 
   async function reduce(all: readonly ReadableShard[], request: ReduceRequest, pace: Pace): Promise<PartialResult> {
     const found = await withTargets(all, request, request.hosts);
     const { shards, missingThroughMs } = await withGoneLabels(sources, found, request, pace);
     const result = await reduceKnown(shards, request, pace);
+    checkRunning(shards);
     return { ...result, missingThroughMs: later(result.missingThroughMs, missingThroughMs) };
   }
 
@@ -64,9 +69,7 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
     pace: Pace,
   ): Promise<PartialResult> {
     sources.admit(request);
-    // The query may have paused since it chose its shards.
-    const gone = shards.find(({ isStopped }) => isStopped);
-    if (gone !== undefined) throw unavailable(`shard ${gone.id} has left this broker during the query`);
+    checkRunning(shards);
     return filesOrMemory(
       sources.files,
       sources.files === null ? null : evictedThrough(shards, matchHostNames(request.hosts), request),
@@ -81,6 +84,7 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
       const copy = query.ownRows || isOwnHost(query.host) ? null : redis;
       const { shards, missingThroughMs } = await withTargets([shard], query, [query.host]);
       const read = onlyGroup(await readRows({ ...sources, pace }, copy, shards[0] ?? shard, query), query.group);
+      checkRunning([shard]);
       return { ...read, missingThroughMs: later(read.missingThroughMs, missingThroughMs) };
     },
     groups: (shard, query, pace) => runPaced(countGroups(shard, query), pace),
@@ -119,16 +123,27 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
       return fromCache === null || !shards.every(canBeWatched) ? compute() : fromCache(shards, request, compute);
     },
     publish: (request, result) => published?.put(request, result),
-    async hosts(shards, wanted, limit) {
-      const copied = (await redis?.hosts(wanted, limit)) ?? null;
-      if (copied === null) return null;
-      // Redis lacks hosts after a flush, and those that were not seen within the TTL.
-      const names = new Set(copied.map(({ host }) => host));
-      const last = copied.length < limit ? undefined : copied.at(-1)?.host;
-      const isLacking = (host: HostId) => !names.has(host) && wanted(host) && (last === undefined || host < last);
-      return shards.some(({ hosts }) => [...hosts.keys()].some(isLacking)) ? null : copied;
-    },
+    hosts: (...query) => copiedHosts(redis, ...query),
   };
+}
+
+async function copiedHosts(
+  redis: RedisReads | null,
+  ...[shards, wanted, limit]: Parameters<Reader['hosts']>
+): ReturnType<Reader['hosts']> {
+  const copied = (await redis?.hosts(wanted, limit)) ?? null;
+  if (copied === null) return null;
+  // Redis lacks hosts after a flush, and those that were not seen within the TTL.
+  const names = new Set(copied.map(({ host }) => host));
+  const last = copied.length < limit ? undefined : copied.at(-1)?.host;
+  const isLacking = (host: HostId) => !names.has(host) && wanted(host) && (last === undefined || host < last);
+  return shards.some(({ hosts }) => [...hosts.keys()].some(isLacking)) ? null : copied;
+}
+
+/** A shard that stops forgets its rows, and which of them have left memory. So a query that has paused may have found nothing. */
+function checkRunning(shards: readonly ReadableShard[]): void {
+  const gone = shards.find(({ isStopped }) => isStopped);
+  if (gone !== undefined) throw unavailable(`shard ${gone.id} has left this broker during the query`);
 }
 
 const canBeWatched = (shard: ReadableShard): shard is ReadableShard & WatchedShard => 'applied' in shard;

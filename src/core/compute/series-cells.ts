@@ -2,9 +2,9 @@
 import type { RollupField } from '../blocks/rollup-chunk.ts';
 import { cached } from '../cached.ts';
 import type { SeriesDefinition } from '../frame.ts';
-import type { Span } from '../history/spans.ts';
+import { asRollups, type Span, spansOf } from '../history/spans.ts';
 import type { HostId } from '../ids.ts';
-import type { TimesAndValues } from '../series/sorted-samples.ts';
+import { NO_SAMPLES, type TimesAndValues } from '../series/sorted-samples.ts';
 import { each, type Work } from '../work.ts';
 import { addExtreme, addMoment, addTo, CELL, mergeCell, momentsOf, valueOf } from './cells.ts';
 import type { ReduceFunction } from './functions.ts';
@@ -85,10 +85,12 @@ export class SeriesCells {
   *addSamples(group: Group, { times, values }: TimesAndValues): Work<void> {
     const { fn, startMs, stepMs } = this.#request;
     const grid = { fn, startMs, stepMs: stepMs ?? 0, steps: this.#steps };
-    // Growth needs the whole series, and takes little time.
-    const size = fn.kind === 'rate' || fn.kind === 'increase' ? times.length : SLICE_SAMPLES;
-    for (let from = 0; from < times.length; from += size) {
-      const slice = { times: times.subarray(from, from + size), values: values.subarray(from, from + size) };
+    // The growth of a slice begins in the slice before it.
+    if (times.length > SLICE_SAMPLES && (fn.kind === 'rate' || fn.kind === 'increase'))
+      return yield* this.addSpans(group, spansOf(asRollups(NO_SAMPLES), [], asRollups({ times, values })));
+    for (let from = 0; from < times.length; from += SLICE_SAMPLES) {
+      const to = from + SLICE_SAMPLES;
+      const slice = { times: times.subarray(from, to), values: values.subarray(from, to) };
       const buckets = fn.kind === 'quantile' ? cached(this.#uncounted, group, () => new Map()) : new Map();
       addSamples(grid, { cells: group.cells, buckets }, 0, slice);
       this.#uncountedSamples += slice.times.length;

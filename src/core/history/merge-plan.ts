@@ -25,16 +25,23 @@ const LARGEST_BYTES = 32 * 1024 * 1024;
  * @param files the candidates, in the order of their entries.
  * @param spanMs the maximum time from the start of the first file to the end of the last one. A file is removed only when its newest sample
  *   has expired, so its oldest samples are kept up to this much longer.
+ * @param mergedBytesMax for the files together.
  * @returns adjacent files, small ones first; null if nothing is to be merged.
  */
-export function planMerge<File extends SizedFile>(files: readonly File[], spanMs: Millis): readonly File[] | null {
+export function planMerge<File extends SizedFile>(
+  files: readonly File[],
+  spanMs: Millis,
+  mergedBytesMax = Number.POSITIVE_INFINITY,
+): readonly File[] | null {
   for (let bytesMax = SMALLEST_BYTES; bytesMax <= LARGEST_BYTES; bytesMax *= WIDTH) {
     let run: File[] = [];
     for (const file of files) {
       // A file that was merged across a gap would seem to have the rows of the gap.
       const isNext = file.first === (run.at(-1)?.last ?? 0) + 1;
       run = file.bytes >= bytesMax ? [] : isNext && isNear(run, file, spanMs) ? [...run, file] : [file];
-      if (run.length === WIDTH) return run;
+      if (run.length < WIDTH) continue;
+      if (run.reduce((sum, { bytes }) => sum + bytes, 0) <= mergedBytesMax) return run;
+      run = run.slice(1);
     }
   }
   return null;

@@ -25,7 +25,7 @@ import type { HostId, Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { identityOf } from '../../../core/prometheus/selector.ts';
 import { NO_SAMPLES } from '../../../core/series/sorted-samples.ts';
-import { each, SLICE, type Work } from '../../../core/work.ts';
+import { SLICE, type Work } from '../../../core/work.ts';
 import { type Pace, runPaced } from '../../../streams/run-work.ts';
 import { type BlockCache, type OpenBlock, rangesOf } from './block-cache.ts';
 
@@ -174,23 +174,25 @@ export class BlockRead {
 
   async #loadFrom(block: BlockFile, pieces: Piece[], loaded: Loaded): Promise<void> {
     if (this.#damaged.has(block)) return;
-    const ranges = rangesOf(pieces.sort((a, b) => a.offset - b.offset));
+    const starts: number[] = [];
+    const contents: Uint8Array[] = [];
+    let next = 0;
     try {
-      const starts = Float64Array.from(ranges, ({ offset }) => offset);
-      const file = { starts, contents: await this.cache.read(block, ranges) };
-      const check = ({ offset, length }: Piece) => {
-        const number = firstAtLeast(starts, offset + 1) - 1;
-        checkPiece(
-          file.contents[number] as Uint8Array,
-          offset - (starts[number] ?? 0),
-          length,
-          this.cache.tools.crc32c,
-        );
-      };
-      await runPaced(
-        each(pieces, ({ length }) => 20 + length / 16, check),
-        this.pace,
-      );
+      for (const range of rangesOf(pieces.sort((a, b) => a.offset - b.offset))) {
+        const [bytes = new Uint8Array(0)] = await this.cache.read(block, [range]);
+        const from = next;
+        while ((pieces[next]?.offset ?? Number.POSITIVE_INFINITY) < range.offset + range.length) next++;
+        const own = pieces.slice(from, next);
+        for (const { offset, length } of own) checkPiece(bytes, offset - range.offset, length, this.cache.tools.crc32c);
+        // The chunks of one host among many lie far apart. What is between them must not stay in memory.
+        const isMostlyGaps = range.length > 4 * own.reduce((sum, { length }) => sum + length, 0);
+        for (const { offset, length } of isMostlyGaps ? own : [range]) {
+          starts.push(offset);
+          contents.push(isMostlyGaps ? bytes.slice(offset - range.offset, offset - range.offset + length) : bytes);
+        }
+        await this.pace(20 * own.length + range.length / 16);
+      }
+      const file = { starts: Float64Array.from(starts), contents };
       loaded.files.set(block, file);
     } catch (error) {
       this.#failed(block, error);

@@ -4,6 +4,7 @@
 //   a chunk   page × PAGE_ROWS_MAX + its row in the page
 //
 // Invariant: memory holds the directories, and a limited cache of pages and unpacked chunks.
+import { minuteOf } from '../../../core/history/detail.ts';
 import { labelsIn, type Page, type PagePlace, parsePage } from '../../../core/blocks/block-index.ts';
 import { Malformed } from '../../../core/blocks/bytes.ts';
 import {
@@ -25,7 +26,6 @@ import { type LoadedChunks, Unpacker } from '../../../core/blocks/unpacker.ts';
 import { cached } from '../../../core/cached.ts';
 import { rollUp } from '../../../core/history/rollup.ts';
 import { firstAtLeast, joined } from '../../../core/history/series-runs.ts';
-import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import type { TimesAndValues } from '../../../core/series/sorted-samples.ts';
 import { MINUTE_MS } from '../../../core/units.ts';
@@ -49,7 +49,6 @@ interface OpenPage extends PageOfBlock {
   labels?: readonly string[];
 }
 
-const minuteOf = (time: Millis): Millis => Math.floor(time / MINUTE_MS) * MINUTE_MS;
 const pageOf = (chunk: number): number => Math.floor(chunk / PAGE_ROWS_MAX);
 
 /** All methods throw VedetteError DATA_LOSS if a block is damaged. */
