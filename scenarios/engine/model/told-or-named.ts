@@ -3,6 +3,7 @@
 //
 // It compares the brokers' list of alerts with the messages that have arrived at each receiver, and knows nothing of what holds which alert.
 // A message names an alert only for as long as its own alert lasts. So a held alert must also be sent soon after its cause has ended.
+// That time counts from the last message that has named it, which may be the one about the end of the cause.
 import type { Json } from '../../../src/actors/api/table/json.ts';
 import { isFromInhibitRules } from '../../../src/core/alerts/alertmanager/inhibit-rules.ts';
 import { isMuted, parseRouteTree, routesFor, TREE_NAME } from '../../../src/core/alerts/alertmanager/route-tree.ts';
@@ -85,8 +86,17 @@ function owedBy(name: string, alert: Alert, { receivers, routes, inhibitions }: 
   return own.some((route) => route.receiver === alertmanager.receiver && !isMuted(route, now)) ? [name] : [];
 }
 
-/** By `RECEIVER of ID`, for each alert that a receiver lacks: the seconds for which it may do so. */
-function untold({ alerts, scenario, stage }: Facts, active: readonly Alert[]): [string, number][] {
+/** An alert that a receiver lacks. */
+interface Lack {
+  /** `RECEIVER of ID` */
+  readonly key: string;
+  /** The seconds for which the receiver may lack it. */
+  readonly most: number;
+  /** The number of alerts that have named it to the receiver. */
+  readonly namings: number;
+}
+
+function untold({ alerts, scenario, stage }: Facts, active: readonly Alert[]): Lack[] {
   const now = stage.clock.now();
   return active
     .filter(({ state }) => state === 'firing')
@@ -96,10 +106,11 @@ function untold({ alerts, scenario, stage }: Facts, active: readonly Alert[]): [
         .flatMap((name) =>
           (name === 'scenario' ? [name] : owedBy(name, alert, scenario, now))
             .filter((told) => !isTold(alert, active, alerts?.messages.get(told)?.flat() ?? []))
-            .map((told): [string, number] => [
-              `${told} of ${alert.id}`,
-              SOON_S + routeOf(scenario.receivers[name] ?? {}).afterMs / 1_000,
-            ]),
+            .map((told) => ({
+              key: `${told} of ${alert.id}`,
+              most: SOON_S + routeOf(scenario.receivers[name] ?? {}).afterMs / 1_000,
+              namings: alerts?.arrived.get(told)?.filter((each) => names(each, alert)).length ?? 0,
+            })),
         ),
     );
 }
@@ -109,7 +120,7 @@ export async function alertsTold(facts: Facts): Promise<Finding> {
   const clock = createClockView(facts.stage.clock);
   const held = new Set<string>();
   /** The seconds for which each has been lacking. */
-  let lacking = new Map<string, number>();
+  let lacking = new Map<string, { readonly seconds: number; readonly namings: number }>();
   for (let second = 0; second < WATCHED_S || (lacking.size > 0 && second < 3 * SOON_S); second++) {
     await sleep(clock, 1_000);
     const list = await askAlerts(facts.stage);
@@ -117,10 +128,14 @@ export async function alertsTold(facts: Facts): Promise<Finding> {
     for (const { id, heldBy } of list.alerts) if (heldBy !== '') held.add(id);
     const before = lacking;
     // What begins to lack later is not followed, because alerts that come and go would never let the run end.
-    const now = untold(facts, list.alerts).filter(([key]) => second < WATCHED_S || before.has(key));
-    lacking = new Map(now.map(([key]) => [key, (before.get(key) ?? 0) + 1]));
-    const [late, seconds] = now.find(([key, most]) => (lacking.get(key) ?? 0) >= most) ?? [];
-    if (late !== undefined) return missed(`hidden alert: for ${seconds} s, no message has told ${late}`);
+    const now = untold(facts, list.alerts).filter(({ key }) => second < WATCHED_S || before.has(key));
+    lacking = new Map();
+    for (const { key, most, namings } of now) {
+      const last = before.get(key);
+      const seconds = last?.namings === namings ? last.seconds + 1 : 1;
+      if (seconds >= most) return missed(`hidden alert: for ${most} s, no message has told ${key}`);
+      lacking.set(key, { seconds, namings });
+    }
   }
   return met(`each firing alert was sent, silenced or named; ${counted(held.size, 'alert')} held back`);
 }

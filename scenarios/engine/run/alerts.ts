@@ -72,6 +72,8 @@ export interface AlertReceivers {
   readonly byReceiver: ReadonlyMap<string, readonly Notification[]>;
   /** The firing alerts in each message, by receiver. The first one is called `scenario`. */
   readonly messages: ReadonlyMap<string, readonly (readonly SentAlert[])[]>;
+  /** The alerts of all messages, also those that have ended, by receiver and in the order of their arrival. */
+  readonly arrived: ReadonlyMap<string, readonly SentAlert[]>;
   /** The second receiver accepts no messages until this is healed. */
   crash(): Effect;
   stop(): void;
@@ -86,6 +88,7 @@ export async function receiveAlerts(stage: Stage, scenario: Scenario): Promise<A
   const notified: Notification[] = [];
   const byReceiver = new Map<string, Notification[]>();
   const messages = new Map<string, SentAlert[][]>();
+  const arrived = new Map<string, SentAlert[]>();
   const closes: (() => void)[] = [];
   const { clock, brokers, fetchJson } = stage;
   let isDown = false;
@@ -98,9 +101,9 @@ export async function receiveAlerts(stage: Stage, scenario: Scenario): Promise<A
       // If a broker dies while it sends a message, the message may be repeated. It has the same id, so the receiver recognises it.
       if (id !== undefined && seen.has(id)) return true;
       seen.add(id ?? '');
-      const firing = alerts
-        .map((alert) => ('id' in alert ? alert : fromManager(alert, list)))
-        .filter(({ state }) => state === 'firing');
+      const all = alerts.map((alert) => ('id' in alert ? alert : fromManager(alert, list)));
+      cached(arrived, name, () => []).push(...all);
+      const firing = all.filter(({ state }) => state === 'firing');
       if (firing.length > 0) cached(messages, name, () => []).push(firing);
       for (const { id: alert, rule, host, occasion, text } of firing)
         if (occasion !== 'update') list.push({ at: clock.monotonic(), alert, rule, host, text });
@@ -154,6 +157,7 @@ export async function receiveAlerts(stage: Stage, scenario: Scenario): Promise<A
     notified,
     byReceiver,
     messages,
+    arrived,
     crash() {
       isDown = true;
       return {
