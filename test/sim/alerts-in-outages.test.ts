@@ -150,6 +150,22 @@ test('a reboot of a broker and of the agent that scrapes ends no alert', async (
   assert.equal(await news(6 * MINUTE), []);
 });
 
+test('a new leader keeps the alert of a silent host although the samples with which it fired are gone', async () => {
+  // The broker has no history, so later rows push these out of its memory.
+  const { cluster, keepOnly, load, news, crash, start } = await scrapedBroker(undefined, { memoryBytes: 4_000 });
+  await keepOnly();
+  const { agent } = startAgent(cluster, 'web', 1);
+  await load('Rows', { expr: `test_counter_total and on () vector(time()) < ${cluster.clock.now() / 1000 + 600}` });
+  assert.equal(await news(5 * MINUTE), ['Rows web firing']);
+  agent.stop();
+  assert.equal(await news(12 * MINUTE), []);
+  crash();
+  await start();
+  assert.equal(await news(3 * MINUTE), []);
+  startAgent(cluster, 'web', 2);
+  assert.equal(await news(2 * MINUTE), ['Rows web ended']);
+});
+
 test('duplicate-host does not end because both agents are away', async () => {
   const { cluster, keepOnly, news } = await scrapedBroker();
   await keepOnly('duplicate-host');

@@ -3,7 +3,7 @@ import SnappyJS from 'snappyjs';
 import { startGroupScraper } from '../../scenarios/engine/run/scraped.ts';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
+import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
 import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
 import { openQueue } from '../../src/actors/stores/queue.ts';
 import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
@@ -61,7 +61,7 @@ function createScrape(target: Target, everyMs: number, hasUp: boolean): () => Ma
 }
 
 /** @param service takes the place of the receiver that `news` asks. */
-export async function scrapedBroker(service?: SendMessage) {
+export async function scrapedBroker(service?: SendMessage, options: Partial<WorldOptions> = {}) {
   let told: string[] = [];
   const sendMessage: SendMessage = async (_, { body }) => {
     const { alerts } = JSON.parse(body) as { alerts: { rule: string; host: string; state: string }[] };
@@ -74,6 +74,7 @@ export async function scrapedBroker(service?: SendMessage) {
     seed: 1,
     heartbeatMs: 500,
     sendMessage: service ?? sendMessage,
+    ...options,
   });
   const id = cluster.ids[0] as BrokerId;
   async function start(): Promise<void> {

@@ -9,7 +9,7 @@
 // Invariants
 //   1. No alert ends while one of its sources is silent, or its `up` is 0.
 //   2. A source that keeps having gaps puts off the end only for a limited time.
-//   3. The answers follow from stored samples, so a new leader gives the same ones.
+//   3. The answers follow from stored samples, so a new leader gives the same ones. If these are gone, it asks the list of hosts.
 import type { Alert } from '../../core/alerts/alert-log.ts';
 import {
   type Coverage,
@@ -35,7 +35,7 @@ import { labelKey, type Labels } from '../../core/promql/samples.ts';
 import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
 import type { RuleRuns } from '../promql/rule-runs.ts';
 import type { HostList } from './host-list.ts';
-import { createSourceStates, type SourceStates } from './source-states.ts';
+import { createSourceStates, guessSources, type SourceStates } from './source-states.ts';
 import { type Grouped, type Scope, type Source, sourcesOf, type TrackPorts, tracksOf } from './source-tracks.ts';
 
 /** What is known about the end of one alert. It is replaced whenever the rule sees the problem. */
@@ -156,8 +156,12 @@ async function findSources(ports: EvidencePorts, batch: Batch<EndClaim>): Promis
     const found = tieTo(batch, sources, ({ labels }) => labels);
     // A shard comes back, but the history of the time at which an alert fired may be lost for good.
     const isFinal = ({ seenMs: ms }: Doubt) => complete || (ms === null && ports.list.isComplete());
-    for (const { doubt, alert } of claims)
-      if (doubt.known !== null && isFinal(doubt)) doubt.known.sources[place] = found(alert);
+    for (const { doubt, alert } of claims) {
+      if (doubt.known === null || !isFinal(doubt)) continue;
+      const own = found(alert);
+      const mayBeLost = own.length === 0 && doubt.seenMs === null && batch.by.includes('instance');
+      doubt.known.sources[place] = mayBeLost ? guessSources(ports.list, alert) : own;
+    }
   }
 }
 
@@ -217,8 +221,10 @@ async function judge(
     const own = new Map(tracksOfAlert(alert).map((track): [string, Track] => [labelKey(track.labels), track]));
     const known = doubt.known?.sources[place];
     const sources = new Map(known?.map((source) => [labelKey(source.labels), source]));
+    const isGuessOver = own.size > 0 && known?.[0]?.isGuessed === true;
+    if (isGuessOver) sources.clear();
     // A new leader knows only the sources with which the alert fired.
-    if (doubt.seenMs === null && doubt.askedAt === null)
+    if (isGuessOver || (doubt.seenMs === null && doubt.askedAt === null))
       for (const [key, { labels }] of own) cached(sources, key, () => ({ labels, intervalMaxMs: NEVER }));
     let most = known === undefined ? NEVER : 0;
     let isHeard = false;

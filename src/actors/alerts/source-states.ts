@@ -1,9 +1,10 @@
 // Finds out what has become of sources whose series are missing (evidence.ts). Each query runs at most once, and only if it is needed.
+import type { Alert } from '../../core/alerts/alert-log.ts';
 import type { Track } from '../../core/alerts/coverage.ts';
 import { cached } from '../../core/cached.ts';
 import { jobName } from '../../core/host-jobs.ts';
 import type { Millis } from '../../core/ids.ts';
-import { hostIdFrom } from '../../core/instances.ts';
+import { hostIdFrom, instanceName } from '../../core/instances.ts';
 import { limits } from '../../core/limits.ts';
 import { LOOKBACK_MS } from '../../core/promql/evaluate.ts';
 import type { Labels } from '../../core/promql/samples.ts';
@@ -56,6 +57,23 @@ function ofSource(source: Labels, host: HostAnswer | undefined, tracks: readonly
   const isAnyJob = source['job'] === undefined && host !== undefined && !hasAgent(host);
   const isSamePort = (port = source['port']) => port === (source['port'] ?? port);
   return tracks.filter(({ labels }) => (isAnyJob || labels['job'] === source['job']) && isSamePort(labels['port']));
+}
+
+/**
+ * For an alert whose samples have expired or are lost: its job or its whole host, if the list has that as silent or down.
+ * @returns undefined if the list cannot tell yet.
+ */
+export function guessSources(list: HostList, alert: Pick<Alert, 'host' | 'labels'>): Source[] | undefined {
+  const instance = instanceName(alert.host);
+  const host = list.hosts().get(hostIdFrom(instance));
+  if (host === undefined) return list.isComplete() ? [] : undefined;
+  const job = alert.labels['job'];
+  const named = host.jobs.filter((each) => jobName(each) === job);
+  const isOfJob = job !== undefined && named.length > 0;
+  const jobs = (isOfJob ? named : host.jobs).filter(({ state, isDown }) => state !== 'ended' || isDown);
+  const areJobsSilent = jobs.length > 0 && jobs.every((each) => each.isDown || !isReporting(each));
+  const isSilent = !isOfJob && hasAgent(host) ? host.state !== 'online' : areJobsSilent;
+  return isSilent ? [{ labels: { instance, ...(isOfJob && { job }) }, intervalMaxMs: NEVER, isGuessed: true }] : [];
 }
 
 export function createSourceStates(

@@ -44,6 +44,8 @@ export interface Source {
   readonly labels: Labels;
   /** Its samples were at most this far apart. Several outages in a row can make a job seem to report more rarely. */
   readonly intervalMaxMs: Millis;
+  /** It is taken from the list of hosts, and stands for the real sources until these have samples again. */
+  readonly isGuessed?: true;
   /** True if the list of hosts last said that its job has ended. The source may leave that list while its alert still waits. */
   hasEnded?: boolean;
   /** The targets whose scrapes began to fail when it ended. */
