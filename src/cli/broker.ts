@@ -96,11 +96,15 @@ export const brokerCommand: Command = {
       help: 'minimum election timeout',
     },
     'election-max': { value: 'DURATION', default: '500ms', help: 'maximum election timeout' },
-    retention: { value: 'DURATION', default: '7d', help: 'time for which samples are kept on disk' },
+    retention: {
+      value: 'DURATION',
+      default: '7d',
+      help: 'time for which the samples of agents, and others that are less than 5 s apart, are kept',
+    },
     'retention-rollups': {
       value: 'DURATION',
       default: '400d',
-      help: 'time for which rollups, the summaries of each minute, are kept',
+      help: 'time for which their summaries of each minute, and the samples of exporters, are kept',
     },
     'retention-bytes': {
       value: 'SIZE',

@@ -160,6 +160,7 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
     const own = { id: name, shard, readers, store, partValuesMax: valuesMax, random: ports.random.fork(name) };
     const copy = copyPartOf(shard, { self: directory.self, ask: exchange.ask, store, clock: ports.clock });
     histories.set(shard.id, createShardHistory({ ...ports, ...own, queueWrite, copyPart: copy }));
+    catchingUp.run();
   }
 
   /**
@@ -245,7 +246,6 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
       });
   });
   followShards();
-  catchingUp.run();
 
   return {
     figures: () => ({

@@ -28,6 +28,7 @@ export class ParquetCopy {
   readonly #ports: HistoryStorePorts;
   /** Files up to this time have given way, and are not written again. */
   #removedThroughMs: Millis = Number.NEGATIVE_INFINITY;
+  #hasToldOfRemoval = false;
   #warnedAt: Millis = Number.NEGATIVE_INFINITY;
 
   constructor(all: AllFiles, ports: HistoryStorePorts) {
@@ -38,7 +39,10 @@ export class ParquetCopy {
   /** Writes the newest file that is missing. Returns false if none is. */
   async next(): Promise<boolean> {
     const { disk, engine, keepsParquet } = this.#ports;
-    if (!keepsParquet) return false;
+    if (!keepsParquet) {
+      this.trim();
+      return false;
+    }
     const missing = this.#wanted().flatMap(({ folder, planned }) => {
       const present = new Set(folder.copies.map(keyOf));
       return planned.flatMap((file) =>
@@ -67,6 +71,11 @@ export class ParquetCopy {
   trim(neededBytes = 0): void {
     const all = this.#all;
     if (all.folders().every(({ copies }) => copies.length === 0)) return;
+    if (!this.#ports.keepsParquet && !this.#hasToldOfRemoval)
+      this.#ports.warn(
+        '--parquet is off, so the Parquet files that blocks have replaced are removed. Queries lose nothing',
+      );
+    this.#hasToldOfRemoval = true;
     for (const { folder, planned } of this.#wanted()) {
       const present = new Set(planned.map(keyOf));
       const sources = [...planned, ...folder.missing.damaged];

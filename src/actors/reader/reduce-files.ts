@@ -122,7 +122,7 @@ async function reduceBoth(reduction: LongReduction, request: ReduceRequest, bord
 }
 
 /** Moves the cells of a group to a later step, with empty steps around them. */
-export function placeSteps({ key, cells, sketches }: PartialGroup, skipped: number, steps: number): PartialGroup {
+function placeSteps({ key, cells, sketches }: PartialGroup, skipped: number, steps: number): PartialGroup {
   const none = { buckets: new Int32Array(0), counts: new Float64Array(0) };
   const all = new Float64Array(steps * CELL);
   all.set(cells, skipped * CELL);

@@ -12,7 +12,7 @@ export const parquetFlag: Flag = {
 const MARKER = 'parquet-off-by-default';
 
 /** Returns undefined without the flag. @throws VedetteError INVALID_ARGUMENT */
-export const parquetOf = (values: Values): boolean | undefined =>
+const parquetOf = (values: Values): boolean | undefined =>
   values.optional('parquet') === undefined ? undefined : isOn(values, 'parquet');
 
 /** Call it before the data directory is created, and the function that it returns afterwards. That tells whether to keep the copy. */

@@ -3,7 +3,7 @@ import { cached } from '../cached.ts';
 import type { HostRows, SampleRecord, Schema, SeriesDefinition } from '../frame.ts';
 import type { HostId, Millis } from '../ids.ts';
 import { unpack } from '../series-codec.ts';
-import { isMeasured, timeAt } from '../series/sample-record.ts';
+import { timeAt } from '../series/sample-record.ts';
 import { type HostEntry, isRecord } from './host-entries.ts';
 import { compareNames, compareTexts, labelsText } from './definitions.ts';
 
@@ -177,35 +177,8 @@ const pick = <Run extends Pick<SeriesRun, 'times' | 'values'>>(run: Run, positio
   values: new Float64Array(positions.map((at) => run.values[at] ?? 0)),
 });
 
-/** Keeps some samples of each run, and the runs that have any left. */
-export function filterRuns(
-  runs: readonly SeriesRun[],
-  isKept: (value: number, time: Millis, run: SeriesRun) => boolean,
-): SeriesRun[] {
-  const left: SeriesRun[] = [];
-  const kept: number[] = [];
-  for (const run of runs) {
-    let count = 0;
-    for (let at = 0; at < run.times.length; at++)
-      if (isKept(run.values[at] ?? 0, run.times[at] ?? 0, run)) kept[count++] = at;
-    if (count > 0) left.push(count === run.times.length ? run : pick(run, kept.slice(0, count)));
-  }
-  return left;
-}
-
-/** Like `seriesRuns`, but without NaN and `STALE`. */
-export const measuredRuns = (entries: readonly HostEntry[]): SeriesRun[] => filterRuns(seriesRuns(entries), isMeasured);
-
-/** The samples from `fromMs` to `toMs`, both inclusive. */
-export function clipRun(run: SeriesRun, fromMs: Millis, toMs: Millis): SeriesRun {
-  const { times, values } = run;
-  if ((times[0] ?? fromMs) >= fromMs && (times.at(-1) ?? toMs) <= toMs) return run;
-  const [begin, end] = [firstAtLeast(times, fromMs), firstAtLeast(times, Math.floor(toMs) + 1)];
-  return { ...run, times: times.subarray(begin, end), values: values.subarray(begin, end) };
-}
-
 /** Groups items by their host and series, and keeps their order. */
-export function bySeries<Item extends RunDefinition & { readonly host: HostId }>(items: Iterable<Item>): Item[][] {
+function bySeries<Item extends RunDefinition & { readonly host: HostId }>(items: Iterable<Item>): Item[][] {
   const groups: Item[][] = [];
   const byMetric = new Map<string, Map<HostId, Map<string, Item[][]>>>();
   for (const item of items) {
@@ -232,7 +205,7 @@ export const joinRuns = (runs: Iterable<SeriesRun>): SeriesRun[] =>
     return ascending({ ...first, times: concatenated(own, 'times'), values: concatenated(own, 'values') });
   });
 
-export const concatenated = (runs: readonly SeriesRun[], column: 'times' | 'values'): Float64Array =>
+const concatenated = (runs: readonly SeriesRun[], column: 'times' | 'values'): Float64Array =>
   joined(runs.map((run) => run[column]));
 
 export function joined(pieces: readonly Float64Array[]): Float64Array {

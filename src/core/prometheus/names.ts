@@ -74,12 +74,6 @@ export function prometheusName({ metric, unit, kind }: Metric, part: '' | '_buck
 export const promqlName = (series: Metric): string =>
   series.metric.includes('.') ? prometheusName(series) : series.metric.replaceAll(/[^A-Za-z0-9_:]/g, '_');
 
-/** Matches the parts of a name that a translation may change or move. JavaScript and DuckDB read it in the same way. */
-export const OUTSIDE_STEM = '[^A-Za-z0-9:]+|total|ratio';
-
-/** The stem of a metric's name in PromQL begins with the stem of its stored name. So files can be searched without translating each name. */
-export const stemOf = (name: string): string => name.replaceAll(new RegExp(OUTSIDE_STEM, 'g'), '');
-
 /** `network.io.direction` → `network_io_direction`. */
 export function promqlLabel(name: string): string {
   const text = name.replaceAll(/[^A-Za-z0-9_]+/g, '_');

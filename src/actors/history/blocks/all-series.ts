@@ -39,7 +39,7 @@ export const EVERYTHING: SeriesFilter = {
   series: () => true,
 };
 
-export const byHostThenLabels: SeriesOrder = (a, b) =>
+const byHostThenLabels: SeriesOrder = (a, b) =>
   compareTexts(a.host, b.host) || compareTexts(a.definition.labels, b.definition.labels);
 
 /** A read that does not pause, and throws VedetteError DATA_LOSS at any damage. */

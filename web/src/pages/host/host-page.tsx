@@ -299,7 +299,7 @@ function keptText(retention: Retention | null): string {
   if (retention === null) return '';
   const [samples, minutes] = [retention.samplesMs, retention.minutesMs].map(wholeDuration);
   const limit = retention.bytesMax > 0 ? `, or less if the files exceed ${bytes(retention.bytesMax)}` : '';
-  return `Samples are kept for ${samples}, and a summary of each minute for ${minutes}${limit}.`;
+  return `An agent's samples are kept for ${samples}. Their summaries of each minute, and the samples of exporters, are kept for ${minutes}${limit}.`;
 }
 
 export const hostPage: Page = {
