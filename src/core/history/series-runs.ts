@@ -1,7 +1,7 @@
 // Turns host entries into samples of series: sorted by metric, labels and host, and in order of time.
 import { cached } from '../cached.ts';
 import type { HostRows, SampleRecord, Schema, SeriesDefinition } from '../frame.ts';
-import type { HostId, Millis } from '../ids.ts';
+import type { HostId } from '../ids.ts';
 import { unpack } from '../series-codec.ts';
 import { timeAt } from '../series/sample-record.ts';
 import { type HostEntry, isRecord } from './host-entries.ts';

@@ -74,6 +74,9 @@ export function prometheusName({ metric, unit, kind }: Metric, part: '' | '_buck
 export const promqlName = (series: Metric): string =>
   series.metric.includes('.') ? prometheusName(series) : series.metric.replaceAll(/[^A-Za-z0-9_:]/g, '_');
 
+/** A name without the parts that a translation may change or move. The stem of a name in PromQL begins with that of the stored name. */
+export const stemOf = (name: string): string => name.replaceAll(/[^A-Za-z0-9:]+|total|ratio/g, '');
+
 /** `network.io.direction` → `network_io_direction`. */
 export function promqlLabel(name: string): string {
   const text = name.replaceAll(/[^A-Za-z0-9_]+/g, '_');
