@@ -33,7 +33,7 @@ for (const bug of ['doubledSeries', 'thinnedSamples', 'outdatedSteps'] as const)
   });
 
 test('a life that finds deletingClock is shrunk to a file that fails in the same way', async () => {
-  const { failure } = await fuzzLife(FOUND_BY.deletingClock, { bug: 'deletingClock', shrinkRuns: 6 });
+  const { failure } = await fuzzLife(FOUND_BY.deletingClock, { bug: 'deletingClock', shrinkRuns: 12 });
   assert.ok(failure !== null && failure.left < failure.drawn, failure?.scenario);
   const saved = readYaml(failure.scenario, 'saved.yaml', (value, path) => scenario.read(value, path));
   const { expectations } = await simulate(saved, worldBugs.deletingClock);
