@@ -50,17 +50,22 @@ const askedAt = new WeakMap<WatchedAlert, Millis>();
 const pendingMs = ({ prometheus, forMs }: Rule): Millis =>
   prometheus !== null && forMs > everyMs ? forMs - JITTER_MS : forMs;
 
+/** One moment, by the wall clock and by the monotonic one. */
+interface Moment {
+  readonly now: Millis;
+  readonly at: Millis;
+}
+
+/** The time since which the problem seems to be over, by the wall clock as it is now. That may have jumped in either direction. */
+const seemsOverMs = ({ seemsOverAt }: WatchedAlert, { now, at }: Moment): Millis =>
+  now - Math.round(at - (seemsOverAt ?? at));
+
 /** Call this when the problem seems to be over. Returns true once all rows up to the first such moment have arrived. */
-function confirmOver(alert: WatchedAlert, { arrivedUntil }: Reading, now: Millis): boolean {
+function confirmOver(alert: WatchedAlert, { arrivedUntil }: Reading, moment: Moment): boolean {
   if (arrivedUntil === undefined) return true;
   const arrived = arrivedUntil(hostOrSubject(alert.facts), alert.facts.firedMs);
-  if (arrived === null) {
-    alert.seemsOverMs = null;
-    return false;
-  }
-  // The clock may have been set back. Rows up to a time in the future would not arrive.
-  alert.seemsOverMs = Math.min(alert.seemsOverMs ?? Number.POSITIVE_INFINITY, now);
-  return arrived >= alert.seemsOverMs;
+  alert.seemsOverAt = arrived === null ? null : (alert.seemsOverAt ?? moment.at);
+  return arrived !== null && arrived >= seemsOverMs(alert, moment);
 }
 
 /** @param readMs the time at which the query began. @param confirmed the alerts that may end. */
@@ -87,7 +92,7 @@ function* apply(
     const forMs = isRecovering ? recoveryMs(rule) : 0;
     const isStep = hasFired(watched) && (!isRecovering || heldMs(watched, at) >= forMs);
     if (isStep && !confirmed.has(watched) && ports.evidence.appliesTo(rule)) {
-      const overMs = Math.min(now, (watched.seemsOverMs ?? now) + forMs);
+      const overMs = Math.min(now, seemsOverMs(watched, { now, at }) + forMs);
       claims.ends.push({ watched, alert: watched.facts, doubt: watched.doubt, overMs, forMs });
       return;
     }
@@ -98,7 +103,7 @@ function* apply(
   function sendProblem(watched: WatchedAlert, type: 'breached' | 'near', finding: Finding): void {
     updateAlert(watched, rule, finding, reading, at);
     observe(watched);
-    watched.seemsOverMs = null;
+    watched.seemsOverAt = null;
     watched.doubt = newDoubt(readMs);
     const forMs = isUsedUp(rule, builtInRules.get(rule.name), finding.value) ? USED_UP_MS : pendingMs(rule);
     const isFiring = type === 'breached' && phaseOfAlert(watched) === 'pending' && heldMs(watched, at) >= forMs;
@@ -110,7 +115,7 @@ function* apply(
   }
 
   /** The recovery of a pending alert needs no confirmation. Otherwise short recoveries would be missed, and the alert would fire. */
-  const isRecovery = (alert: WatchedAlert) => !hasFired(alert) || confirmOver(alert, reading, now);
+  const isRecovery = (alert: WatchedAlert) => !hasFired(alert) || confirmOver(alert, reading, { now, at });
 
   for (const finding of findingsOf(rule, values, series, (subject) => alertOf(subject)?.failing.marks())) {
     const { subject, owner } = finding;
@@ -136,7 +141,7 @@ function* apply(
     if (!mayLackRows && !found.has(alert.facts.subject)) {
       // If the host has a value, only this series of it is gone.
       const isSeriesGone = isGone(owner) || (rule.promql === '' && values.has(owner));
-      if (isSeriesGone && confirmOver(alert, reading, now)) sendOver(alert, 'gone');
+      if (isSeriesGone && confirmOver(alert, reading, { now, at })) sendOver(alert, 'gone');
       // A query leaves out the series that do not meet its condition.
       if (!isSeriesGone && rule.promql !== '' && isRecovery(alert)) sendOver(alert, 'normal');
     }

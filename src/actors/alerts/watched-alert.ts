@@ -25,8 +25,8 @@ export interface WatchedAlert {
   readonly machine: Running<{ readonly value: unknown; readonly context: AlertContext }, AlertEvent>;
   readonly failing: FailingSeries;
   facts: Facts;
-  /** The time at which the problem first seemed to be over; null while it persists. */
-  seemsOverMs: Millis | null;
+  /** The monotonic time at which the problem first seemed to be over; null while it persists. */
+  seemsOverAt: Millis | null;
   doubt: Doubt;
   /** The monotonic time at which the rule last had an answer about it, and whether an evaluation has had none since. */
   observedAt: Millis;
@@ -142,7 +142,7 @@ export function watchAlert(
       seriesLabels: before?.seriesLabels ?? {},
     },
     recordedMs: before?.beganMs ?? 0,
-    seemsOverMs: null,
+    seemsOverAt: null,
     doubt: newDoubt(null),
     observedAt: clock.monotonic(),
     isMissed: false,
