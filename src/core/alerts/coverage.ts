@@ -48,7 +48,10 @@ const RHYTHM_SAMPLES = 4;
 export function rhythmOf({ times, stepMs }: Track): Millis | null {
   if (times.length < RHYTHM_SAMPLES) return null;
   const distances = times.slice(1).map((time, at) => time - (times[at] ?? 0));
-  return Math.max(stepMs, distances.sort((a, b) => a - b)[(distances.length - 1) >> 1] ?? 0);
+  const medianMs = Math.max(stepMs, distances.sort((a, b) => a - b)[(distances.length - 1) >> 1] ?? 0);
+  // After several outages in a row, the median may be one of the gaps. A rhythm repeats itself.
+  const isAlike = (ms: Millis) => ms <= GAP_INTERVALS * medianMs && GAP_INTERVALS * Math.max(stepMs, ms) >= medianMs;
+  return distances.filter(isAlike).length > 1 ? medianMs : null;
 }
 
 function coverageUntil(track: Track, endMs: Millis, usualMs: Millis, demand: Demand): Coverage {
