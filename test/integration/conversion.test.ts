@@ -271,7 +271,7 @@ test('the size limit removes only a small share of the lasting samples at a time
 test('sidecars leave room for new files, and give way on a disk that fills', async () => {
   const data = await oldData(8);
   // Files are removed in the background, so one that was listed may be gone.
-  const sizeOf = (path) => statSync(`${data}/${path}`, { throwIfNoEntry: false })?.size ?? 0;
+  const sizeOf = (path: string) => statSync(`${data}/${path}`, { throwIfNoEntry: false })?.size ?? 0;
   const used = () => pathsIn(data, /\.(parquet|block)$/).reduce((sum, path) => sum + sizeOf(path), 0);
   const parquetBytes = used();
   let size = 100 * parquetBytes;

@@ -17,7 +17,7 @@ import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
 import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
 import type { SampleRecord, SeriesDefinition } from '../../src/core/frame.ts';
 import { type SeriesTest, timesOf } from '../../src/core/history/host-entries.ts';
-import { seriesRuns } from '../../src/core/history/series-runs.ts';
+import { eachRun } from '../../src/core/history/series-runs.ts';
 import { STALE } from '../../src/core/series/sample-record.ts';
 import { finish } from '../../src/core/work.ts';
 import type { BrokerId, HostId, Millis } from '../../src/core/ids.ts';
@@ -131,7 +131,7 @@ test('a shard that has just moved here gives the samples of its series store, un
   );
   const isWanted = ({ metric }: SeriesDefinition) => metric === 'm1';
   const selection = { hosts: new Set(['a' as HostId]), startMs: 0, endMs: START + 1, isWanted };
-  const runs = seriesRuns(finish(rowsSinceStored(shard, selection, 0)) ?? []);
+  const runs = [...eachRun(finish(rowsSinceStored(shard, selection, 0)) ?? [])];
   assert.equal(
     runs.map(({ series: { metric }, values }) => [metric, ...values]),
     [['m1', 2, STALE]],
@@ -148,7 +148,7 @@ test('a query gets only its series from the log', async () => {
     [8, START + 2, 3],
   ]);
   const history = startHistory([START + 5], {}, [record]);
-  const runs = seriesRuns(await history.select(({ metric }) => metric === 'm7'));
+  const runs = [...eachRun(await history.select(({ metric }) => metric === 'm7'))];
   assert.equal(
     runs.map(({ series: { metric }, values }) => `${metric} ${values.join()}`),
     ['m7 NaN,2,1'],

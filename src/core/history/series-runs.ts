@@ -42,8 +42,6 @@ export function eachRun(entries: readonly HostEntry[]): Iterable<SeriesRun> {
   })();
 }
 
-export const seriesRuns = (entries: readonly HostEntry[]): SeriesRun[] => [...eachRun(entries)];
-
 /** Numbers the series of all schemas in sorted order. Definitions of the same series get the number of the first one. */
 function sortDefinitions(schemas: ReadonlySet<Schema>) {
   const definitions = [...schemas].flatMap(({ series }) => series);

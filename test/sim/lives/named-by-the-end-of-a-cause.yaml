@@ -5,7 +5,7 @@ simulation: { start: 2026-01-31T22:30:00.000Z }
 workload: { hosts: 1, metrics: 1 }
 rules: { cause: { promql: vector(time() % 1800) < 98, for: 0s, severity: info, prometheus: { name: cause } } }
 checks: { job: { heartbeat: 40s } }
-inhibitions: { row: { source: [ severity="info" ], target: [ severity="critical" ], equal: [] } }
+inhibitions: { row: { source: [severity="info"], target: [severity="critical"], equal: [] } }
 for: 12s
 steps:
   # The cause is old by the time of its first message, so that does not foresee the check.
