@@ -15,6 +15,7 @@ import {
   type Coverage,
   coverageOf,
   type Demand,
+  overdueOf,
   presenceOf,
   type Track,
   unheardMs,
@@ -235,8 +236,10 @@ async function judge(
         beganMs: alert.beganMs - offsetMs,
         overMs: overMs - offsetMs,
         intervalMs: states.intervalOf(source),
+        overdueMs: source.overdueMs,
       };
       const track = own.get(key);
+      if (track !== undefined) source.overdueMs ??= overdueOf(track, demand);
       const coverage =
         track === undefined ? 'silent' : (input.needsAllSamples ? coverageOf : presenceOf)(track, demand);
       isHeard ||= coverage !== 'silent';

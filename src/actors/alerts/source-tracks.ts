@@ -50,6 +50,8 @@ export interface Source {
   hasEnded?: boolean;
   /** The targets whose scrapes began to fail when it ended. */
   failedWith?: readonly Labels[];
+  /** Its newest sample when it was first found to be late, after the problem seemed to be over. */
+  overdueMs?: Millis | undefined;
 }
 
 const SOURCE_LABELS = ['instance', 'job', 'port'];

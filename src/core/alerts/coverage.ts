@@ -33,6 +33,8 @@ export interface Demand {
   readonly overMs: Millis;
   /** The interval of a job that reports rarely; otherwise 0. */
   readonly intervalMs: Millis;
+  /** The result of `overdueOf` at an earlier look. */
+  readonly overdueMs?: Millis | undefined;
 }
 
 /** `filling`: the source reports, but the range has a gap. */
@@ -71,13 +73,21 @@ function coverageUntil(track: Track, endMs: Millis, usualMs: Millis, demand: Dem
 const usualOf = (track: Track, { intervalMs, rangeMs }: Demand): Millis =>
   Math.max(intervalMs, rhythmOf(track) ?? Math.max(track.stepMs, rangeMs / 4));
 
+/** The time of the newest sample, if that is from after the problem, and the next one is overdue. */
+export function overdueOf(track: Track, demand: Demand): Millis | undefined {
+  const newestMs = track.times.at(-1) ?? Number.NEGATIVE_INFINITY;
+  return newestMs >= demand.overMs && demand.nowMs - newestMs >= usualOf(track, demand) ? newestMs : undefined;
+}
+
 /** For series that a function reads over a range. */
 export function coverageOf(track: Track, demand: Demand): Coverage {
   const newestMs = track.times.at(-1) ?? Number.NEGATIVE_INFINITY;
   const usualMs = usualOf(track, demand);
   const isCurrent = demand.nowMs - newestMs < Math.min(usualMs, demand.rangeMs);
-  // The samples of some sources are always late.
   if (!isCurrent && newestMs < demand.overMs) return 'silent';
+  // The samples of some sources are always late. Only a further one tells such a source from one that has just fallen silent.
+  const hasGoneOn = newestMs > (demand.overdueMs ?? newestMs) + track.stepMs;
+  if (overdueOf(track, demand) !== undefined && !hasGoneOn) return 'silent';
   return coverageUntil(track, isCurrent ? demand.nowMs : newestMs, usualMs, demand);
 }
 
