@@ -16,6 +16,7 @@ import { breakHistoryDisk, storedParts } from '../support/stored-parts.ts';
 
 const { AggregateRequest, MetricsRequest } = vedette.v1;
 const test = suite('history of a cluster');
+const MINUTE = 60_000;
 const HOUR = 3_600_000;
 /** Shortly before an hour ends. */
 const START = Date.UTC(2026, 11, 17, 12) - 5_000;
@@ -411,6 +412,58 @@ test('writes are refused when unwritten history has filled the log, and accepted
   await cluster.until('it accepts writes again', () => health().ready, 120_000);
   await send(cluster, from, from + HOUR, sent);
   await check(cluster, id, sent);
+});
+
+/** A cluster with room for all rows, which has got six hours of them shortly before the hour ends. */
+async function withSixHours(history: boolean) {
+  const cluster = createWorld({ brokers: 1, shards: 2, replicas: 1, seed: 1, startMs: START, history });
+  const broker = 'broker-1' as BrokerId;
+  cluster.start(broker);
+  await cluster.until('it is ready', () => cluster.broker(broker).health().ready);
+  const sent: Sample[] = [];
+  for (let hour = 6; hour > 0; hour--) await send(cluster, START - hour * HOUR, START - (hour - 1) * HOUR, sent);
+  /** The hours of rows that each host has in memory. */
+  const hoursInMemory = () =>
+    [...cluster.broker(broker).shards.values()].flatMap(({ window }) =>
+      [...window.hosts.keys()].map((host) => {
+        const { timestamps } = window.read(host, 0, START, () => false, Number.POSITIVE_INFINITY);
+        return (timestamps.length * EVERY) / HOUR;
+      }),
+    );
+  return { cluster, broker, sent, hoursInMemory };
+}
+
+test('rows that are in files leave memory after an hour, however much room there is', async () => {
+  const { cluster, broker, sent, hoursInMemory } = await withSixHours(true);
+  await cluster.advance(2 * MINUTE);
+  const hours = hoursInMemory();
+  assert.ok(hours.length === HOSTS.length && hours.every((kept) => kept > 1 && kept < 2.5), hours.join());
+  await check(cluster, broker, sent);
+
+  cluster.clockOf(broker).jump(2 * HOUR);
+  await cluster.advance(MINUTE);
+  assert.is(cluster.broker(broker).figures().windowBytes, 0);
+  await check(cluster, broker, sent);
+});
+
+test('old rows stay in memory until their files can be written', async () => {
+  const { cluster, broker, sent, hoursInMemory } = await withSixHours(true);
+  const heal = breakHistoryDisk(cluster, broker);
+  await cluster.advance(2 * MINUTE);
+  assert.equal(hoursInMemory(), [6, 6, 6, 6]);
+  await check(cluster, broker, sent);
+
+  heal();
+  await cluster.advance(3 * MINUTE);
+  assert.ok(hoursInMemory().every((kept) => kept < 2.5));
+  await check(cluster, broker, sent);
+});
+
+test('a broker without a history keeps old rows in memory', async () => {
+  const { cluster, broker, sent, hoursInMemory } = await withSixHours(false);
+  await cluster.advance(2 * MINUTE);
+  assert.equal(hoursInMemory(), [6, 6, 6, 6]);
+  await check(cluster, broker, sent);
 });
 
 test.run();

@@ -7,6 +7,7 @@ import {
   type BrokerId,
   type ClusterId,
   type GroupId,
+  type Millis,
   groupNumber,
   type LogIndex,
   type ShardId,
@@ -20,7 +21,7 @@ import { figuresOf } from './broker-figures.ts';
 import type { Broker, BrokerHealth, BrokerPorts } from './broker.ts';
 import { createStatusLog } from './status-log.ts';
 import { createBrokerService } from './broker-service.ts';
-import { createMemoryGuard } from './memory-guard.ts';
+import { createBrokerMemory } from './broker-memory.ts';
 import { historyReport } from './history-reports.ts';
 import { createOverloadWatch, type OverloadWatch } from './overload-watch.ts';
 import { createHealth, createReadiness, watchHealth } from './broker-health.ts';
@@ -52,7 +53,6 @@ import { createRowQueue } from '../ingest/row-queue.ts';
 import { createShard } from '../shard/create-shard.ts';
 import type { ShardHeartbeats } from '../shard/hosts/host-states.ts';
 import { createSeriesRoom } from './series-room.ts';
-import { shareMemory } from '../shard/share-memory.ts';
 import { createSchemaCache } from '../shard/schemas.ts';
 import { Tick } from '../shard/tick.ts';
 import { createClusterEvents } from '../control/cluster-events.ts';
@@ -157,19 +157,13 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
   stops.add(control);
   const schemas = createSchemaCache(undefined, () => control.features.has('schema-changes'));
   const memoryBytes = () => control.config['memory.windowBytes'] || ports.memoryBytes;
-  const allowed = (bytes: number) => guard.rowBytes(bytes);
-  const { budget, seriesMemory } = stops.add(shareMemory({ memoryBytes, allowed, schemas, clock, warn }));
+  const { budget, seriesMemory, guard } = createBrokerMemory(ports, stops, {
+    memoryBytes,
+    schemas,
+    unstoredFromMs: (): Millis | null => history?.unstoredFromMs(replicas.keys()) ?? null,
+  });
   const tokenHosts: TokenHosts = () => clients.tokenHosts();
   const seriesLimits = createSeriesRoom({ control, memoryBytes, shards: () => replicas.values(), tokenHosts, clock });
-  const guard = createMemoryGuard({
-    self: id,
-    freeBytes: ports.freeMemory,
-    usedBytes: () => budget.used + seriesMemory.bytes,
-    clock,
-    inspector,
-    warn,
-  });
-  stops.add(guard);
   const layouts = createLayouts(id, founding, control.state);
   const heartbeats = new Channel<ShardHeartbeats>();
   const heartbeatsByShard = stops.add(routeBy(heartbeats, ({ shard }) => shard));

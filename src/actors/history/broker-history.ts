@@ -58,6 +58,8 @@ export interface BrokerHistory extends HistoryQueries {
   acceptLoss(): Promise<number>;
   /** The time of the newest sample in the files of a shard; 0 if there are none. */
   storedThroughMs(shard: ShardId): Millis;
+  /** All samples of these shards that are older than this are in files. -Infinity while that is not known for one of them. */
+  unstoredFromMs(shards: Iterable<ShardId>): Millis;
   readonly hasAll: HistoryStore['hasAll'];
   readonly hosts: HistoryStore['hosts'];
   /** All hosts in the files of a shard; null while some files are missing, or cannot be read. */
@@ -136,9 +138,8 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
   const catchingUp = createCatchingUp(store, queueWrite, ports.warn);
 
   /** False if the shard has moved away, or if its log lacks entries that are not stored, because this broker has received a snapshot. */
-  function isCurrent({ shard, next }: ShardHistory): boolean {
-    return directory.shards.get(shard.id) === shard && shard.firstReadable <= next;
-  }
+  const isCurrent = ({ shard, next }: ShardHistory): boolean =>
+    directory.shards.get(shard.id) === shard && shard.firstReadable <= next;
 
   function followShards(): void {
     for (const [id, history] of histories) {
@@ -259,6 +260,7 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
     acceptLoss: () => store.acceptLoss([...directory.shards.keys()]),
     ...createHistoryQueries({ store, histories, shards: () => directory.shards, clock: ports.clock }),
     storedThroughMs: (shard) => store.files(shard, 'raw').reduce((newest, { toMs }) => Math.max(newest, toMs), 0),
+    unstoredFromMs: (shards) => Math.min(...Array.from(shards, (id) => unstoredFromMs(histories.get(id)))),
     hasAll: store.hasAll,
     hosts: (...query) => store.hosts(...query),
     allHosts: (shard) => (histories.has(shard) ? allHostsIn(store, shard) : Promise.resolve(null)),
@@ -288,6 +290,9 @@ async function dropMoved(
     if (!directory.shards.has(id) && (await exchange.replicasHaveFiles(id)) && !directory.shards.has(id))
       store.drop(id);
 }
+
+const unstoredFromMs = (history: ShardHistory | undefined): Millis =>
+  history?.unstoredFromMs() ?? Number.NEGATIVE_INFINITY;
 
 /** One write at a time, so that the memory for it does not depend on the number of shards. */
 function createWriteQueue(): <T>(write: () => Promise<T>) => Promise<T> {

@@ -19,7 +19,7 @@ import { isKnown, withGone, withMissing } from './gone-targets.ts';
 import type { ReadableShard, Reader, SampleQuery, SeriesSet, TimeRange } from './reader.ts';
 import { reduceWithFiles } from './reduce-files.ts';
 import { countGroups, onlyGroup } from './series-groups.ts';
-import { evictedThrough, evictionMark, filesOrMemory, type Sources } from './sources.ts';
+import { despiteEviction, evictedThrough, evictionMark, filesOrMemory, type Sources } from './sources.ts';
 import { newestRowOf } from './stored-rows.ts';
 
 export interface ReaderPorts extends Pick<Sources, 'budget' | 'pool'>, Partial<Pick<Sources, 'files' | 'admit'>> {
@@ -58,7 +58,7 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
   async function reduce(all: readonly ReadableShard[], request: ReduceRequest, pace: Pace): Promise<PartialResult> {
     const found = await withTargets(all, request, request.hosts);
     const { shards, missingThroughMs } = await withGoneLabels(sources, found, request, pace);
-    const result = await reduceKnown(shards, request, pace);
+    const result = await despiteEviction(sources.files, shards, request, () => reduceKnown(shards, request, pace));
     checkRunning(shards);
     return { ...result, missingThroughMs: later(result.missingThroughMs, missingThroughMs) };
   }
@@ -83,7 +83,8 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
     async rows(shard, query, pace = WITHOUT_PAUSES) {
       const copy = query.ownRows || isOwnHost(query.host) ? null : redis;
       const { shards, missingThroughMs } = await withTargets([shard], query, [query.host]);
-      const read = onlyGroup(await readRows({ ...sources, pace }, copy, shards[0] ?? shard, query), query.group);
+      const rows = () => readRows({ ...sources, pace }, copy, shards[0] ?? shard, query);
+      const read = onlyGroup(await despiteEviction(sources.files, shards, query, rows), query.group);
       checkRunning([shard]);
       return { ...read, missingThroughMs: later(read.missingThroughMs, missingThroughMs) };
     },

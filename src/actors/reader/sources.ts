@@ -58,6 +58,20 @@ export function evictionMark(shards: readonly ReadableShard[]): number {
   return sum;
 }
 
+/** Reads once more if samples are missing because they have left memory during the read. The files have them. */
+export async function despiteEviction<Result extends { readonly missingThroughMs: Millis | null }>(
+  files: Files | null,
+  shards: readonly ReadableShard[],
+  { startMs, endMs }: TimeRange,
+  read: () => Promise<Result>,
+): Promise<Result> {
+  const mark = evictionMark(shards);
+  const result = await read();
+  if (result.missingThroughMs === null || evictionMark(shards) === mark) return result;
+  const ids = shards.map(({ id }) => id);
+  return files?.hasAll(ids, startMs, endMs) === true ? read() : result;
+}
+
 /** The time up to which samples of other programs for this host may have left memory; null if none have. */
 export function storedFloor({ series, gone }: ReadableShard, host: HostId): Millis | null {
   const stored = series.hosts.get(host);

@@ -15,6 +15,7 @@
 import type { Millis } from '../../../core/ids.ts';
 import { ColumnCursor, columnBytesMax } from '../../../core/series/column-codec.ts';
 import { NO_SAMPLES, overlaid, type TimesAndValues } from '../../../core/series/sorted-samples.ts';
+import type { Work } from '../../../core/work.ts';
 import { LATE_BYTES, LateSamples } from './late-samples.ts';
 
 export type { TimesAndValues };
@@ -187,22 +188,41 @@ export class SeriesMemory {
   makeRoom(): boolean {
     const limit = this.#limit();
     if (this.bytes > limit) this.#evictLate(this.#slabs[0]?.newestMs ?? Number.POSITIVE_INFINITY);
-    for (; this.bytes > limit && this.#slabs.length > 1; this.#first += SLAB_BYTES)
-      for (const [host, time] of this.#slabs.shift()?.floors ?? []) raiseFloor(host, time);
+    while (this.bytes > limit && this.#slabs.length > 1) this.#evictSlab();
     if (this.bytes > limit) this.#evictLate(Number.POSITIVE_INFINITY);
     return this.bytes <= limit;
   }
 
-  #evictLate(throughMs: Millis): void {
-    for (const chain of this.#withLate) {
-      const { late, host } = chain;
-      if (late === null) continue;
-      const before = late.bytes;
-      late.evict(throughMs);
-      if (late.bytes < before) raiseFloor(host, late.evictedMs);
-      if (late.bytes === 0) this.#withLate.delete(chain);
-      this.#lateBytes -= before - late.bytes;
+  /** Evicts the oldest slabs, up to the first one that has a sample at or after this time, and the late samples before it. */
+  *evictBefore(time: Millis): Work<void> {
+    while (this.#slabs.length > 1 && (this.#slabs[0]?.newestMs ?? time) < time) {
+      const hosts = this.#slabs[0]?.floors.size ?? 0;
+      this.#evictSlab();
+      yield 10 * hosts;
     }
+    for (const chain of this.#withLate) {
+      this.#evictLateOf(chain, time - 1);
+      yield 50;
+    }
+  }
+
+  #evictSlab(): void {
+    for (const [host, time] of this.#slabs.shift()?.floors ?? []) raiseFloor(host, time);
+    this.#first += SLAB_BYTES;
+  }
+
+  #evictLate(throughMs: Millis): void {
+    for (const chain of this.#withLate) this.#evictLateOf(chain, throughMs);
+  }
+
+  #evictLateOf(chain: SampleChain, throughMs: Millis): void {
+    const { late, host } = chain;
+    if (late === null) return;
+    const before = late.bytes;
+    late.evict(throughMs);
+    if (late.bytes < before) raiseFloor(host, late.evictedMs);
+    if (late.bytes === 0) this.#withLate.delete(chain);
+    this.#lateBytes -= before - late.bytes;
   }
 
   /** The samples from `startMs` to `endMs`, both inclusive. The arrays are valid only until the next call. */

@@ -1,8 +1,8 @@
 // The memory of all hot windows of a broker. Chunks are allocated in slabs of shared memory, which worker threads read in place.
 // core/compute/slab.ts has their layout: the header of a chunk names its host and its schema by numbers.
 //
-//   new chunk ─▶ slabs of plain chunks ──at the limit, oldest first──▶ slabs of packed chunks ──oldest first──▶ evicted
-//                         └──────────────────if it is hours old───────────────────────────────────────────────────▲
+//   new chunk ─▶ slabs of plain chunks ──by age, or at the limit──▶ slabs of packed chunks ──by age, or at the limit──▶ evicted
+//                         └──────────────────if it is hours old───────────────────────────────────────────────────────────▲
 //
 // Invariants
 //   1. Chunks are packed and evicted in the order of their allocation, whichever shard they belong to. So packed chunks are older than plain
@@ -15,6 +15,7 @@ import { chunkLength } from '../../../core/compute/slab.ts';
 import type { Schema } from '../../../core/frame.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { HOUR_MS, MINUTE_MS } from '../../../core/units.ts';
+import type { Work } from '../../../core/work.ts';
 import { Chunk, type ChunkOwner, SlabInUse } from './chunk.ts';
 import { createActiveReads } from '../active-reads.ts';
 
@@ -23,7 +24,7 @@ const SLAB_BYTES = 4 * 1024 * 1024;
 const SPARE_SLABS = 2;
 /** The number of slabs allowed beyond the limit, for the slabs being filled, those being emptied, and unused space at the ends of slabs. */
 const SLACK_SLABS = 4;
-/** Older rows are evicted and not packed: they are in files, and few queries ask for them. So a small fleet never packs. */
+/** At the limit, older rows are evicted and not packed: few queries ask for them. */
 const PACKED_SPAN_MS = 2 * HOUR_MS;
 /** This share of the limit stays plain, for the newest rows. Hosts that report rarely need it to fill their chunks. */
 const PLAIN_SHARE = 1 / 4;
@@ -31,6 +32,8 @@ const PLAIN_SHARE = 1 / 4;
 const FILL_MS = MINUTE_MS;
 /** The plain bytes that are packed for one new chunk, in a few milliseconds. If the limit has shrunk by more, chunks are evicted. */
 const PACK_BYTES_MAX = 1024 * 1024;
+/** The units of work for evicting a chunk. Packing one takes a unit for each of its values. */
+const EVICT_UNITS = 200;
 
 /**
  * The heap that a schema takes for each of its series, whose definitions it shares with other schemas. In `bench agents`, the heap grows by
@@ -55,6 +58,10 @@ export interface WindowBudget {
   readonly used: number;
   /** Allocates a chunk. Packs or evicts older ones if necessary. @param time that of its first row. */
   begin(owner: ChunkOwner, schema: Schema, time: Millis): Chunk;
+  /** Evicts the oldest chunks, up to the first one that has a row at or after this time. */
+  evictBefore(time: Millis): Work<void>;
+  /** Packs the oldest plain chunks, up to the first one that begins in this range. */
+  packOutside(startMs: Millis, endMs: Millis): Work<void>;
   /** Frees all chunks of these hosts, and their numbers. */
   drop(hosts: Iterable<{ readonly number: number; readonly chunks: readonly Chunk[] }>): void;
   /** Allocates a host number. */
@@ -68,6 +75,34 @@ interface KnownSchema {
   readonly schema: Schema;
   readonly number: number;
   chunks: number;
+}
+
+/** The schemas that chunks use, with their numbers. */
+class ChunkSchemas {
+  readonly byNumber: (KnownSchema | undefined)[] = [];
+  bytes = 0;
+  readonly #byHash = new Map<string, KnownSchema>();
+
+  use(schema: Schema): KnownSchema {
+    let known = this.#byHash.get(schema.hash);
+    if (known === undefined) {
+      const free = this.byNumber.indexOf(undefined);
+      known = { schema, number: free < 0 ? this.byNumber.length : free, chunks: 0 };
+      this.byNumber[known.number] = known;
+      this.#byHash.set(schema.hash, known);
+      this.bytes += schemaBytesOf(schema);
+    }
+    known.chunks++;
+    return known;
+  }
+
+  release(schema: Schema): void {
+    const known = this.#byHash.get(schema.hash);
+    if (known === undefined || --known.chunks > 0) return;
+    this.#byHash.delete(schema.hash);
+    this.byNumber[known.number] = undefined;
+    this.bytes -= schemaBytesOf(schema);
+  }
 }
 
 /** The plain or the packed chunks. */
@@ -109,10 +144,9 @@ class Tier {
 export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): WindowBudget {
   const activeReads = createActiveReads();
   const [plain, packed] = [new Tier(), new Tier()];
-  let [slabBytes, schemaBytes] = [0, 0];
+  let slabBytes = 0;
   const spare: SlabInUse[] = [];
-  const schemas: (KnownSchema | undefined)[] = [];
-  const byHash = new Map<string, KnownSchema>();
+  const schemas = new ChunkSchemas();
   const freeNumbers: number[] = [];
   let numbers = 0;
 
@@ -124,18 +158,6 @@ export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): 
     slabBytes += slab.memory.byteLength;
     tier.newest = slab;
     return slab;
-  }
-
-  function entryOf(schema: Schema): KnownSchema {
-    let entry = byHash.get(schema.hash);
-    if (entry === undefined) {
-      const freeIndex = schemas.indexOf(undefined);
-      entry = { schema, number: freeIndex < 0 ? schemas.length : freeIndex, chunks: 0 };
-      schemas[entry.number] = entry;
-      byHash.set(schema.hash, entry);
-      schemaBytes += schemaBytesOf(schema);
-    }
-    return entry;
   }
 
   function leaveSlab(tier: Tier, { slab, bytes }: Pick<Chunk, 'slab' | 'bytes'>): void {
@@ -153,15 +175,9 @@ export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): 
   const tierOf = (chunk: Chunk): Tier => (chunk.isPacked ? packed : plain);
 
   function free(chunk: Chunk): void {
-    const { schema } = chunk;
     chunk.isFreed = true;
     if (chunk.captures > 0) chunk.keepCopy();
-    const entry = entryOf(schema);
-    if (--entry.chunks === 0) {
-      byHash.delete(schema.hash);
-      schemas[entry.number] = undefined;
-      schemaBytes -= schemaBytesOf(schema);
-    }
+    schemas.release(chunk.schema);
     leaveSlab(tierOf(chunk), chunk);
   }
 
@@ -174,12 +190,20 @@ export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): 
     chunk.owner.resized(chunk.bytes - bytes);
   }
 
+  function evict(oldest: Chunk): void {
+    tierOf(oldest).shift(oldest);
+    free(oldest);
+    oldest.owner.oldestEvicted();
+  }
+
+  /** A smaller limit cannot spare the slabs that packed chunks need. */
+  const mayPack = (): boolean => limit() > SLACK_SLABS * slabSize;
+
   /** The newest chunk always stays, however small the limit. */
   function makeRoom(newest: Chunk, time: Millis): void {
     const limitBytes = limit();
-    // A smaller limit cannot spare the slabs that packed chunks need.
-    let toPack = limitBytes > SLACK_SLABS * slabSize ? PACK_BYTES_MAX : 0;
-    while (plain.bytes + packed.bytes + schemaBytes > limitBytes || slabBytes > limitBytes + SLACK_SLABS * slabSize) {
+    let toPack = mayPack() ? PACK_BYTES_MAX : 0;
+    while (plain.bytes + packed.bytes + schemas.bytes > limitBytes || slabBytes > limitBytes + SLACK_SLABS * slabSize) {
       const next = plain.oldest ?? newest;
       const oldest = packed.oldest ?? next;
       if (oldest === newest) return;
@@ -188,11 +212,7 @@ export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): 
       if (toPack > 0 && isRecent && isComplete && plain.bytes > PLAIN_SHARE * limitBytes) {
         toPack -= next.bytes;
         pack(next);
-      } else {
-        tierOf(oldest).shift(oldest);
-        free(oldest);
-        oldest.owner.oldestEvicted();
-      }
+      } else evict(oldest);
     }
   }
 
@@ -205,13 +225,26 @@ export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): 
     },
     allocateNumber: () => freeNumbers.pop() ?? numbers++,
     begin(owner, schema, time) {
-      const entry = entryOf(schema);
-      entry.chunks++;
+      const entry = schemas.use(schema);
       // The caller may have another copy of the schema. Chunks share the one that counts against the limit.
       const chunk = new Chunk(owner, entry.schema, entry.number, slabFor(plain, chunkLength(schema.series.length)));
       plain.push(chunk);
       makeRoom(chunk, time);
       return chunk;
+    },
+    *evictBefore(time) {
+      for (let chunk; (chunk = packed.oldest ?? plain.oldest) !== undefined && chunk.lastTime() < time; ) {
+        evict(chunk);
+        yield EVICT_UNITS;
+      }
+    },
+    *packOutside(startMs, endMs) {
+      for (let chunk; (chunk = plain.oldest) !== undefined && mayPack(); ) {
+        if (chunk.time(0) >= startMs && chunk.time(0) <= endMs) return;
+        const { bytes } = chunk;
+        pack(chunk);
+        yield bytes / 8;
+      }
     },
     drop(hosts) {
       const dropped = [...hosts];
@@ -230,7 +263,7 @@ export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): 
       return {
         slabs: found.map(({ memory }) => memory),
         headers: Int32Array.from(found.flatMap(({ head: first, headers }) => [first, headers])),
-        schemas: schemas.map((entry) => entry?.schema),
+        schemas: schemas.byNumber.map((entry) => entry?.schema),
         release: activeReads.begin(),
       };
     },

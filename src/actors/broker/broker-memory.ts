@@ -1,0 +1,22 @@
+// Assembles a broker's memory for rows and series. Three things make samples leave it: their age, `--memory`, and a shortage of the host.
+import type { Stops } from '../../streams/stops.ts';
+import { ageMemory, type AgePorts } from '../shard/age-memory.ts';
+import { type SharedMemory, type SharedMemoryPorts, shareMemory } from '../shard/share-memory.ts';
+import type { BrokerPorts } from './broker.ts';
+import { createMemoryGuard, type MemoryGuard } from './memory-guard.ts';
+
+export interface BrokerMemory extends Pick<SharedMemory, 'budget' | 'seriesMemory'> {
+  readonly guard: MemoryGuard;
+}
+
+type MemoryPorts = Pick<SharedMemoryPorts, 'memoryBytes' | 'schemas'> & Pick<AgePorts, 'unstoredFromMs'>;
+
+export function createBrokerMemory(broker: BrokerPorts, stops: Stops, ports: MemoryPorts): BrokerMemory {
+  const { id, freeMemory, clock, inspector, warn } = broker;
+  const allowed = (bytes: number): number => guard.rowBytes(bytes);
+  const { budget, seriesMemory } = stops.add(shareMemory({ ...ports, allowed, clock, warn }));
+  const usedBytes = (): number => budget.used + seriesMemory.bytes;
+  const guard = stops.add(createMemoryGuard({ self: id, freeBytes: freeMemory, usedBytes, clock, inspector, warn }));
+  stops.add(ageMemory({ budget, seriesMemory, unstoredFromMs: ports.unstoredFromMs, clock }));
+  return { budget, seriesMemory, guard };
+}
