@@ -26,7 +26,7 @@ const port = await freePortBase(10);
 
 const servers = new Map([
   [SERVER_SHARDS, await startServer(`${flags.directory}/default`, port + 1)],
-  ['16', await startServer(`${flags.directory}/16`, port + 5, '--shards=16')],
+  ['16', await startServer(`${flags.directory}/16`, port + 5, ['--shards=16'])],
 ]);
 const version = flags.peers ? netdataVersion() : null;
 if (flags.peers && version === null) report.row('Netdata', 'not installed (Debian: netdata-core)', null);

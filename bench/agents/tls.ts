@@ -18,6 +18,11 @@ export interface Tls {
 
 export function createTls(directory: string): Tls {
   execFileSync(launcher, ['certs', 'init', '--dir', directory, '--hosts', '127.0.0.1']);
+  return openTls(directory);
+}
+
+/** Uses the certificates that are in the directory. */
+export function openTls(directory: string): Tls {
   const [ca, cert, key] = ['ca.crt', 'broker.crt', 'broker.key'].map((name) => readFileSync(`${directory}/${name}`));
   return {
     directory,

@@ -19,13 +19,18 @@ export interface OneServer {
   readonly access: readonly string[];
 }
 
-/** @param port the first of four. @param flags further flags of `vedette install server`. */
-export async function startServer(directory: string, port: number, ...flags: string[]): Promise<OneServer> {
+/** @param port the first of four. @param flags further flags of `vedette install server`. @param env variables for some processes. */
+export async function startServer(
+  directory: string,
+  port: number,
+  flags: readonly string[] = [],
+  env: Partial<Record<Role, Readonly<Record<string, string>>>> = {},
+): Promise<OneServer> {
   // An archive has a Node.js of its own. With the one of this process, other programs would bear a share of its pages.
   mkdirSync(`${directory}/node`, { recursive: true });
   copyFileSync(process.execPath, `${directory}/node/node`);
   // A service gets none of the user's variables. Some of them, such as NODE_EXTRA_CA_CERTS, change what Node.js costs.
-  const launcher = ['-i', `PATH=${directory}/node:${process.env['PATH']}`, script];
+  const usual = ['-i', `PATH=${directory}/node:${process.env['PATH']}`];
   const services = {
     broker: await openService('broker'),
     dashboard: await openService('dashboard'),
@@ -42,7 +47,8 @@ export async function startServer(directory: string, port: number, ...flags: str
   async function install(role: Role, settings: Settings): Promise<void> {
     const [config, log] = [`${directory}/${role}.yaml`, `${directory}/${role}.log`];
     writeFileSync(config, yamlOf(services[role].settings(valuesOf(role, settings))));
-    const child = start('env', [...launcher, role, '--config', config], log);
+    const own = Object.entries(env[role] ?? {}).map(([name, value]) => `${name}=${value}`);
+    const child = start('env', [...usual, ...own, script, role, '--config', config], log);
     processes.set(role, child);
     while (!/ ready/.test(readFileSync(log, 'utf8'))) {
       if (child.exitCode !== null) throw new Error(`the ${role} has ended:\n${readFileSync(log, 'utf8')}`);

@@ -4,6 +4,7 @@
 //   BENCH_HOURS_BACK=N    the broker's clock is N hours behind, and SIGUSR2 advances it by one hour
 //   BENCH_CLOCK_FILE=F    the broker's clock is behind by the milliseconds in that file, which it reads again at SIGUSR2
 //   BENCH_USUAL_PACE=1    files are merged no more often than usual
+//   BENCH_QUICK_MEMORY=1  rows are looked at often, and the log and schemas, which age by the monotonic clock, age within seconds
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { limits } from '../../src/core/limits.ts';
@@ -20,6 +21,12 @@ for (const { history } of [limits, bundled.limits]) {
   // The search for damaged files keeps its usual pace.
   Object.assign(history, { tidyMs: TIDY_MS, scrubBytes: (scrubBytes * TIDY_MS) / tidyMs });
   if (process.env['BENCH_SMALL_FILES'] !== undefined) Object.assign(history, { partValuesMax: partValuesMin });
+}
+
+if (process.env['BENCH_QUICK_MEMORY'] !== undefined) {
+  Object.assign(bundled.limits.memory, { ageEveryMs: 250 });
+  Object.assign(bundled.limits.snapshots, { horizonMs: 5_000 });
+  Object.assign(bundled.limits.series, { idleMs: 5_000, sweepEveryMs: 2_000, tidyEveryMs: 5_000 });
 }
 
 let hoursBack = Number(process.env['BENCH_HOURS_BACK'] ?? 0);

@@ -28,6 +28,7 @@ const BENCHES: Readonly<Record<string, string>> = {
   inspector: 'cost of the inspector while nobody uses it',
   programs: 'cost and accuracy of the record of programs, with 500 processes',
   idle: 'memory and processor time of a small server, and of the command line',
+  'small-fleet': 'memory of that server after two days with ten agents',
   culprits: 'whether Explain names real faults, and nothing on a quiet host',
   // These are last, because they fail without root, and a failure stops the run.
   containers: 'memory and processor time of an agent beside 30 containers',
@@ -53,7 +54,7 @@ const CLUSTER_FLAGS = {
   },
 } satisfies Flags;
 const AGENT_FLAGS = {
-  agents: { value: 'N', help: 'agents, overload: agents (default 300; overload 500)' },
+  agents: { value: 'N', help: 'agents, overload, small-fleet: agents (default 300; overload 500; small-fleet 10)' },
   brokers: { value: 'N', variable: 'VEDETTE_BROKER_COUNT', help: 'agents, import: brokers (default 3; import 1)' },
   phase: { value: 'in|out', help: 'agents: whether all hosts sample at the full second (default in)' },
   warm: { value: 'S', help: 'agents: duration of the warm-up (default 20)' },
@@ -71,7 +72,10 @@ const PUSH_FLAGS: Flags = {
 const EXPORTER_FLAGS = {
   minutes: { value: 'N', help: 'exporters: length of the past that is sent (default 120; 0 leaves that part out)' },
   hours: { value: 'N', help: 'exporters, import: length of the day (default 24; 0 leaves it out)' },
-  days: { value: 'N', help: 'exporters: length of the month (default 30; 0 leaves it out)' },
+  days: {
+    value: 'N',
+    help: 'exporters: length of the month (default 30; 0 leaves it out); small-fleet: of the past (default 2)',
+  },
   record: { value: 'S', help: 'exporters: time for which this machine is recorded for the month (default 300)' },
   port: { value: 'N', help: 'exporters, import: the first of the ports that it uses (default 19400)' },
   churn: { value: 'PERCENT', help: 'exporters: series that get a new label every ten minutes (default 0)' },
@@ -111,6 +115,7 @@ const OWN_FLAGS: Readonly<Record<string, Flags>> = {
     ...{ hosts: CLUSTER_FLAGS.hosts, shards: CLUSTER_FLAGS.shards, brokers: AGENT_FLAGS.brokers },
     ...{ hours: EXPORTER_FLAGS.hours, port: EXPORTER_FLAGS.port, keep: DAY_FLAGS.keep },
   },
+  'small-fleet': { agents: AGENT_FLAGS.agents, days: EXPORTER_FLAGS.days },
   culprits: CULPRIT_FLAGS,
   containers: CONTAINER_FLAGS,
   outages: OUTAGE_FLAGS,
