@@ -88,7 +88,7 @@ export const brokerCommand: Command = {
     },
     replicas: { value: 'N', default: '3', help: 'with --peers: replicas per shard; the same on all brokers' },
     zone: { value: 'NAME', help: "the broker's rack or data centre; replicas are spread over the zones" },
-    memory: { value: 'SIZE', default: '512M', help: 'memory for rows and series' },
+    memory: { value: 'SIZE', default: '512M', help: 'the most memory for rows and series' },
     heartbeat: { value: 'DURATION', default: '50ms', help: 'heartbeat interval between brokers' },
     'election-min': {
       value: 'DURATION',
