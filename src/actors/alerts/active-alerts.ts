@@ -47,6 +47,7 @@ function describer(dispatch: Dispatch): (alert: AgreedAlert) => AlertJson {
         explanation === undefined || explanation.text === ''
           ? null
           : { text: explanation.text, startMs: explanation.startMs, endMs: explanation.endMs },
+      ...(explanation?.waitsFor && { waitsFor: explanation.waitsFor }),
       escalations: dispatch.escalationsOf(alert),
       ...(nextOnDuty && { nextOnDuty }),
       heldBy: holding === undefined ? '' : alertId(holding),

@@ -40,6 +40,7 @@ import { createSilences } from './silences.ts';
 import { createTestMessage } from './test-message.ts';
 import { createSurroundings, type SurroundingsPorts } from './surroundings.ts';
 import { createUnrecordedAlarm, type UnrecordedAlarmPorts, type UnrecordedProblem } from './unrecorded-alarm.ts';
+import { NO_WAITS } from './waits.ts';
 
 /** Within this time, a healthy broker always acknowledges some batch. */
 const UNACKED_MS: Millis = 5_000;
@@ -156,16 +157,16 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   const names = createKnownNames({ pool, state, clock, warn });
   const isLeading = () => control.raft.status.serving && state.cluster !== null;
   const record = createRecord(ports);
-  const common = { isLeading, record, clock, warn, rules: documents.rules };
+  const common = { isLeading, record, clock, warn, rules: documents.rules, recorded: () => state.alerts.active };
   const { dispatch, router } = createDispatching(ports, documents, stores, readings.list);
   const linesOf = (alert: Alert) => state.excerpts.linesOf(alert);
   const silences = () => [...documents.silences().values()];
   const explainer = createExplainer({
     ...common,
     isOn: isLeading,
-    recorded: () => state.alerts.active,
     hosts: readings.hosts,
     explain: ports.explain,
+    waits: NO_WAITS,
   });
   const evaluator = createEvaluator({
     ...common,
@@ -176,7 +177,6 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     excuses: createExcuses({ ...ports, rules: documents.rules }),
     router,
     evidence: createEvidence({ ...ports, list: readings.list }),
-    recorded: () => state.alerts.active,
     recordedMs: () => state.alerts.changedMs,
     inspector,
   });

@@ -3,7 +3,13 @@
 // Invariant: an alert is recorded and sent without it. The work fits into the time for which a message waits for more alerts anyway, and
 // the notifier adds at most `waitMs`.
 import { type AgreedAlert, alertId, explanationToProto } from '../../core/alerts/alert-log.ts';
-import { explanationOf, type HostTimes, isExplainable, questionAbout } from '../../core/alerts/explanation.ts';
+import {
+  explanationOf,
+  type HostTimes,
+  isExplainable,
+  questionAbout,
+  withWaits,
+} from '../../core/alerts/explanation.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { cached } from '../../core/cached.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
@@ -14,6 +20,7 @@ import type { Clock } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
 import { withDeadline } from '../../streams/run-work.ts';
 import type { Explain } from '../explain/explain.ts';
+import type { Waits } from './waits.ts';
 
 export interface ExplainerPorts {
   /** True if this broker leads the control group, and the cluster can record explanations. */
@@ -22,6 +29,7 @@ export interface ExplainerPorts {
   readonly rules: () => ReadonlyMap<string, Rule>;
   readonly hosts: () => ReadonlyMap<string, HostTimes>;
   readonly explain: Pick<Explain, 'find'>;
+  readonly waits: Waits;
   /** Resolves to false if the change was not made, or may not have been. */
   readonly record: (change: ControlChange) => Promise<boolean>;
   readonly clock: Clock;
@@ -79,8 +87,13 @@ export function createExplainer(ports: ExplainerPorts): Explainer {
     const deadline = { timeoutMs: deadlineMs, timedOut: () => unavailable('no answer in time') };
     try {
       const question = questionAbout(alert, rule, ports.hosts().get(alert.host));
-      const answer = await withDeadline(clock, deadline, (signal) => ports.explain.find(question, signal));
-      const explanation = explanationOf(alert, rule, answer);
+      const [answer, waits] = await withDeadline(clock, deadline, (signal) =>
+        Promise.all([
+          isExplainable(alert, rule) ? ports.explain.find(question, signal) : { complete: true },
+          ports.waits.find(alert, rule, signal),
+        ]),
+      );
+      const explanation = withWaits(explanationOf(alert, rule, answer), waits, alert);
       if (explanation !== null) {
         unrecorded.push({ task, explained: { id: alertId(alert), explanation: explanationToProto(explanation) } });
         void recordAll();
@@ -112,7 +125,8 @@ export function createExplainer(ports: ExplainerPorts): Explainer {
     const ids = new Set<string>();
     for (const alert of fresh) {
       const rule = rules.get(alert.rule);
-      if (ids.size >= room || rule === undefined || !isExplainable(alert, rule)) continue;
+      if (ids.size >= room || rule === undefined) continue;
+      if (!isExplainable(alert, rule) && !ports.waits.mayWait(alert, rule)) continue;
       ids.add(alertId(alert));
       const task = cached(tasks, alertId(alert), (): Task => ({ alert, rule, state: 'waiting', attempts: 0 }));
       if (task.state === 'failed') task.state = 'waiting';

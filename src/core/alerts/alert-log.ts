@@ -12,6 +12,7 @@ import { instanceName } from '../instances.ts';
 import { limits } from '../limits.ts';
 import { promqlLabel } from '../prometheus/names.ts';
 import type { vedette } from '../proto.ts';
+import { type Waited, waitedFromProto } from '../waits/waited.ts';
 import { DEFAULT_SEVERITY } from './rule.ts';
 
 export type AlertState = 'pending' | 'firing' | 'recovering' | 'silenced' | 'ended';
@@ -94,6 +95,8 @@ export interface Explanation {
   /** The range that was compared, by the host's clock. */
   readonly startMs: Millis;
   readonly endMs: Millis;
+  /** The last entry is the likely cause. Missing if nothing waits, and without the format `release-0.4`. */
+  readonly waitsFor?: readonly Waited[];
 }
 
 export interface AgreedAlert extends Alert {
@@ -276,6 +279,7 @@ export function createAlertLog(
 export const explanationToProto = (explanation: Explanation): vedette.v1.IAlertExplanation => ({
   ...explanation,
   changes: [...explanation.changes],
+  waitsFor: [...(explanation.waitsFor ?? [])],
 });
 
 export const explanationFromProto = (saved: vedette.v1.IAlertExplanation): Explanation => ({
@@ -283,6 +287,7 @@ export const explanationFromProto = (saved: vedette.v1.IAlertExplanation): Expla
   changes: (saved.changes ?? []).map(changeFromProto),
   startMs: saved.startMs ?? 0,
   endMs: saved.endMs ?? 0,
+  ...(saved.waitsFor?.length ? { waitsFor: saved.waitsFor.map(waitedFromProto) } : {}),
 });
 
 export const alertToProto = (alert: AgreedAlert): vedette.v1.IAlert => ({

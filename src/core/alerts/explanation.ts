@@ -8,6 +8,7 @@ import { matchSeries } from '../names.ts';
 import { isOwnHost } from '../own-hosts.ts';
 import type { vedette } from '../proto.ts';
 import { MINUTE_MS } from '../units.ts';
+import type { FoundWaits } from '../waits/waited.ts';
 import type { Alert, Explanation } from './alert-log.ts';
 import { isBuiltInMetric } from './built-in.ts';
 import { concernOf } from './concern.ts';
@@ -78,4 +79,11 @@ export function explanationOf(alert: Alert, rule: Rule, answer: vedette.v1.IExpl
   const note = answer.complete === true ? '' : ' Some of its rows could not be compared.';
   const sentence = changeSentence(said, isOver);
   return { text: sentence === '' ? '' : `${when}, ${sentence}.${note}`, changes, startMs, endMs };
+}
+
+/** Puts the sentence about the waits first. */
+export function withWaits(found: Explanation | null, waits: FoundWaits | null, { firedMs }: Alert): Explanation | null {
+  if (waits === null) return found;
+  const rest = found ?? { text: '', changes: [], startMs: waits.sinceMs, endMs: firedMs };
+  return { ...rest, text: `${waits.text} ${rest.text}`.trim(), waitsFor: waits.waitsFor };
 }

@@ -112,6 +112,12 @@ const Alert = z.object({
     .describe(
       'The sentence about `changes`, and the range that was compared. Null if nothing stood out but the series of the rule.',
     ),
+  waitsFor: z
+    .array(z.object({ host: text, program: text, address: text.describe('`ADDRESS:PORT`.') }))
+    .exactOptional()
+    .describe(
+      'The sides that were waited for when it fired, from `agent --connections`. The last is the likely cause.',
+    ),
   logLineCount: count.exactOptional().describe('The number of its `logLines`, if it has some.'),
   logLines: z
     .array(z.object({ atMs: time, unit: text.describe('`kernel` for an OOM kill.'), text }))

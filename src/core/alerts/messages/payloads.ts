@@ -94,6 +94,7 @@ function webhookAlert(receiver: Receiver, alert: NotifiedAlert): object {
     ...{ text: explainedText(alert), why, value, labels, annotations, firedMs, endedMs, link: linkOf(receiver, alert) },
     ...{ acknowledged: alert.acknowledged ?? null, occasion: alert.occasion ?? null },
     changes: alert.explanation?.changes ?? [],
+    ...(alert.explanation?.waitsFor && { waitsFor: alert.explanation.waitsFor }),
     ...heldFields(alert),
     ...(alert.logLines && { logLines: alert.logLines }),
   };
