@@ -41,6 +41,15 @@ export function diskContract(name: string, setUp: () => DiskUnderTest) {
     file.close();
   });
 
+  test('a read that must not wait gives all of its bytes, or nothing', async () => {
+    const disk = setUp();
+    const file = disk.file();
+    await written(disk, file, [Uint8Array.of(1, 2, 3, 4)], 0);
+    assert.equal(file.readCached?.(1, 2) ?? file.readSync(1, 2), Uint8Array.of(2, 3));
+    assert.not.ok(file.readCached?.(2, 3));
+    file.close();
+  });
+
   test('writing nothing succeeds', async () => {
     const disk = setUp();
     const file = disk.file();

@@ -72,6 +72,8 @@ function* agentsOf({ shards, selector }: HostSeriesRequest): Work<HostRecord[]> 
 /** The times that need a sample: each step, or often enough for functions over a range. */
 function timesOf(selection: Selection, now: Millis): Float64Array {
   const { fn, steps, atMs, offsetMs } = selection;
+  // A list needs no samples.
+  if (fn === 'series') return new Float64Array(0);
   if (isInstant(fn)) {
     const length = atMs === null ? steps.count : 1;
     const times = Float64Array.from({ length }, (_, step) => Math.min(now, (atMs ?? timeOf(steps, step)) - offsetMs));

@@ -15,6 +15,8 @@ export interface DiskFile {
   sync(done: (error: Error | null) => void): void;
   /** Reads up to `length` bytes at `position`; fewer at the end of the file. */
   read(position: number, length: number, done: (error: Error | null, bytes: Uint8Array) => void): void;
+  /** Returns the bytes if the system has all of them in memory, and otherwise null. It never waits for the disk. */
+  readCached?(position: number, length: number): Uint8Array | null;
   readSync(position: number, length: number): Uint8Array;
   writeSync(bytes: Uint8Array, position: number): void;
   syncSync(): void;

@@ -38,6 +38,7 @@ interface Addon {
   unpack?: Unpack;
   /** Missing on systems other than Linux. */
   writeDurably?: NativeWriteDurably;
+  readCached?: (descriptor: number, into: Uint8Array, position: number) => boolean;
   isClockSynchronized?: () => boolean | undefined;
 }
 
@@ -92,6 +93,9 @@ export const nativeUnpack: Unpack | null = addon?.unpack ?? null;
 
 /** Null without the addon, and on systems other than Linux. Then node-disk.ts writes and syncs in two calls. */
 export const nativeWriteDurably: NativeWriteDurably | null = addon?.writeDurably ?? null;
+
+/** See native/read_cached.cc. Null without the addon; every read then goes through the thread pool. */
+export const nativeReadCached: Required<Addon>['readCached'] | null = addon?.readCached ?? null;
 
 /** See native/clock.cc. Undefined without the addon; transports/systemd.ts then asks systemd. */
 export const nativeIsClockSynchronized = (): boolean | undefined => addon?.isClockSynchronized?.();

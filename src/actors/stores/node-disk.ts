@@ -4,7 +4,7 @@ import { constants } from 'node:os';
 import { dirname } from 'node:path';
 import { getSystemErrorMap } from 'node:util';
 import { describeFileError, VedetteError } from '../../core/errors.ts';
-import { type NativeWriteDurably, nativeWriteDurably } from './native-functions.ts';
+import { type NativeWriteDurably, nativeReadCached, nativeWriteDurably } from './native-functions.ts';
 import { type Disk, type DiskFile, writeThenSync } from './disk.ts';
 import { takeLock } from './node-lock.ts';
 
@@ -154,6 +154,11 @@ function fileOf(descriptor: number, path: string, native: NativeWriteDurably | n
         });
       };
       readRest(0);
+    },
+    readCached(position, length) {
+      if (nativeReadCached === null) return null;
+      const bytes = new Uint8Array(length);
+      return nativeReadCached(descriptor, bytes, position) ? bytes : null;
     },
     readSync(position, length) {
       const bytes = new Uint8Array(length);

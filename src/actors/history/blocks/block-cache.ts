@@ -20,12 +20,20 @@ import { type Pace, runPaced } from '../../../streams/run-work.ts';
 import type { Disk, DiskFile } from '../../stores/disk.ts';
 import { Kept } from './kept.ts';
 
-export type OpenBlock = Directory<StoredMetric>;
+export interface OpenBlock extends Directory<StoredMetric> {
+  /** The bytes from `pagesAt` on, if they were read with the directory. A small block then needs no further read for its index. */
+  readonly pageBytes: Uint8Array | null;
+}
 
 /** Most directories fit into the first read. */
 const TAIL_BYTES = 8192;
 /** Pieces that are closer than this are read together. A read costs as much as copying this much does. */
 const GAP_BYTES = 32 * 1024;
+
+/** A longer read leaves the event loop even if its bytes are in the page cache. Copying this much takes about 0.1 ms. */
+const AT_ONCE_BYTES = 512 * 1024;
+/** The units of work for a read, and for parsing an index in it. */
+const READ_UNITS = 3_000;
 
 /** Joins neighbouring pieces. @param pieces ascending by their offsets. */
 export function rangesOf(pieces: readonly Piece[]): Piece[] {
@@ -44,7 +52,7 @@ export function rangesOf(pieces: readonly Piece[]): Piece[] {
 export class BlockCache {
   readonly tools: BlockTools;
   readonly definitions = new StoredDefinitions(() => limits.history.definitionBytes);
-  /** The names or values of labels that a list has found in a whole block (list-series.ts). */
+  /** The names or values of labels that a list has found in whole blocks (list-series.ts). */
   readonly texts = new Kept<readonly string[]>(() => limits.history.indexBytes / 8);
   readonly #directories = new Kept<OpenBlock>(() => limits.history.indexBytes / 4);
   readonly #pages = new Kept<Page>(() => (5 * limits.history.indexBytes) / 8);
@@ -57,12 +65,16 @@ export class BlockCache {
   }
 
   /** Returns the bytes of each range. */
-  read(block: BlockFile, ranges: readonly Piece[]): Promise<Uint8Array[]> {
+  read(block: BlockFile, ranges: readonly Piece[], pace: Pace): Promise<Uint8Array[]> {
     return this.#inTurn(async () => {
       const file = this.#open(block);
       try {
         const all: Uint8Array[] = [];
-        for (const range of ranges) all.push(await readRange(block, file, range));
+        for (const range of ranges) {
+          const cached = range.length > AT_ONCE_BYTES ? null : file.readCached?.(range.offset, range.length);
+          all.push(cached ?? (await readRange(block, file, range)));
+          await pace(READ_UNITS + range.length / 64);
+        }
         return all;
       } finally {
         file.close();
@@ -75,9 +87,9 @@ export class BlockCache {
   }
 
   /** @param places ascending, and few enough to be held at once. */
-  pages(block: BlockFile, directory: OpenBlock, places: readonly PagePlace[]): Page[] | Promise<Page[]> {
+  pages(block: BlockFile, directory: OpenBlock, places: readonly PagePlace[], pace: Pace): Page[] | Promise<Page[]> {
     const known = places.map(({ offset }) => this.#pages.get(`${offset} ${block.path}`));
-    return known.every((page) => page !== undefined) ? known : this.#readPages(block, directory, places, known);
+    return known.every((page) => page !== undefined) ? known : this.#readPages(block, directory, places, known, pace);
   }
 
   #open(block: BlockFile): DiskFile {
@@ -91,18 +103,20 @@ export class BlockCache {
 
   async #readDirectory(block: BlockFile, pace: Pace): Promise<OpenBlock> {
     const tailAt = Math.max(0, block.bytes - TAIL_BYTES);
-    const [tail = new Uint8Array(0)] = await this.read(block, [{ offset: tailAt, length: block.bytes - tailAt }]);
+    const [tail = new Uint8Array(0)] = await this.read(block, [{ offset: tailAt, length: block.bytes - tailAt }], pace);
     const place = directoryPlace(tail, block.bytes);
     const from = place.offset - tailAt;
-    const [bytes = tail] = from >= 0 ? [tail.subarray(from, from + place.length)] : await this.read(block, [place]);
+    const [bytes = tail] = from >= 0 ? [tail.subarray(from, from + place.length)] : await this.read(block, [place], pace);
     const parsed = parseDirectory(bytes, place.offset, this.tools);
     const metrics = await runPaced(
       mapped(parsed.metrics, 50, (metric) => this.definitions.metric(metric)),
       pace,
     );
-    const directory = { ...parsed, metrics };
+    const pageBytes = parsed.pagesAt >= tailAt ? tail.slice(parsed.pagesAt - tailAt, from) : null;
+    const directory = { ...parsed, metrics, pageBytes };
     const hostBytes = parsed.hosts.reduce((sum, { length }) => sum + 32 + length, 0);
-    this.#directories.set(block.path, directory, hostBytes + 8 * metrics.length + 64 * parsed.pages.length);
+    const indexBytes = 8 * metrics.length + 64 * parsed.pages.length + (pageBytes?.length ?? 0);
+    this.#directories.set(block.path, directory, hostBytes + indexBytes);
     return directory;
   }
 
@@ -111,9 +125,15 @@ export class BlockCache {
     directory: OpenBlock,
     places: readonly PagePlace[],
     known: readonly (Page | undefined)[],
+    pace: Pace,
   ) {
-    const ranges = rangesOf(places.filter((_, at) => known[at] === undefined));
-    const contents = await this.read(block, ranges);
+    const { pageBytes, pagesAt } = directory;
+    const ranges =
+      pageBytes === null
+        ? rangesOf(places.filter((_, at) => known[at] === undefined))
+        : [{ offset: pagesAt, length: pageBytes.length }];
+    const contents = pageBytes === null ? await this.read(block, ranges, pace) : [pageBytes];
+    await pace(READ_UNITS * places.length);
     return places.map((place, at) => {
       if (known[at] !== undefined) return known[at];
       const number = ranges.findLastIndex(({ offset }) => offset <= place.offset);

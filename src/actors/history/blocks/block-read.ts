@@ -115,7 +115,7 @@ export class BlockRead {
     const scan = { directory, filter, sinces, wanted, visit };
     try {
       for (let at = 0; at < places.length; at += PAGES_AT_ONCE)
-        for (const page of await this.cache.pages(block, directory, places.slice(at, at + PAGES_AT_ONCE))) {
+        for (const page of await this.cache.pages(block, directory, places.slice(at, at + PAGES_AT_ONCE), this.pace)) {
           // Otherwise a small file could claim any number of samples.
           if ((page.offsets[0] ?? 0) < chunksEnd) throw new Malformed('two pages have the same chunks');
           chunksEnd = page.offsets.at(-1) ?? 0;
@@ -179,7 +179,7 @@ export class BlockRead {
     let next = 0;
     try {
       for (const range of rangesOf(pieces.sort((a, b) => a.offset - b.offset))) {
-        const [bytes = new Uint8Array(0)] = await this.cache.read(block, [range]);
+        const [bytes = new Uint8Array(0)] = await this.cache.read(block, [range], this.pace);
         const from = next;
         while ((pieces[next]?.offset ?? Number.POSITIVE_INFINITY) < range.offset + range.length) next++;
         const own = pieces.slice(from, next);

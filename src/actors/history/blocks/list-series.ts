@@ -1,5 +1,4 @@
 // Lists the series in blocks, or the names or values of their labels. It reads only indexes.
-import type { Work } from '../../../core/work.ts';
 import type { SeriesDefinition } from '../../../core/frame.ts';
 import type { FoundSeries, TooMany } from '../../../core/history/found-series.ts';
 import type { HostId } from '../../../core/ids.ts';
@@ -28,10 +27,13 @@ export async function listSeries(
       read.pace,
     );
   const isFull = () => (texts?.found.size ?? table.all.length) > seriesMax;
-  for (const block of shards.flatMap(({ blocks }) => blocks)) {
-    if (isFull()) break;
-    if (texts === null) await read.scan(block, filter, (host, definition) => table.add(host, definition, 0));
-    else await addTexts(read, block, filter, texts, query);
+  for (const { blocks } of shards) {
+    const rest = texts === null || isFull() ? blocks : await addWholeBlocks({ read, filter, query }, blocks, texts);
+    for (const block of rest) {
+      if (isFull()) break;
+      if (texts === null) await read.scan(block, filter, (host, definition) => table.add(host, definition, 0));
+      else await addTexts({ read, filter, query }, block, texts);
+    }
   }
   if (isFull()) return { kind: 'tooMany', of: 'series' };
   const missingThroughMs = latest(...shards.map((shard) => shard.missingThroughMs()));
@@ -62,49 +64,64 @@ class Texts {
   }
 }
 
-/** Most blocks add nothing to the hosts and metrics of those before them, so their pages are not read. Other labels are kept for each block. */
-async function addTexts(
-  read: BlockRead,
-  block: TimedBlock,
-  filter: SeriesFilter,
-  texts: Texts,
-  query: HistorySeries,
-): Promise<void> {
-  const { label, found } = texts;
-  const scan = (narrowed: SeriesFilter, into: Texts) =>
-    read.scan(block, narrowed, (host, { series }) => into.add(host, series));
-  if (label === 'instance') {
-    const isOpen = (host: HostId) => !texts.hosts.has(host);
-    const directory = await read.directory(block);
-    const isDone = () => directory?.hosts.every((host) => !isOpen(host) || filter.sinceOf(host) === undefined) === true;
-    // The first metric usually has all hosts.
-    await scan(
-      { ...filter, metric: (metric) => metric === directory?.metrics[0] && !isDone() && filter.metric(metric) },
-      texts,
-    );
-    return scan({ ...filter, sinceOf: (host) => (isOpen(host) ? filter.sinceOf(host) : undefined) }, texts);
-  }
-  if (label === '__name__')
-    return scan({ ...filter, metric: (metric) => !found.has(metric.name) && filter.metric(metric) }, texts);
-  const isWithin = block.fromMs >= filter.startMs && block.toMs <= filter.endMs;
-  const hasAllHosts = (await read.directory(block))?.hosts.every(
-    (host) => (filter.sinceOf(host) ?? block.toMs + 1) <= block.fromMs,
-  );
-  if (!isWithin || hasAllHosts !== true) return scan(filter, texts);
-  const key = `${block.path} ${JSON.stringify([label, query.selector.matchers])}`;
-  let own = read.cache.texts.get(key);
-  if (own === undefined) {
-    const ofBlock = new Texts(label);
-    await scan(filter, ofBlock);
-    own = [...ofBlock.found];
-    if (!read.isDamaged(block))
-      read.cache.texts.set(
-        key,
-        own,
-        own.reduce((sum, { length }) => sum + 32 + length, 0),
-      );
-  }
-  await runPaced(addAll(found, own), read.pace);
+interface Listing {
+  readonly read: BlockRead;
+  readonly filter: SeriesFilter;
+  readonly query: HistorySeries;
 }
 
-const addAll = (into: Set<string>, texts: readonly string[]): Work<void> => each(texts, 5, (text) => into.add(text));
+/** Most blocks add nothing to the hosts and metrics of those before them, so their pages are not read. */
+async function addTexts({ read, filter }: Listing, block: TimedBlock, texts: Texts): Promise<void> {
+  const { label, found } = texts;
+  const scan = (narrowed: SeriesFilter) => read.scan(block, narrowed, (host, { series }) => texts.add(host, series));
+  if (label === '__name__')
+    return scan({ ...filter, metric: (metric) => !found.has(metric.name) && filter.metric(metric) });
+  if (label !== 'instance') return scan(filter);
+  const isOpen = (host: HostId) => !texts.hosts.has(host);
+  const directory = await read.directory(block);
+  const isDone = () => directory?.hosts.every((host) => !isOpen(host) || filter.sinceOf(host) === undefined) === true;
+  if (isDone()) return;
+  // The first metric usually has all hosts.
+  await scan({ ...filter, metric: (metric) => metric === directory?.metrics[0] && filter.metric(metric) });
+  return scan({ ...filter, sinceOf: (host) => (isOpen(host) ? filter.sinceOf(host) : undefined) });
+}
+
+/** Adds the blocks of which all times and hosts are wanted, and returns the others. The texts of such blocks are kept. */
+async function addWholeBlocks(listing: Listing, blocks: readonly TimedBlock[], texts: Texts): Promise<TimedBlock[]> {
+  const { read, filter } = listing;
+  const whole: TimedBlock[] = [];
+  const rest: TimedBlock[] = [];
+  for (const block of blocks) {
+    const hosts = (await read.directory(block))?.hosts;
+    const isWithin = block.fromMs >= filter.startMs && block.toMs <= filter.endMs;
+    const isWhole = isWithin && hosts?.every((host) => (filter.sinceOf(host) ?? block.toMs + 1) <= block.fromMs);
+    (isWhole === true ? whole : rest).push(block);
+    await read.pace(20 + 5 * (hosts?.length ?? 0));
+  }
+  await addKept(listing, whole, texts);
+  return rest;
+}
+
+/** A shard gets a new block every hour. So the texts of each single block are kept, too, if finding them takes all its pages. */
+async function addKept(listing: Listing, blocks: readonly TimedBlock[], texts: Texts): Promise<void> {
+  const { read, query } = listing;
+  const { label } = texts;
+  const key = JSON.stringify([label, query.selector.matchers]) + blocks.map(({ path }) => path).join();
+  let kept = read.cache.texts.get(key);
+  if (kept === undefined) {
+    const own = new Texts(label);
+    const keepsEach = blocks.length > 1 && label !== 'instance' && label !== '__name__';
+    const isFull = () => own.found.size > query.seriesMax;
+    for (const block of blocks) {
+      if (isFull()) break;
+      await (keepsEach ? addKept(listing, [block], own) : addTexts(listing, block, own));
+    }
+    kept = [...own.found];
+    const bytes = kept.reduce((sum, { length }) => sum + 32 + length, 0);
+    if (!isFull() && !blocks.some((block) => read.isDamaged(block))) read.cache.texts.set(key, kept, bytes);
+  }
+  await runPaced(
+    each(kept, 5, (text) => texts.found.add(text)),
+    read.pace,
+  );
+}
