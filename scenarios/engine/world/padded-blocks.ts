@@ -1,10 +1,10 @@
 // In a scenario's `retention-bytes` and `free-bytes`, a value takes eight bytes. Blocks are much smaller, so these are filled up with zeros.
 import type { HistoryEngine } from '../../../src/actors/history/history-engine.ts';
+import { valuesIn } from '../../../src/actors/history/part-chunks.ts';
 import type { Disk } from '../../../src/actors/stores/disk.ts';
 import { directoryPlace } from '../../../src/core/blocks/block-index.ts';
 import type { WrittenFile } from '../../../src/core/blocks/block-writer.ts';
 import { crc32c } from '../../../src/core/crc32c.ts';
-import { valueCountOf } from '../../../src/core/history/host-entries.ts';
 
 /** The zeros go before the directory, which is found from the end of the file. */
 function pad(disk: Disk, path: string, written: WrittenFile, bytes: number): WrittenFile {
@@ -28,7 +28,7 @@ export function withPaddedBlocks(engine: HistoryEngine, disk: Disk): HistoryEngi
     ...engine,
     add(part, chunk, rows) {
       const before = chunk === 0 ? 0 : (values.get(part) ?? 0);
-      values.set(part, before + rows.entries.reduce((sum, entry) => sum + valueCountOf(entry), 0));
+      values.set(part, before + valuesIn(rows));
       return engine.add(part, chunk, rows);
     },
     async write(part, target, stored) {

@@ -3,10 +3,11 @@
 import { assert } from '../../core/assert.ts';
 import { cached } from '../../core/cached.ts';
 import type { Schema, SeriesKind } from '../../core/frame.ts';
-import { type HostEntry, timesOf, valueCountOf } from '../../core/history/host-entries.ts';
+import { type HostEntry, isRecord, timesOf, valueCountOf } from '../../core/history/host-entries.ts';
 import { labelsText, TextDefinition } from '../../core/history/definitions.ts';
-import type { Millis } from '../../core/ids.ts';
+import type { HostId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { pack } from '../../core/series-codec.ts';
 import type { RowSource } from './history-store.ts';
 
 /** A schema as two texts. They take a fraction of the time and memory that its objects do. */
@@ -18,66 +19,107 @@ interface SchemaTexts {
   readonly labels: string;
 }
 
+/** Host entries as a few arrays. Copying those to another process is many times quicker than copying thousands of objects. */
 export interface PartChunk {
   readonly schemas: readonly SchemaTexts[];
-  /** Their schemas have only a hash. */
-  readonly entries: readonly HostEntry[];
-  /** The times of their oldest and newest sample. */
+  /** For each entry. */
+  readonly hosts: readonly HostId[];
+  /** `HEAD` numbers for each entry: the place of its schema among those of the part, 1 for a record, and its counts of times and values. */
+  readonly heads: Uint32Array;
+  /** The times and then the values of each entry. */
+  readonly numbers: Float64Array;
+  /** The columns of each record. */
+  readonly columns: Uint16Array;
+  /** The times of the oldest and the newest sample. */
   readonly fromMs: Millis;
   readonly toMs: Millis;
 }
 
+const HEAD = 4;
 /** The size of a host entry without its values, in a message. */
 const ENTRY_BYTES = 100;
 
-const chunkOf = (schemas: readonly SchemaTexts[], entries: readonly HostEntry[]): PartChunk => ({
-  schemas,
-  entries,
-  fromMs: entries.map(timesOf).reduce((least, times) => Math.min(least, times[0] ?? least), Number.POSITIVE_INFINITY),
-  toMs: entries.map(timesOf).reduce((most, times) => Math.max(most, times[times.length - 1] ?? most), 0),
-});
+export const valuesIn = ({ heads }: PartChunk): number =>
+  heads.reduce((sum, count, at) => (at % HEAD === HEAD - 1 ? sum + count : sum), 0);
+
+function chunkOf(
+  schemas: readonly SchemaTexts[],
+  entries: readonly HostEntry[],
+  places: ReadonlyMap<string, number>,
+): PartChunk {
+  const heads = new Uint32Array(HEAD * entries.length);
+  const numbers = new Float64Array(entries.reduce((sum, one) => sum + timesOf(one).length + valueCountOf(one), 0));
+  const bytes = new Uint8Array(numbers.buffer);
+  const columns = new Uint16Array(entries.reduce((sum, one) => sum + (isRecord(one) ? one.columns.length : 0), 0));
+  let fromMs = Number.POSITIVE_INFINITY;
+  let toMs = 0;
+  let numberAt = 0;
+  let columnAt = 0;
+  for (const [at, entry] of entries.entries()) {
+    const times = timesOf(entry);
+    const count = valueCountOf(entry);
+    heads.set([places.get(entry.schema.hash) ?? 0, Number(isRecord(entry)), times.length, count], HEAD * at);
+    fromMs = Math.min(fromMs, times[0] ?? fromMs);
+    toMs = Math.max(toMs, times[times.length - 1] ?? toMs);
+    numbers.set(times, numberAt);
+    numberAt += times.length;
+    if (isRecord(entry)) {
+      numbers.set(entry.values, numberAt);
+      columns.set(entry.columns, columnAt);
+      columnAt += count;
+    } else bytes.set(entry.packed, 8 * numberAt);
+    numberAt += count;
+  }
+  return { schemas, hosts: entries.map(({ host }) => host), heads, numbers, columns, fromMs, toMs };
+}
 
 export async function* chunksOf(rows: RowSource): AsyncIterable<PartChunk> {
-  const sent = new Map<string, Schema>();
-  let schemas: SchemaTexts[] = [];
-  let entries: HostEntry[] = [];
+  const places = new Map<string, number>();
+  const schemas: SchemaTexts[] = [];
+  const entries: HostEntry[] = [];
   let bytes = 0;
   for (let next = await rows(); next !== null; next = await rows())
     for (const entry of next) {
-      const schema = cached(sent, entry.schema.hash, (hash) => {
-        const { series } = entry.schema;
+      const { hash, series } = entry.schema;
+      if (!places.has(hash)) {
         const metrics = JSON.stringify(series.map(({ metric, unit, kind }) => [metric, unit, kind]));
         const labels = series.map(labelsText).join('\n');
         schemas.push({ hash, metrics, labels });
+        places.set(hash, places.size);
         bytes += metrics.length + labels.length;
-        return { hash, series: [], keys: [] };
-      });
-      entries.push({ ...entry, schema });
+      }
+      entries.push(entry);
       bytes += ENTRY_BYTES + 8 * valueCountOf(entry);
       if (bytes < limits.history.chunkBytes) continue;
-      yield chunkOf(schemas, entries);
-      [schemas, entries, bytes] = [[], [], 0];
+      yield chunkOf(schemas.splice(0), entries.splice(0), places);
+      bytes = 0;
     }
-  if (entries.length > 0) yield chunkOf(schemas, entries);
+  if (entries.length > 0) yield chunkOf(schemas, entries, places);
 }
 
 /** @param chunks all chunks of a part, in order. The schemas of the result have no keys. */
 export function entriesOf(chunks: readonly PartChunk[]): HostEntry[] {
-  const known = new Map<string, Schema>();
+  const known: Schema[] = [];
   const names = new Map<string, string>();
   const shared = (name: string) => cached(names, name, () => name);
-  return chunks.flatMap(({ schemas, entries }) => {
+  return chunks.flatMap(({ schemas, hosts, heads, numbers, columns }) => {
     for (const { hash, metrics, labels } of schemas) {
       const lines = labels.split('\n');
       const series = (JSON.parse(metrics) as readonly [string, string, SeriesKind][]).map(
         ([metric, unit, kind], at) => new TextDefinition(shared(metric), lines[at] ?? '{}', unit, kind),
       );
-      known.set(hash, { hash, series, keys: [] });
+      known.push({ hash, series, keys: [] });
     }
-    return entries.map((entry) => {
-      const schema = known.get(entry.schema.hash);
-      assert(schema !== undefined, 'a entry has come before its schema');
-      return { ...entry, schema };
+    let numberAt = 0;
+    let columnAt = 0;
+    const take = (count = 0) => numbers.subarray(numberAt, (numberAt += count));
+    return hosts.map((host, at): HostEntry => {
+      const schema = known[heads[HEAD * at] ?? 0];
+      assert(schema !== undefined, 'an entry has come before its schema');
+      const times = take(heads[HEAD * at + 2]);
+      const values = take(heads[HEAD * at + 3]);
+      if (heads[HEAD * at + 1] === 0) return { host, schema, timestamps: Array.from(times), packed: pack(values) };
+      return { host, schema, times, columns: columns.subarray(columnAt, (columnAt += values.length)), values };
     });
   });
 }

@@ -10,6 +10,8 @@ import type { EngineProcesses } from '../history/engine-client.ts';
 
 const isSource = import.meta.url.endsWith('.ts');
 const program = fileURLToPath(new URL(`../history/engine/main.${isSource ? 'ts' : 'js'}`, import.meta.url));
+/** Pauses do no harm in the child, and collecting garbage in one go takes the least processor time. */
+const THRIFTY_GC = ['--single-threaded-gc', '--no-incremental-marking'];
 const OUTPUT_KEPT = 4_000;
 
 export const engineProcesses: EngineProcesses = {
@@ -24,7 +26,7 @@ export const engineProcesses: EngineProcesses = {
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
       // Most objects of a file live until it is written, so a larger young generation would only take memory. So would a heap for each thread.
       env: { MALLOC_ARENA_MAX: '1', ...process.env },
-      execArgv: ['--expose-gc', '--max-semi-space-size=4', ...(isSource ? ['--import', 'tsx'] : [])],
+      execArgv: ['--expose-gc', ...THRIFTY_GC, '--max-semi-space-size=4', ...(isSource ? ['--import', 'tsx'] : [])],
     });
     let errorOutput = '';
     child.stderr?.on('data', (chunk: Buffer) => {

@@ -24,13 +24,16 @@ export interface SeriesRun extends RunDefinition {
 /**
  * The runs have the NaN and `STALE` of records, but not the gaps of rows. If a series has two samples with the same time, the one that comes
  * later in `entries` wins. There may be hundreds of thousands of runs, so each becomes an object only when it is asked for.
- * @param entries in the order of the log.
+ * @param entries in the order of the log. @param roomFor returns an array of at least this length, in which the runs keep their samples.
  */
-export function eachRun(entries: readonly HostEntry[]): Iterable<SeriesRun> {
+export function eachRun(
+  entries: readonly HostEntry[],
+  roomFor = (length: number): Float64Array => new Float64Array(length),
+): Iterable<SeriesRun> {
   const { definitions, texts, numbersOf } = sortDefinitions(new Set(entries.map(({ schema }) => schema)));
   const hosts = [...new Set(entries.map(({ host }) => host))].sort();
   const { keys, columnsOf } = numberRuns(entries, hosts, numbersOf);
-  const { starts, ends, times, values } = gather(entries, columnsOf, keys.length);
+  const { starts, ends, times, values } = gather(entries, columnsOf, keys.length, roomFor);
   return (function* () {
     for (let run = 0; run < keys.length; run++) {
       const [from, to, key = 0] = [starts[run], ends[run], keys[run]];
@@ -88,15 +91,18 @@ function numberRuns(
 }
 
 /** Copies the samples of each run side by side, in the order of the host entries. */
-function gather(entries: readonly HostEntry[], columnsOf: readonly Float64Array[], runs: number) {
+function gather(
+  entries: readonly HostEntry[],
+  columnsOf: readonly Float64Array[],
+  runs: number,
+  roomFor: (length: number) => Float64Array,
+) {
   const starts = new Uint32Array(runs + 1);
   entries.forEach((entry, number) => countSamples(entry, columnsOf[number] as Float64Array, starts.subarray(1)));
   for (let run = 0; run < runs; run++) starts[run + 1] = (starts[run + 1] ?? 0) + (starts[run] ?? 0);
-  const all = {
-    ends: starts.slice(),
-    times: new Float64Array(starts[runs] ?? 0),
-    values: new Float64Array(starts[runs] ?? 0),
-  };
+  const samples = starts[runs] ?? 0;
+  const room = roomFor(2 * samples);
+  const all = { ends: starts.slice(), times: room.subarray(0, samples), values: room.subarray(samples, 2 * samples) };
   entries.forEach((entry, number) => {
     if (isRecord(entry)) addRecord(entry, columnsOf[number] as Float64Array, all);
     else addRows(entry, columnsOf[number] as Float64Array, all);

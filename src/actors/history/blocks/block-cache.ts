@@ -106,7 +106,8 @@ export class BlockCache {
     const [tail = new Uint8Array(0)] = await this.read(block, [{ offset: tailAt, length: block.bytes - tailAt }], pace);
     const place = directoryPlace(tail, block.bytes);
     const from = place.offset - tailAt;
-    const [bytes = tail] = from >= 0 ? [tail.subarray(from, from + place.length)] : await this.read(block, [place], pace);
+    const [bytes = tail] =
+      from >= 0 ? [tail.subarray(from, from + place.length)] : await this.read(block, [place], pace);
     const parsed = parseDirectory(bytes, place.offset, this.tools);
     const metrics = await runPaced(
       mapped(parsed.metrics, 50, (metric) => this.definitions.metric(metric)),

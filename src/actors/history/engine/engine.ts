@@ -28,11 +28,15 @@ export interface EnginePorts {
   readonly parquet: () => Promise<ParquetEngine>;
 }
 
+const NO_ROOM: Float64Array = new Float64Array(0);
+
 export function createEngine(ports: EnginePorts): HistoryEngine {
   const { disk, tools } = ports;
   const parts = new Map<string, PartChunk[]>();
   /** Live samples overlap with the last block or two, and those of an import with the same few again and again. */
   const stored = new BlockCache(disk, tools);
+  /** The room for the samples of the last part. Taking megabytes anew for each part costs page faults and a full garbage collection. */
+  let spare = NO_ROOM;
   let loaded: Promise<ParquetEngine> | undefined;
   const parquet = () => (loaded ??= ports.parquet());
 
@@ -45,11 +49,15 @@ export function createEngine(ports: EnginePorts): HistoryEngine {
       const added = parts.get(name) ?? [];
       parts.delete(name);
       if (added.length !== chunks) throw unavailable('the history process has ended while it received the rows');
-      const { batches, times } = await freshRuns(stored, entriesOf(added.splice(0)), blocks);
+      let room = spare;
+      spare = NO_ROOM;
+      const roomFor = (length: number) => (room = room.length < length ? new Float64Array(length) : room);
+      const { batches, times } = await freshRuns(stored, entriesOf(added.splice(0)), blocks, roomFor);
       const written =
         target.format === 'block'
           ? await writePart(ports, batches, target)
           : await (await parquet()).write(batches, target);
+      spare = room;
       if (times.fromMs <= times.toMs) return { ...written, ...times };
       // The draft of rollups marks the other file as unfinished, so it goes last.
       for (const path of [target.raw, target.minute]) disk.remove(path);

@@ -35,10 +35,15 @@ function isDense({ times }: SeriesRun): boolean {
 }
 
 /**
- * @param entries is emptied, to free its memory early. @param blocks see `HistoryEngine.write`.
+ * @param entries is emptied, to free its memory early. @param blocks see `HistoryEngine.write`. @param roomFor see `eachRun`.
  * @returns the runs in the order of `eachRun`, and the times of the oldest and the newest fresh sample among those given so far.
  */
-export async function freshRuns(cache: BlockCache, entries: HostEntry[], blocks: readonly BlockFile[]) {
+export async function freshRuns(
+  cache: BlockCache,
+  entries: HostEntry[],
+  blocks: readonly BlockFile[],
+  roomFor: (length: number) => Float64Array,
+) {
   const oldest = new Map<HostId, Millis>();
   let endMs = Number.NEGATIVE_INFINITY;
   for (const entry of entries) {
@@ -62,7 +67,7 @@ export async function freshRuns(cache: BlockCache, entries: HostEntry[], blocks:
   }
 
   async function* batches(): AsyncIterable<readonly FreshRun[]> {
-    for (const runs of inBatches(eachRun(entries.splice(0)))) {
+    for (const runs of inBatches(eachRun(entries.splice(0), roomFor))) {
       const batch: FreshRun[] = [];
       for await (const [some, loaded] of read.load(runs.map(withChunks)))
         for (const { run, chunks } of some)

@@ -29,6 +29,8 @@ let collection: Timer | null = null;
 lowerPriority();
 // By default, the heap may grow to four times its live size before it is collected.
 setFlagsFromString('--heap-growing-percent=30');
+// A full collection between two files discards the optimized code. With less inlining, compiling it again takes half the time.
+setFlagsFromString('--max-inlined-bytecode-size-cumulative=200');
 
 /**
  * Makes this process give way to the broker. On Linux each thread has its own priority, and DuckDB works in threads that Node.js has started
