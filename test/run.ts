@@ -31,6 +31,7 @@ const SLOWDOWN = hasCoverage ? 3 : 1;
 const KILL_DELAY_MS = 1_000;
 /** Children of a process may keep its output open after it has exited. The runner does not wait for them. */
 const OUTPUT_GRACE_MS = 1_000;
+const GIST_LENGTH = 800;
 
 interface Result {
   readonly passed: number;
@@ -174,6 +175,13 @@ function report(file: TestFile, { passed, failed, seconds, output }: Result): vo
   if (failed > 0) process.stdout.write(`${mapStackToSources(output)}\n`);
 }
 
+/** The failure in one line, for the end of a log whose middle nobody keeps. */
+function gistOf(output: string): string {
+  const from = output.indexOf(' FAIL ');
+  const failure = from === -1 ? output.slice(-GIST_LENGTH) : output.slice(from, from + GIST_LENGTH);
+  return failure.replaceAll(/\s+/g, ' ').trim();
+}
+
 const files = longestFirst(chooseTests(root, directory, args));
 const results = new Map<TestFile, Result>();
 const hasFailed = (file: TestFile): boolean => results.get(file)?.failed !== 0;
@@ -201,11 +209,15 @@ await runAll(together, countJobs());
 await runAll(alone, 1);
 const retried = args.includes('--retry') ? files.filter((file) => hasFailed(file) && file.mayRetry) : [];
 if (retried.length > 0) process.stdout.write(`once more, alone: ${retried.map(nameOf).join(' ')}\n`);
+const firstOutputs = new Map(retried.map((file) => [file, results.get(file)?.output ?? '']));
 await runAll([...retried], 1);
 if (mayCompile) saveSeconds([...results].map(([file, { seconds }]) => [file.path, seconds]));
 
 process.stdout.write(describeLeftOut(leftOutTests(root, directory, args).map(nameOf), args));
-for (const file of retried) if (!hasFailed(file)) process.stdout.write(`flaky: ${nameOf(file)}\n`);
+for (const file of retried.filter((one) => !hasFailed(one)))
+  process.stdout.write(
+    `first run of ${nameOf(file)}: ${gistOf(firstOutputs.get(file) ?? '')}\nflaky: ${nameOf(file)}\n`,
+  );
 for (const file of files.filter(hasFailed)) process.stdout.write(`failed: ${nameOf(file)}\n`);
 if (files.length === 0) process.stdout.write(`no test file matches ${args.join(' ')}\n`);
 const sum = (count: 'passed' | 'failed'): number => [...results.values()].reduce((all, one) => all + one[count], 0);

@@ -150,6 +150,7 @@ test('with --retry, a file with a browser that passes its second run is named as
   const chance = `${WITH_BROWSER}${FAILS_ONCE}`;
   const { status, stdout } = run({ chance, steady: `${HEAD}${ONE}` }, '--retry', '--level=all');
   assert.match(stdout, /\nflaky: chance\.test\.ts\n3 passed, 0 failed\n$/);
+  assert.match(stdout, /\nfirst run of chance\.test\.ts: FAIL "b" Expected value to be truthy/);
   assert.is(status, 0);
   assert.is(run({ chance }, '--level=all').last, '1 passed, 1 failed');
 });
