@@ -11,7 +11,11 @@ const time = fc.oneof(
   fc.integer({ min: 0, max: 2_000 }).map((ms) => 1_800_000_000_000 + ms),
   fc.constantFrom(0, -1, 1.5e12 + 0.5, 1e12 - 1, 1e12, 2 ** 31 * 1000, 2 ** 32 * 1000 - 1, 2 ** 32 * 1000),
 );
-const value = fc.oneof(fc.double(), fc.constantFrom(0, -0, Number.NaN, 7));
+const value = fc.oneof(
+  fc.double(),
+  fc.maxSafeInteger(),
+  fc.constantFrom(0, -0, Number.NaN, 7, 10, 1e8 - 1, 1e8, 1e15, 2 ** 53 - 1, 2 ** 53),
+);
 
 test('any times, values and texts are written as they are, across the parts of a long answer', () => {
   fc.assert(

@@ -32,10 +32,6 @@ export class PointOutput {
 
   writePoint(timeMs: Millis, value: number, needsComma: boolean): void {
     this.#reserve(POINT_BYTES_MAX);
-    if (!Object.is(value, this.#value)) {
-      this.#value = value;
-      this.#valueText = numberText(value);
-    }
     const bytes = this.#bytes;
     let at = this.#at;
     if (needsComma) bytes[at++] = COMMA;
@@ -43,7 +39,10 @@ export class PointOutput {
     at = writeSeconds(bytes, at, timeMs);
     bytes[at++] = COMMA;
     bytes[at++] = QUOTE;
-    at = writeAscii(bytes, at, this.#valueText);
+    at =
+      value > 0 && Number.isSafeInteger(value)
+        ? writeInteger(bytes, at, value)
+        : writeAscii(bytes, at, this.#textOf(value));
     bytes[at++] = QUOTE;
     bytes[at++] = CLOSE;
     this.#at = at;
@@ -52,6 +51,14 @@ export class PointOutput {
   *bytes(): Work<Uint8Array> {
     const last = this.#bytes.subarray(0, this.#at);
     return this.#parts.length === 0 ? last : yield* joinBytes([...this.#parts, last]);
+  }
+
+  #textOf(value: number): string {
+    if (!Object.is(value, this.#value)) {
+      this.#value = value;
+      this.#valueText = numberText(value);
+    }
+    return this.#valueText;
   }
 
   #reserve(room: number): void {
@@ -63,10 +70,23 @@ export class PointOutput {
   }
 }
 
-/** These two return the position after what they have written. */
+/** These functions return the position after what they have written. */
 function writeAscii(bytes: Uint8Array, from: number, text: string): number {
   for (let at = 0; at < text.length; at++) bytes[from + at] = text.charCodeAt(at);
   return from + text.length;
+}
+
+/** Counts and bytes are whole numbers. Above 32 bits, `String` would take the slow way for fractions. @param value positive. */
+function writeInteger(bytes: Uint8Array, from: number, value: number): number {
+  let end = from + 1;
+  for (let power = 10; power <= value; power *= 10) end++;
+  const lowDigits = value % 1e8;
+  let low = lowDigits | 0;
+  let high = ((value - lowDigits) / 1e8) | 0;
+  let at = end - 1;
+  for (; at >= from && at >= end - 8; at--, low = (low / 10) | 0) bytes[at] = ZERO + (low % 10);
+  for (; at >= from; at--, high = (high / 10) | 0) bytes[at] = ZERO + (high % 10);
+  return end;
 }
 
 /** Writes the same as `String(timeMs / 1000)`. It is fast for the times whose seconds have ten digits and 32 bits: from 2001 to 2106. */
