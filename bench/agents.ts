@@ -1,17 +1,22 @@
 // Many agents, each with a TLS connection and a schema of its own, report to brokers on this machine. Fails if a sample is missing.
 //
-//   vedette bench agents [--agents=300] [--brokers=3] [--shards=16] [--phase=in] [--warm=20] [--seconds=20] [--data=DIR] [--json] [--peers]
+//   vedette bench agents [--agents=300] [--brokers=3] [--shards=16] [--phase=in] [--warm=20] [--seconds=20] [--viewers=0]
+//                        [--data=DIR] [--json] [--peers]
 //
 //   --phase   `in`: all hosts sample at the full second, as they do if their clocks are right. `out`: at any time
 //   --warm    seconds between the start of the last agent and the measurement
+//   --viewers so many people keep the pages and a dashboard open during the measurement
 //   --peers   afterwards sends the same samples to VictoriaMetrics, for a minute at most
 import { describeError } from '../src/core/errors.ts';
+import { MINUTE_MS } from '../src/core/units.ts';
 import { createRealClock } from '../src/streams/real-clock.ts';
 import { startCluster } from './agents/cluster.ts';
 import { createHosts } from './agents/hosts.ts';
+import { printLongestPauses, printPauseCounts } from './agents/pauses.ts';
 import { Latencies, Tally, type Target } from './agents/target.ts';
 import { createTls } from './agents/tls.ts';
 import { startVictoria } from './agents/victoria.ts';
+import { startViewer, type Viewer } from './agents/viewer.ts';
 import { benchFlags } from './flags.ts';
 import { timeSeriesPeers, versionOf } from './peers/time-series.ts';
 import { sleep, waitedSeconds } from './support/children.ts';
@@ -24,12 +29,14 @@ const SPREAD_MS: Readonly<Record<string, number>> = { in: 30, out: 1_000 };
 const CONNECTING_MAX = 12;
 const STARTS_PER_SECOND = { least: 10, most: 250 };
 const MEMORY_EVERY_SECONDS = 120;
+/** A new cluster hands shards to their preferred leaders in its first minutes. */
+const SETTLED_AFTER_MS = 5 * MINUTE_MS;
 const PEER_SECONDS_MAX = 60;
 /** A compiled program needs time only for its connections and new series. */
 const PEER_WARM_SECONDS_MAX = 8;
 const DRAINED_WITHIN_MS = 30_000;
 
-const defaults = { seconds: 20, warm: 20, agents: 300, brokers: 3, shards: 16, phase: 'in' };
+const defaults = { seconds: 20, warm: 20, agents: 300, brokers: 3, shards: 16, phase: 'in', viewers: 0 };
 const flags = benchFlags('agents', defaults, ['warm']);
 const spreadMs = SPREAD_MS[flags.phase] ?? giveUp(`--phase must be in or out, not ${JSON.stringify(flags.phase)}`);
 const report = createReport('agents', flags);
@@ -45,8 +52,9 @@ function giveUp(reason: unknown): never {
 
 async function read(target: Target, { ackedSamples }: Tally) {
   const { user, system } = process.cpuUsage();
+  const times = { at: now() / 1_000, wallMs: Date.now() };
   const usage = { ...usageOf(target.processes), waited: target.processes.map(waitedSeconds) };
-  return { at: now() / 1_000, ackedSamples, ownSeconds: (user + system) / 1e6, ...usage, raft: await target.counts() };
+  return { ...times, ackedSamples, ownSeconds: (user + system) / 1e6, ...usage, raft: await target.counts() };
 }
 
 type Reading = Awaited<ReturnType<typeof read>>;
@@ -94,6 +102,24 @@ function print(name: string, figures: ReturnType<typeof figuresOf> & { startSeco
   line('reconnects, redirects, elections', `${brokers.reconnects}, ${brokers.redirects}, ${brokers.elections}`);
 }
 
+function printQueries(viewers: readonly Viewer[]): void {
+  for (const [at, { answers, failures }] of viewers.entries()) {
+    const figures = { p50: answers.percentile(0.5), p99: answers.percentile(0.99), failed: failures.length };
+    const text = `${whole(figures.p50)} ms, ${whole(figures.p99)} ms, ${figures.failed}`;
+    report.row(`  queries of viewer ${at + 1}: p50, p99, failed`, [text, ...failures.slice(0, 1)].join(': '), figures);
+  }
+}
+
+/** @param settled the reading after the first five minutes, or at the start of a shorter measurement. */
+function printSteadiness(target: Target, empty: Reading, settled: Reading, after: Reading): void {
+  if (settled.raft === null || after.raft === null) return;
+  const elections = after.raft.terms - settled.raft.terms;
+  const seconds = Math.round(settled.at - empty.at);
+  report.row('  elections after the start', `${elections} after the first ${seconds} s`, { elections, seconds });
+  printPauseCounts(report, settled.raft, after.raft);
+  printLongestPauses(report, target.logs?.() ?? new Map(), empty.wallMs, settled.wallMs);
+}
+
 /** Waits, and prints the memory from time to time. */
 async function watchMemory(target: Target, tally: Tally, before: Reading, seconds: number): Promise<void> {
   let last = before;
@@ -104,7 +130,9 @@ async function watchMemory(target: Target, tally: Tally, before: Reading, second
     const cores = (reading.cpuSeconds - last.cpuSeconds) / (reading.at - last.at);
     const bytes = { resident: serverBytes, heap: raft?.heapBytes, rows: raft?.rowBytes, child: childPeakBytes };
     const texts = Object.entries(bytes).map(([what, count]) => `${what} ${megabytes(count ?? 0)}`);
-    report.row(`after ${at / 60} minutes`, `${texts.join(', ')}; ${cores.toFixed(2)} cores`, { ...bytes, cores });
+    const elections = (raft?.terms ?? 0) - (last.raft?.terms ?? 0);
+    const text = `${texts.join(', ')}; ${cores.toFixed(2)} cores, ${elections} elections`;
+    report.row(`after ${at / 60} minutes`, text, { ...bytes, cores, elections });
     last = reading;
   }
   await sleep((before.at + seconds) * 1_000 - now());
@@ -139,14 +167,22 @@ async function run(name: string, target: Target, warmSeconds: number, seconds: n
   report.progress(`${name}: measuring for ${seconds} s`);
   tally.acks = new Latencies();
   const before = await read(target, tally);
-  await watchMemory(target, tally, before, seconds);
+  const { ask } = target;
+  const ids = hosts.map(({ id }) => id);
+  const viewers = ask ? Array.from({ length: flags.viewers }, () => startViewer(ids, ask)) : [];
+  const settledInMs = empty.at * 1_000 + SETTLED_AFTER_MS - now();
+  const settling = settledInMs < seconds * 1_000 ? sleep(settledInMs).then(() => read(target, tally)) : before;
+  const [settled] = await Promise.all([settling, watchMemory(target, tally, before, seconds)]);
   const after = await read(target, tally);
+  await Promise.all(viewers.map((one) => one.stop()));
   report.progress(`${name}: waiting for the last samples`);
   const missing = await drain(target, tally);
   const figures = { ...figuresOf(empty, before, after, tally), startSeconds };
   for (const sender of senders) sender.stop();
   await target.stop();
   print(name, figures, missing);
+  printQueries(viewers);
+  printSteadiness(target, empty, settled, after);
   return { cpuPerMillion: figures.cpuPerMillion, isWhole: missing === '' };
 }
 

@@ -29,6 +29,15 @@ function highest(texts: readonly string[], name: string): number {
   return [...byLabels.values()].reduce((sum, value) => sum + value, 0);
 }
 
+function pausesIn(texts: readonly string[]): Map<string, number> {
+  const counts = new Map<string, number>();
+  for (const { labels, value } of valuesOf(texts.join(''), 'vedette_pauses_total')) {
+    const [, cause = ''] = labels.split('"');
+    counts.set(cause, value + (counts.get(cause) ?? 0));
+  }
+  return counts;
+}
+
 /** A new cluster spreads its leaders in its first seconds. Those changes must not count as elections. */
 async function whenBalanced(metrics: () => Promise<string[]>): Promise<void> {
   for (const began = now(); now() - began < BALANCED_WITHIN_MS; await sleep(500)) {
@@ -90,6 +99,7 @@ export async function startCluster(directory: string, tls: Tls, count: number, s
         syncs,
         terms: highest(texts, 'vedette_raft_term'),
         entries: highest(texts, 'vedette_raft_commit_index'),
+        pauses: pausesIn(texts),
         heapBytes: highest(texts, 'vedette_heap_bytes'),
         rowBytes: highest(texts, 'vedette_window_bytes'),
       };
@@ -107,6 +117,8 @@ export async function startCluster(directory: string, tls: Tls, count: number, s
       const rows = Number(answer.data.result[0]?.value[1] ?? 0);
       return rows === ackedRows ? '' : `a query finds ${rows} of ${ackedRows} rows`;
     },
+    ask: (path, turn) => tls.ask(brokers[turn % count]?.http ?? 0, path),
+    logs: () => new Map(brokers.map(({ id, data }) => [id, readFileSync(`${data}.log`, 'utf8')])),
     stop: async () => void (await Promise.all(processes.map((child) => stop(child)))),
   };
 }

@@ -12,6 +12,10 @@ export interface Target {
   counts(): Promise<BrokerCounts | null>;
   /** Says what the store lacks of the acknowledged rows, or returns '' if it has all. */
   missing(tally: Tally): Promise<string>;
+  /** Only brokers have these. @param turn chooses the broker. */
+  ask?(path: string, turn: number): Promise<string>;
+  /** What each broker has logged, by its id. */
+  logs?(): ReadonlyMap<string, string>;
   stop(): Promise<void>;
 }
 
@@ -21,6 +25,8 @@ export interface BrokerCounts {
   /** The sums over all Raft groups. */
   readonly terms: number;
   readonly entries: number;
+  /** The pauses of all brokers, by cause. */
+  readonly pauses: ReadonlyMap<string, number>;
   /** The most that one broker has. */
   readonly heapBytes: number;
   readonly rowBytes: number;

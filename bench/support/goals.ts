@@ -8,6 +8,7 @@ const GOALS: Readonly<Record<string, readonly string[]>> = {
     '500 agents in phase: at most 2.0 × the CPU of VictoriaMetrics',
     '1,000 agents in phase: no reconnect, and a p99 of 1 s from the start',
     'each of six brokers takes at most 0.7 × the CPU of each of three',
+    '300 agents and a viewer for 70 minutes: no election after the first five',
   ],
   overload: [
     'twice the agents that fit: 80 % of the best throughput, and no lost leader',

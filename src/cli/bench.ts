@@ -66,9 +66,9 @@ const OVERLOAD_FLAGS: Flags = {
 const INGEST_FLAGS: Flags = {
   subscribers: { value: 'N', help: 'ingest: subscribers that receive every row (default 0)' },
 };
-const PUSH_FLAGS: Flags = {
-  viewers: { value: 'N', help: 'push: browsers (default: 100, then 1000)' },
-};
+const PUSH_FLAGS = {
+  viewers: { value: 'N', help: 'push, agents: browsers (default: 100, then 1000; agents 0)' },
+} satisfies Flags;
 const EXPORTER_FLAGS = {
   minutes: { value: 'N', help: 'exporters: length of the past that is sent (default 120; 0 leaves that part out)' },
   hours: { value: 'N', help: 'exporters, import: length of the day (default 24; 0 leaves it out)' },
@@ -105,7 +105,7 @@ const CONTAINER_FLAGS: Flags = {
 };
 /** Flags that only some benchmarks take. */
 const OWN_FLAGS: Readonly<Record<string, Flags>> = {
-  agents: { shards: CLUSTER_FLAGS.shards, ...AGENT_FLAGS },
+  agents: { shards: CLUSTER_FLAGS.shards, viewers: PUSH_FLAGS.viewers, ...AGENT_FLAGS },
   overload: { shards: CLUSTER_FLAGS.shards, agents: AGENT_FLAGS.agents, ...OVERLOAD_FLAGS },
   ingest: { ...CLUSTER_FLAGS, ...INGEST_FLAGS },
   'ingest-history': CLUSTER_FLAGS,
