@@ -43,7 +43,7 @@ import { createInspector } from '../streams/inspector.ts';
 import { createRandom } from '../streams/random.ts';
 import type { Wire } from '../streams/wire.ts';
 import type { Clock } from '../streams/clock.ts';
-import { createRealClock } from '../streams/real-clock.ts';
+import { createRealClock, type RealClock } from '../streams/real-clock.ts';
 import { brokerIdOf, chooseStartMode } from './broker-start.ts';
 import { chooseParquet, parquetFlag } from './common/parquet-flag.ts';
 import { retentionOf } from './common/retention.ts';
@@ -51,6 +51,7 @@ import { certsFlag, credentialsOf } from './common/connect.ts';
 import { checkExposure, insecureFlag } from './common/check-exposure.ts';
 import { checkFree } from './common/check-free.ts';
 import { checkFlag, type Command, publicHostFlag, storageFlag, type Values } from './common/flags.ts';
+import { watchPauses } from './common/watch-pauses.ts';
 import { sizeHeapByLoad } from './common/heap-growth.ts';
 import { limitInlining } from './common/inlining.ts';
 import { logFormatFlag, say, warn } from './common/log.ts';
@@ -185,11 +186,12 @@ async function runBroker(values: Values): Promise<number> {
 
   const random = createRandom(randomName());
   const freeMemory = createFreeMemory();
+  const realClock = createRealClock();
   // Loaded on demand, so that brokers without faults start sooner.
   const faults = values.switch('allow-faults')
     ? (await import('../actors/faults/process-faults.ts')).createProcessFaults({
         address: self.grpc,
-        clock: createRealClock(),
+        clock: realClock,
         random,
         disk: realDisk,
         freeMemory,
@@ -197,7 +199,7 @@ async function runBroker(values: Values): Promise<number> {
         say,
       })
     : null;
-  const clock = faults?.clock ?? createRealClock();
+  const clock = faults?.clock ?? realClock;
   sizeHeapByLoad(clock);
   limitInlining();
   const inspector = createInspector({ clock });
@@ -309,11 +311,7 @@ async function runBroker(values: Values): Promise<number> {
     gate,
     audit,
   });
-  const figures = () => ({
-    ...processFigures(),
-    certificateExpiresMs: certificateExpiresMs(),
-    diskFreeBytes: disk.free(directory),
-  });
+  const figures = watchProcess(realClock, certificateExpiresMs, () => disk.free(directory));
   const metrics = () => prometheusText(broker, figures());
   const routes = withOpenApi('broker', programVersion(), [
     ...brokerRoutes(broker, clock, inspector, metrics),
@@ -358,6 +356,17 @@ async function runBroker(values: Values): Promise<number> {
   clients.close();
   await threads.close();
   return 0;
+}
+
+/** Returns a function that reads the figures of this process. */
+function watchProcess(clock: RealClock, certificateExpiresMs: () => number | null, diskFreeBytes: () => number) {
+  const pauses = watchPauses(clock, say);
+  return () => ({
+    ...processFigures(),
+    certificateExpiresMs: certificateExpiresMs(),
+    diskFreeBytes: diskFreeBytes(),
+    pauses,
+  });
 }
 
 /** The route from which `vedette doctor` reads the version and the clock of this broker. */

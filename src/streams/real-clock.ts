@@ -17,6 +17,8 @@ const GRID_MS: Millis = 1_000;
 export const timerDelays = createHistogram({ figures: 2 });
 
 export interface RealClock extends Clock {
+  /** The monotonic time at which the next timer is due; infinite if there is none. */
+  dueAt(): Millis;
   /** After this, timers neither fire nor keep the process alive. */
   stop(): void;
 }
@@ -69,6 +71,7 @@ export function createRealClock(): RealClock {
     defer(run) {
       setImmediate(run);
     },
+    dueAt: () => queue.first()?.due ?? Number.POSITIVE_INFINITY,
     stop() {
       isStopped = true;
       disarm();

@@ -8,6 +8,7 @@ import { VedetteError } from '../core/errors.ts';
 import type { Millis } from '../core/ids.ts';
 import { limits } from '../core/limits.ts';
 import { SLICE, type Work } from '../core/work.ts';
+import { currentActivity, doing } from './activity.ts';
 import type { Clock } from './clock.ts';
 
 type TurnClock = Pick<Clock, 'monotonic' | 'defer'>;
@@ -47,13 +48,19 @@ export type Pace = (units: number) => Promise<void> | null;
 /** @param signal its reason is the error with which the work ends. */
 export function createPace(clock: TurnClock, signal?: AbortSignal): Pace {
   const turns = cached(turnsByClock, clock, createTurns);
+  const activity = currentActivity();
   let units = 0;
+  function resume(): void {
+    doing(activity);
+    signal?.throwIfAborted();
+  }
   return (more) => {
+    if (activity !== 'other') doing(activity);
     units += more + YIELD;
     if (units < SLICE) return null;
     units = 0;
     if (signal?.aborted === true) return Promise.reject(signal.reason);
-    return turns()?.then(() => signal?.throwIfAborted()) ?? null;
+    return turns()?.then(resume) ?? null;
   };
 }
 

@@ -28,6 +28,7 @@ import { sameLabels } from '../../core/names.ts';
 import { createSpareRoom, type TokenHosts, withSpare } from '../../core/spare-room.ts';
 import { each } from '../../core/work.ts';
 import type { AlertPhase } from '../../machines/alert.ts';
+import { during } from '../../streams/activity.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { forEachConcurrently } from '../../streams/concurrency.ts';
 import type { Inspector } from '../../streams/inspector.ts';
@@ -225,7 +226,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
       alert.savedAt = at;
       changes.push(...notesOfEnd(alert, change, before, rule), change);
     }
-    await runWork(each([...watched.values()].filter(isMeant), ALERT_UNITS, finish), clock);
+    await during('rules', () => runWork(each([...watched.values()].filter(isMeant), ALERT_UNITS, finish), clock));
     // If this fails, the next round finds the same differences.
     for (const alerts of changes.length === 0 && isAnyWaiting ? [[]] : entriesOf(changes))
       if (!wasLeading || !(await ports.record({ alertsChanged: { alerts } }))) return;
@@ -253,7 +254,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
     runner.clear();
   }
 
-  const timer = repeat(clock, everyMs, runRound);
+  const timer = repeat(clock, everyMs, () => during('rules', runRound));
   return {
     runs: runner.runs,
     stop() {

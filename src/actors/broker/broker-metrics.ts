@@ -1,5 +1,6 @@
 // The metrics of a broker: process, connections, log, Raft, rows, queries. `/metrics` shows them, and the broker reports them as a
 // host (own-rows.ts), with the same names.
+import { PAUSE_CAUSES, type PauseTotals } from '../../core/pauses.ts';
 import type { BrokerFigures } from './broker-figures.ts';
 import type { Broker } from './broker.ts';
 import {
@@ -20,7 +21,26 @@ import type { ReadFigures } from '../reader/reader.ts';
 export interface BrokerProcessFigures extends ProcessFigures {
   /** Free space for the data directory. */
   readonly diskFreeBytes: number;
+  /** A simulated process has none. */
+  readonly pauses?: PauseTotals;
 }
+
+const ownProcessMetrics = ({ diskFreeBytes, pauses, ...process }: BrokerProcessFigures): readonly Metric[] => [
+  ...processMetrics(process),
+  ['vedette_disk_free_bytes', 'gauge', 'Free disk space for the data directory.', diskFreeBytes],
+  [
+    'vedette_pauses_total',
+    'counter',
+    'Pauses of more than 100 ms, in which the broker answered nobody. Label: cause.',
+    PAUSE_CAUSES.map((cause) => [{ cause }, pauses?.get(cause)?.count ?? 0] as const),
+  ],
+  [
+    'vedette_pause_seconds_total',
+    'counter',
+    'Duration of these pauses. Label: cause.',
+    PAUSE_CAUSES.map((cause) => [{ cause }, (pauses?.get(cause)?.ms ?? 0) / 1000] as const),
+  ],
+];
 
 const sessionMetrics = ({ sessions, sessionsWaiting, paceMs }: BrokerFigures): readonly Metric[] => [
   ['vedette_sessions', 'gauge', 'Sessions of agents.', sessions],
@@ -37,8 +57,7 @@ export function brokerMetrics(broker: Broker, process: BrokerProcessFigures): re
   const figures = broker.figures();
   const leaderless = broker.groups.filter(({ status }) => status.leader === null).length;
   return [
-    ...processMetrics(process),
-    ['vedette_disk_free_bytes', 'gauge', 'Free disk space for the data directory.', process.diskFreeBytes],
+    ...ownProcessMetrics(process),
     ['vedette_raft_groups', 'gauge', 'Raft groups with a member on this broker.', figures.groups],
     ['vedette_raft_groups_led', 'gauge', 'Raft groups that this broker leads.', figures.groupsLed],
     ['vedette_raft_leaderless_groups', 'gauge', 'Raft groups on this broker without a known leader.', leaderless],

@@ -2,6 +2,7 @@
 // that one broker asks of another.
 import { createHistogram, type Histogram } from '../../core/histogram.ts';
 import { VedetteError } from '../../core/errors.ts';
+import { doing } from '../../streams/activity.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { CallContext, MonitorService } from '../api/monitor-service.ts';
 
@@ -22,7 +23,13 @@ export function measureQueries(
   let failed = 0;
 
   /** @param isFailure for calls that return their errors as answers. */
-  async function measured<T>(query: Promise<T>, context: CallContext, isFailure?: (answer: T) => boolean): Promise<T> {
+  async function measured<T>(
+    ask: () => Promise<T>,
+    context: CallContext,
+    isFailure?: (answer: T) => boolean,
+  ): Promise<T> {
+    doing('queries');
+    const query = ask();
     if (context.forwarded) return query;
     const startedAt = clock.monotonic();
     try {
@@ -40,14 +47,18 @@ export function measureQueries(
   return {
     service: {
       ...service,
-      getMetrics: (request, context) => measured(service.getMetrics(request, context), context),
-      batchGetMetrics: (request, context) => measured(service.batchGetMetrics(request, context), context),
-      aggregate: (request, context) => measured(service.aggregate(request, context), context),
-      topK: (request, context) => measured(service.topK(request, context), context),
-      explain: (request, context) => measured(service.explain(request, context), context),
+      getMetrics: (request, context) => measured(() => service.getMetrics(request, context), context),
+      batchGetMetrics: (request, context) => measured(() => service.batchGetMetrics(request, context), context),
+      aggregate: (request, context) => measured(() => service.aggregate(request, context), context),
+      topK: (request, context) => measured(() => service.topK(request, context), context),
+      explain: (request, context) => measured(() => service.explain(request, context), context),
       prometheus: (request, context) =>
-        measured(service.prometheus(request, context), context, ({ status }) => (status ?? 0) >= 500),
-      listHosts: (request, context) => measured(service.listHosts(request, context), context),
+        measured(
+          () => service.prometheus(request, context),
+          context,
+          ({ status }) => (status ?? 0) >= 500,
+        ),
+      listHosts: (request, context) => measured(() => service.listHosts(request, context), context),
     },
     queries: {
       durations,

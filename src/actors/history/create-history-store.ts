@@ -20,6 +20,7 @@ import type { Retention } from '../../core/history/retention.ts';
 import type { Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { finish, joinBytes } from '../../core/work.ts';
+import { during } from '../../streams/activity.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Disk } from '../stores/disk.ts';
 import { AllFiles } from './all-files.ts';
@@ -90,7 +91,7 @@ export function createHistoryStore(ports: HistoryStorePorts): HistoryStore {
     ];
     // One job that keeps failing must not stop the others.
     const errors: unknown[] = [];
-    for (const job of jobs) await job().catch((error: unknown) => errors.push(error));
+    for (const job of jobs) await during('history', job).catch((error: unknown) => errors.push(error));
     for (const error of errors) ignoreDamage(error);
   }
 

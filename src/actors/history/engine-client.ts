@@ -3,6 +3,7 @@
 import { unavailable } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { type OnDemandProcessEffect, onDemandProcessMachine } from '../../machines/on-demand-process.ts';
+import { doing } from '../../streams/activity.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
@@ -140,6 +141,7 @@ function createCaller({ id, processes, clock, random, inspector, warn }: EngineC
 
   function ask(method: keyof HistoryEngine, args: readonly unknown[]): Promise<unknown> {
     if (stopped || machine.snapshot.value === 'resting') return Promise.reject(endedError());
+    doing('history');
     const call = { number: next++, method, args };
     return new Promise((resolve, reject) => {
       const timeout = clock.after(writeMs, () => {

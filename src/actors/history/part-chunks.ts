@@ -8,6 +8,7 @@ import { labelsText, TextDefinition } from '../../core/history/definitions.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { pack } from '../../core/series-codec.ts';
+import { doing } from '../../streams/activity.ts';
 import type { RowSource } from './history-store.ts';
 
 /** A schema as two texts. They take a fraction of the time and memory that its objects do. */
@@ -80,6 +81,7 @@ export async function* chunksOf(rows: RowSource): AsyncIterable<PartChunk> {
   let bytes = 0;
   for (let next = await rows(); next !== null; next = await rows())
     for (const entry of next) {
+      doing('history');
       const { hash, series } = entry.schema;
       if (!places.has(hash)) {
         const metrics = JSON.stringify(series.map(({ metric, unit, kind }) => [metric, unit, kind]));

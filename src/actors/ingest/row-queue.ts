@@ -4,6 +4,7 @@
 //
 // Reading from many sockets can take most of a turn. The queue then runs longer, too. Otherwise a broker would only read, and finish nothing.
 import { limits } from '../../core/limits.ts';
+import { doing } from '../../streams/activity.ts';
 import type { Clock } from '../../streams/clock.ts';
 
 export interface RowQueue {
@@ -44,6 +45,7 @@ export function createRowQueue(clock: Clock): RowQueue {
   }
 
   function run(): void {
+    doing('ingest');
     const began = clock.monotonic();
     const until = began + Math.max(turnMs, Math.min(longTurnMs, began - scheduledAt));
     while (urgent.length > 0 && clock.monotonic() < until) urgent.shift()?.();

@@ -3,6 +3,7 @@ import { cutText } from '../../core/alerts/text.ts';
 import { describeError, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { doing } from '../../streams/activity.ts';
 import type { Clock } from '../../streams/clock.ts';
 
 interface NamedRule {
@@ -66,6 +67,7 @@ export function createRuleRunner<Rule extends NamedRule>(ports: RuleRunnerPorts<
     async run(rule, atMs, evaluate) {
       const [{ name }, began] = [rule, clock.monotonic()];
       let error = '';
+      doing('rules');
       try {
         await evaluate();
       } catch (failure) {

@@ -12,6 +12,7 @@ import { unavailable } from '../../core/errors.ts';
 import { type BrokerId, type Millis, parseHostName, type ShardId } from '../../core/ids.ts';
 import { timeoutFactorFor } from '../../core/history/timeout-factor.ts';
 import { limits } from '../../core/limits.ts';
+import { currentActivity, during } from '../../streams/activity.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
 import { whenAborted } from '../../streams/run-work.ts';
@@ -65,6 +66,8 @@ export interface Gatherable<Request, Result> {
 
 const { listMs: allShardsMs, attemptMs } = limits.queries;
 
+const asQuery = <T>(read: () => T): T => during(currentActivity() === 'rules' ? 'rules' : 'queries', read);
+
 export function createGathering<Request, Result>(
   { directory, clock, reach }: GatheringPorts,
   { empty, timeoutFactor: kindFactor, patienceMs = 0, hostsOf, startOf, read, ask }: Gatherable<Request, Result>,
@@ -79,7 +82,7 @@ export function createGathering<Request, Result>(
     const stillHere = confirmed.filter((shard) => directory.shards.get(shard.id) === shard);
     const ids = new Set(stillHere.map(({ id }) => id));
     const missing = shards.filter((shard) => !ids.has(shard));
-    const partial = stillHere.length === 0 ? empty : await read(stillHere, request, signal);
+    const partial = stillHere.length === 0 ? empty : await asQuery(() => read(stillHere, request, signal));
     const hasMoved = stillHere.some((shard) => directory.shards.get(shard.id) !== shard);
     return hasMoved ? { partial: empty, missing: shards } : { partial, missing };
   }

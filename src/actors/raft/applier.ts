@@ -3,6 +3,7 @@
 import { assert } from '../../core/assert.ts';
 import type { GroupId, LogIndex } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { during } from '../../streams/activity.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { StateMachine } from './raft-group.ts';
 import type { LogEntry, LogStore } from '../stores/log-store.ts';
@@ -55,7 +56,7 @@ export function createApplier(ports: ApplierPorts): Applier {
         onError(error);
         return;
       }
-      applyChunk(entries);
+      during('applying', () => applyChunk(entries));
     });
   }
 

@@ -14,6 +14,7 @@ import { describeError, VedetteError } from '../../core/errors.ts';
 import type { ClusterId, GroupId, LogIndex, Term } from '../../core/ids.ts';
 import type { Crc32c } from '../../core/log/log-format.ts';
 import type { PlacedConfiguration } from '../../machines/raft/membership.ts';
+import { during } from '../../streams/activity.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { type Disk, isNoSpace } from './disk.ts';
 import { loadSnapshot } from './snapshots/load.ts';
@@ -191,7 +192,7 @@ export function openSnapshots(ports: SnapshotStorePorts): SnapshotStore {
   }
 
   function writeChunks(writer: SnapshotWriter, chunks: Iterator<Uint8Array>, done: Saved): void {
-    const { value, done: isEnd } = chunks.next();
+    const { value, done: isEnd } = during('snapshots', () => chunks.next());
     if (isEnd === true) writer.finish(done);
     else
       writer.add(value, crc32c(value), (written) => {
@@ -215,7 +216,7 @@ export function openSnapshots(ports: SnapshotStorePorts): SnapshotStore {
           done(stored);
           saveNext();
         };
-        const snapshot = begin();
+        const snapshot = during('snapshots', begin);
         if (snapshot === null) clock.defer(() => ended(null));
         else {
           const writer = write(snapshot.meta);

@@ -57,6 +57,8 @@ export const memory = {
 
 /** How a broker finds out that it is overloaded (machines/overload.ts), and which time the brokers count as lost. */
 export const overload = {
+  /** A turn of the event loop that takes longer is a pause: it is counted, and logged with its cause. */
+  pauseMs: 100,
   /** The time from one probe to the next. */
   probeEveryMs: 250,
   /** The same while there is debt, or after a wait as long as this. Otherwise the probe would sleep through most of a short stall. */

@@ -16,6 +16,7 @@ import type { RaftContext } from '../../../machines/raft/context.ts';
 import type { RaftEvent } from '../../../machines/raft/events.ts';
 import { termAt } from '../../../machines/raft/log-view.ts';
 import { configurationAt, type PlacedConfiguration } from '../../../machines/raft/membership.ts';
+import { during } from '../../../streams/activity.ts';
 import type { Clock } from '../../../streams/clock.ts';
 import type { Restoring, SavedState } from '../raft-group.ts';
 import type { SnapshotTransfers } from './snapshot-transfer.ts';
@@ -157,7 +158,7 @@ export function createGroupSnapshots(ports: GroupSnapshotsPorts): GroupSnapshots
       source.read(number, (error, chunk) => {
         if (error !== null || chunk === null) return useOlder(error);
         try {
-          state.take(chunk.payload);
+          during('snapshots', () => state.take(chunk.payload));
         } catch (unreadable) {
           return useOlder(unreadable);
         }
