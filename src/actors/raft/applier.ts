@@ -3,8 +3,8 @@
 import { assert } from '../../core/assert.ts';
 import type { GroupId, LogIndex } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import { during } from '../../streams/activity.ts';
 import type { Clock } from '../../streams/clock.ts';
+import { applyTurnsOf } from './apply-turns.ts';
 import type { StateMachine } from './raft-group.ts';
 import type { LogEntry, LogStore } from '../stores/log-store.ts';
 
@@ -36,6 +36,7 @@ export interface ApplierPorts {
 export function createApplier(ports: ApplierPorts): Applier {
   const { group, log, clock, machine, onApplied, onError } = ports;
   const { applyBytesMax, applyEntriesMax } = limits.raft;
+  const inTurn = applyTurnsOf(clock);
   let target = ports.from;
   let { state } = ports;
   /** Incremented when the state is replaced, to ignore entries that were read for the old one. */
@@ -56,7 +57,9 @@ export function createApplier(ports: ApplierPorts): Applier {
         onError(error);
         return;
       }
-      during('applying', () => applyChunk(entries));
+      inTurn(() => {
+        if (!stopped && current === generation) applyChunk(entries);
+      });
     });
   }
 

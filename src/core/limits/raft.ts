@@ -12,7 +12,9 @@ export const raft = {
   inflightBytesMax: 4 * MIB,
   /** Payload bytes that a leader has appended but not committed. Further proposals are refused with RESOURCE_EXHAUSTED. */
   uncommittedBytesMax: 32 * MIB,
-  /** Payload bytes, and entries, applied in one turn of the event loop. */
+  /** When the groups of a broker have applied entries for this time in one turn of the event loop, the rest waits for the next turn. */
+  applyTurnMs: 40,
+  /** Payload bytes, and entries, that a group applies at once. */
   applyBytesMax: 1 * MIB,
   applyEntriesMax: 1024,
   /** Entries in one `propose` event, which is one write. More proposals are split into several events. */

@@ -1,0 +1,33 @@
+// Shares the time of a turn of the event loop among the groups that apply entries. One frame of a peer may commit a large chunk in each of them.
+import { cached } from '../../core/cached.ts';
+import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { during } from '../../streams/activity.ts';
+import type { Clock } from '../../streams/clock.ts';
+import { oncePerTurn } from '../../streams/repeat.ts';
+
+/** Calls `apply` at once if this turn has time left. Otherwise it does so in a later turn, after those that wait already. */
+type ApplyTurns = (apply: () => void) => void;
+
+const byClock = new WeakMap<Clock, ApplyTurns>();
+
+export const applyTurnsOf = (clock: Clock): ApplyTurns => cached(byClock, clock, createApplyTurns);
+
+function createApplyTurns(clock: Clock): ApplyTurns {
+  const waiting: (() => void)[] = [];
+  let usedMs: Millis = 0;
+  const hasTime = () => usedMs < limits.raft.applyTurnMs;
+  const endTurnSoon = oncePerTurn(clock, () => {
+    usedMs = 0;
+    while (waiting.length > 0 && hasTime()) run(waiting.shift());
+  });
+
+  function run(apply = () => {}): void {
+    const began = clock.monotonic();
+    during('applying', apply);
+    usedMs += clock.monotonic() - began;
+    if (usedMs > 0) endTurnSoon();
+  }
+
+  return (apply) => (hasTime() ? run(apply) : void waiting.push(apply));
+}
