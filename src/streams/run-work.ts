@@ -2,7 +2,10 @@
 //
 //   turn of the event loop:  | I/O, timers | work A, 5 ms | I/O, timers | work B, 5 ms | I/O, timers | work A …
 //
-// Invariant: all work on one clock shares the time of a turn. So a hundred queries delay an acknowledgement no more than one does.
+// Invariants
+//   1. All work on one clock shares the time of a turn. So a hundred queries delay an acknowledgement no more than one does.
+//   2. Work that ends within its first slice does not wait behind long work. But many such pieces, like the queries of a round of rules,
+//      follow each other without a turn of the event loop. So new work waits for the next turn once this one has become long.
 import { cached } from '../core/cached.ts';
 import { VedetteError } from '../core/errors.ts';
 import type { Millis } from '../core/ids.ts';
@@ -13,8 +16,11 @@ import type { Clock } from './clock.ts';
 
 type TurnClock = Pick<Clock, 'monotonic' | 'defer'>;
 
-/** Returns null while this turn has time left, and otherwise a promise of a later turn. */
-type Turns = () => Promise<void> | null;
+/** Both return null while this turn has time left, and otherwise a promise of a later turn. */
+interface Turns {
+  forSlice(): Promise<void> | null;
+  forNewWork(): Promise<void> | null;
+}
 
 const turnsByClock = new WeakMap<TurnClock, Turns>();
 /** The units for a yield itself, which passes through every generator above it. */
@@ -22,20 +28,27 @@ const YIELD = 50;
 
 function createTurns(clock: TurnClock): Turns {
   const waiting: (() => void)[] = [];
-  let until: Millis | null = null;
+  const starting: (() => void)[] = [];
+  let beganAt: Millis | null = null;
 
   function begin(): Millis {
     clock.defer(() => {
       const resume = waiting.shift();
-      until = resume === undefined ? null : begin();
+      beganAt = resume === undefined && starting.length === 0 ? null : begin();
+      for (const start of starting.splice(0)) start();
       resume?.();
     });
-    return clock.monotonic() + limits.queries.turnMs;
+    return clock.monotonic();
   }
 
-  return () => {
-    until ??= begin();
-    return clock.monotonic() < until ? null : new Promise((resolve) => waiting.push(resolve));
+  function after(usedMs: Millis, line: (() => void)[]): Promise<void> | null {
+    beganAt ??= begin();
+    return clock.monotonic() < beganAt + usedMs ? null : new Promise((resolve) => line.push(resolve));
+  }
+
+  return {
+    forSlice: () => after(limits.queries.turnMs, waiting),
+    forNewWork: () => after(limits.queries.longTurnMs, starting),
   };
 }
 
@@ -50,6 +63,7 @@ export function createPace(clock: TurnClock, signal?: AbortSignal): Pace {
   const turns = cached(turnsByClock, clock, createTurns);
   const activity = currentActivity();
   let units = 0;
+  let isNew = true;
   function resume(): void {
     doing(activity);
     signal?.throwIfAborted();
@@ -57,10 +71,12 @@ export function createPace(clock: TurnClock, signal?: AbortSignal): Pace {
   return (more) => {
     if (activity !== 'other') doing(activity);
     units += more + YIELD;
-    if (units < SLICE) return null;
+    const wasNew = isNew;
+    isNew = false;
+    if (units < SLICE) return wasNew ? (turns.forNewWork()?.then(resume) ?? null) : null;
     units = 0;
     if (signal?.aborted === true) return Promise.reject(signal.reason);
-    return turns()?.then(resume) ?? null;
+    return turns.forSlice()?.then(resume) ?? null;
   };
 }
 

@@ -39,6 +39,33 @@ test('fifty queries together take no more of a turn than one, and all of them ge
   assert.ok((await outcomes).every(({ status }) => status === 'rejected'));
 });
 
+test('a thousand small queries that follow each other leave turns to Raft, and do not wait behind a long one', async () => {
+  let now = 0;
+  const deferred: (() => void)[] = [];
+  const clock = { monotonic: () => now, defer: (run: () => void) => void deferred.push(run) };
+  const left = new AbortController();
+  function* slices(count: number, units: number): Work<void> {
+    for (let slice = 0; slice < count; slice++) {
+      now++;
+      yield units;
+    }
+  }
+  const long = runWork(slices(Number.POSITIVE_INFINITY, SLICE), clock, left.signal).catch(() => {});
+  let done = 0;
+  void (async () => {
+    for (; done < 1_000; done++) await runWork(slices(1, 10), clock);
+  })();
+  for (let turn = 0, began = 0; turn < 60; turn++, began = now) {
+    if (turn > 0) for (const run of deferred.splice(0)) run();
+    await new Promise(setImmediate);
+    assert.ok(now - began <= limits.queries.longTurnMs + 2, `${now - began} pieces in one turn`);
+  }
+  assert.is(done, 1_000);
+  left.abort(callerLeft());
+  for (const run of deferred.splice(0)) run();
+  await long;
+});
+
 test('a shared aggregate goes on until its last caller has left, and a later caller gets a new run', async () => {
   const shared = createSharedResults<string>(createVirtualClock(), () => 1);
   const runs: AbortSignal[] = [];

@@ -80,6 +80,8 @@ export const queries = {
   readsMax: 16,
   /** Processing time in one turn of the event loop, for all queries together. */
   turnMs: 5,
+  /** Small queries go on beyond `turnMs`, until the turn has taken this long. */
+  longTurnMs: 25,
 } as const;
 
 /** Aggregates and top k. */
