@@ -327,13 +327,24 @@ test('forgetting a group removes all its snapshots, including the one being writ
   }
 });
 
+test('an old snapshot is removed without blocking', () => {
+  const clock = createVirtualClock();
+  const blocking: string[] = [];
+  const { store, names } = open(createDisk(9), clock, '', { remove: (path) => void blocking.push(path) });
+  for (const index of [1, 5, 9, 14]) save(store, 'shard-0', index);
+  settle(clock);
+  assert.equal(blocking, []);
+  assert.is(names().length, 2);
+});
+
 test('a file that cannot be removed causes a warning, and nothing else', () => {
   const clock = createVirtualClock();
   const disk = createDisk(9);
   const remove = (path: string) => {
     throw new Error(`EPERM ${path}`);
   };
-  const { store, warnings, names } = open(disk, clock, '', { remove });
+  const discard: Disk['discard'] = (path, done) => clock.defer(() => done(new Error(`EPERM ${path}`)));
+  const { store, warnings, names } = open(disk, clock, '', { remove, discard });
   for (const index of [1, 5]) save(store, 'shard-0', index);
   settle(clock);
   save(store, 'shard-0', 9);

@@ -89,6 +89,14 @@ const KEPT = 2;
 const BROKEN_KEPT = 4;
 const NAME = /^(?:control|shard-\d+)-\d{16}\.snap$/;
 
+const notRemoved = (path: string, error: unknown): string =>
+  `${path} is no longer needed, but could not be removed: ${describeError(error)}`;
+
+/** Does not block, because removing a file takes longer the larger it is, and may wait for the journal of the file system. */
+function discardUnneeded({ disk, warn }: SnapshotStorePorts, path: string): void {
+  disk.discard(path, (error) => error === null || warn(notRemoved(path, error)));
+}
+
 /** @throws VedetteError FAILED_PRECONDITION if a snapshot was written by a newer version or belongs to another cluster. */
 export function openSnapshots(ports: SnapshotStorePorts): SnapshotStore {
   const { disk, directory, clock, crc32c, warn } = ports;
@@ -120,7 +128,7 @@ export function openSnapshots(ports: SnapshotStorePorts): SnapshotStore {
           field: 'data',
         },
       );
-    add(corrected);
+    add(corrected, removeUnneeded);
   }
 
   /** Replaces an earlier id of the cluster with the current one, which is what other brokers expect. */
@@ -129,11 +137,11 @@ export function openSnapshots(ports: SnapshotStorePorts): SnapshotStore {
     return hasFormerId ? { ...snapshot, meta: { ...snapshot.meta, cluster: ports.cluster } } : snapshot;
   }
 
-  function add(snapshot: StoredSnapshot): void {
+  function add(snapshot: StoredSnapshot, remove: (path: string) => void): void {
     const { group, index } = snapshot.meta;
     const others = (groups.get(group) ?? []).filter(({ meta }) => meta.index !== index);
     const all = [...others, snapshot].sort((a, b) => b.meta.index - a.meta.index);
-    for (const old of all.splice(KEPT)) removeUnneeded(old.path);
+    for (const old of all.splice(KEPT)) remove(old.path);
     groups.set(group, all);
   }
 
@@ -150,7 +158,7 @@ export function openSnapshots(ports: SnapshotStorePorts): SnapshotStore {
     try {
       disk.remove(path);
     } catch (error) {
-      warn(`${path} is no longer needed, but could not be removed: ${describeError(error)}`);
+      warn(notRemoved(path, error));
     }
   }
 
@@ -168,7 +176,7 @@ export function openSnapshots(ports: SnapshotStorePorts): SnapshotStore {
       meta,
       crc32c,
       remove: removeUnneeded,
-      finished: add,
+      finished: (stored) => add(stored, (old) => discardUnneeded(ports, old)),
       renamedTooLate() {
         // The name may also belong to a snapshot that is kept or being written. A closed store no longer knows.
         const others = [...(groups.get(meta.group) ?? []), ...writers];
