@@ -221,6 +221,9 @@ export const limits = {
     scrubBytes: 64 * MIB,
     /** The process that writes files ends when it has been idle for this long. */
     idleMs: 60_000,
+    /** Beside a broker with this much resident memory, it waits for the next hour's files, because each start makes that broker pause. */
+    largeBytes: 512 * MIB,
+    largeIdleMs: 65 * 60_000,
     /** It is killed if a write takes longer. Nobody waits for writes, and on a busy host they come last. */
     writeMs: 10 * 60_000,
     restartBaseMs: 100,

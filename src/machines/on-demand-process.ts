@@ -9,11 +9,9 @@
 import { assign, setup } from 'xstate';
 import type { Millis } from '../core/ids.ts';
 
-export interface OnDemandProcessInput {
+export interface OnDemandProcessContext {
+  /** The process ends when it has been idle for this time. */
   readonly idleMs: Millis;
-}
-
-export interface OnDemandProcessContext extends OnDemandProcessInput {
   /** The number of times that the process has died or hung since it last answered all its calls. */
   readonly failures: number;
 }
@@ -22,7 +20,7 @@ export type OnDemandProcessEvent = { readonly at: Millis } & (
   | { readonly type: 'call' }
   | { readonly type: 'ready' }
   /** All calls have finished. */
-  | { readonly type: 'quiet' }
+  | { readonly type: 'quiet'; readonly idleMs: Millis }
   | { readonly type: 'exited' }
   /** A call has taken too long. */
   | { readonly type: 'hung' }
@@ -45,7 +43,6 @@ export const onDemandProcessMachine = setup({
   types: {
     context: {} as OnDemandProcessContext,
     events: {} as OnDemandProcessEvent,
-    input: {} as OnDemandProcessInput,
   },
   delays: { idle: ({ context }) => context.idleMs },
   actions: {
@@ -56,11 +53,12 @@ export const onDemandProcessMachine = setup({
     scheduleRetry: (_, _params: { failures: number }) => {},
     countFailure: assign({ failures: ({ context }) => context.failures + 1 }),
     forgetFailures: assign({ failures: 0 }),
+    noteIdleTime: assign({ idleMs: ({ event }) => (event.type === 'quiet' ? event.idleMs : 0) }),
   },
 }).createMachine({
   id: 'on-demand-process',
   description: 'A child process that runs only while there is work for it.',
-  context: ({ input }) => ({ ...input, failures: 0 }),
+  context: { idleMs: 0, failures: 0 },
   initial: 'asleep',
   states: {
     asleep: { description: 'Nothing runs.', on: { call: 'starting' } },
@@ -73,7 +71,7 @@ export const onDemandProcessMachine = setup({
       description: 'Calls are in progress.',
       entry: 'sendWaiting',
       on: {
-        quiet: { target: 'idle', actions: 'forgetFailures' },
+        quiet: { target: 'idle', actions: ['forgetFailures', 'noteIdleTime'] },
         exited: 'resting',
         hung: { target: 'resting', actions: 'kill' },
       },

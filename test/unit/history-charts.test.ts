@@ -1,6 +1,7 @@
 // The charts of the history, event by event: the writer of a shard's files, and the process that reads and writes them.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
+import { createEngineClient, type EngineProcesses } from '../../src/actors/history/engine-client.ts';
 import {
   type OnDemandProcessEffect,
   type OnDemandProcessEvent,
@@ -9,6 +10,7 @@ import {
 import { type PartWriterEffect, type PartWriterEvent, partWriterMachine } from '../../src/machines/part-writer.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { runMachine } from '../../src/streams/run-machine.ts';
+import { createRandom } from '../../src/streams/random.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 
 /** Returns the state, the effects of the last event, the numbers of waiting parts and of failures, and the reason for the last failure. */
@@ -55,7 +57,7 @@ function processAfter(events: readonly (OnDemandProcessEvent['type'] | number)[]
   const machine = runMachine<typeof onDemandProcessMachine, OnDemandProcessEffect>(onDemandProcessMachine, {
     id: 'b1/history',
     kind: 'process',
-    input: { idleMs: 100 },
+    input: undefined,
     clock,
     inspector: createInspector({ clock }),
     onEffect: (effect) =>
@@ -64,7 +66,7 @@ function processAfter(events: readonly (OnDemandProcessEvent['type'] | number)[]
   for (const event of events) {
     effects = [];
     if (typeof event === 'number') clock.advance(event);
-    else machine.send({ type: event, at: 0 });
+    else machine.send(event === 'quiet' ? { type: event, idleMs: 100, at: 0 } : { type: event, at: 0 });
   }
   return [machine.snapshot.value, effects.join(), machine.snapshot.context.failures];
 }
@@ -89,5 +91,35 @@ for (const [events, ...expected] of [
 ] as const) {
   test(`process: ${events.join(', ') || 'at first'}`, () => assert.deepEqual(processAfter(events), expected));
 }
+
+/** The starts of the process in an hour with a file every five minutes. */
+async function startsBeside(parentBytes: number): Promise<number> {
+  const clock = createVirtualClock();
+  let starts = 0;
+  const spawn: EngineProcesses['spawn'] = (on) => {
+    starts++;
+    clock.defer(on.ready);
+    return { send: ({ number }) => clock.defer(() => on.answer({ number, result: null })), kill() {} };
+  };
+  const engine = createEngineClient({
+    id: 'b1/history',
+    processes: { spawn, parentBytes: () => parentBytes },
+    clock,
+    random: createRandom(1),
+    inspector: createInspector({ clock }),
+    warn() {},
+  });
+  for (let file = 0; file < 12; file++) {
+    const answered = engine.forget('a part');
+    clock.advance(5 * 60_000);
+    await answered;
+  }
+  return starts;
+}
+
+test('a large broker starts the process once, and a small one gets its memory back after each file', async () => {
+  assert.equal(await startsBeside(900e6), 1);
+  assert.equal(await startsBeside(100e6), 12);
+});
 
 test.run();

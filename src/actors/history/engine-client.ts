@@ -19,6 +19,8 @@ export interface EngineProcess {
 
 /** Starts child processes. transports/engine-processes.ts implements it. */
 export interface EngineProcesses {
+  /** The resident memory of the broker. A start copies the tables of its pages, and the broker stands still meanwhile. */
+  parentBytes?(): number;
   spawn(on: { ready(): void; answer(answer: EngineAnswer): void; exited(reason: string): void }): EngineProcess;
 }
 
@@ -42,7 +44,9 @@ interface PendingCall {
   readonly reject: (error: Error) => void;
 }
 
-const { idleMs, writeMs, restartBaseMs: baseMs, restartMaxMs: maxMs } = limits.history;
+const { idleMs, largeIdleMs, largeBytes, writeMs, restartBaseMs: baseMs, restartMaxMs: maxMs } = limits.history;
+
+const idleMsOf = (processes: EngineProcesses) => ((processes.parentBytes?.() ?? 0) < largeBytes ? idleMs : largeIdleMs);
 
 export function createEngineClient(ports: EngineClientPorts): EngineClient {
   const caller = createCaller(ports);
@@ -90,7 +94,7 @@ function createCaller({ id, processes, clock, random, inspector, warn }: EngineC
   const machine = runMachine<typeof onDemandProcessMachine, OnDemandProcessEffect>(onDemandProcessMachine, {
     id,
     kind: 'process',
-    input: { idleMs },
+    input: undefined,
     clock,
     inspector,
     onEffect(effect) {
@@ -115,14 +119,15 @@ function createCaller({ id, processes, clock, random, inspector, warn }: EngineC
       }
     },
   });
-  const sendEvent = (type: 'call' | 'ready' | 'quiet' | 'exited' | 'hung' | 'retry.due') =>
+  const sendEvent = (type: 'call' | 'ready' | 'exited' | 'hung' | 'retry.due') =>
     machine.send({ type, at: clock.monotonic() });
+  const sendQuiet = () => machine.send({ type: 'quiet', idleMs: idleMsOf(processes), at: clock.monotonic() });
   const endedError = () => unavailable(`the history process has ended: ${reason}`);
 
   function spawn(): void {
     const on: Parameters<EngineProcesses['spawn']>[0] = {
       ready: () => child === started && sendEvent('ready'),
-      answer: (answer) => child === started && settle(calls, answer) && sendEvent('quiet'),
+      answer: (answer) => child === started && settle(calls, answer) && sendQuiet(),
       exited: (why) => {
         if (child !== started) return;
         child = null;

@@ -15,6 +15,7 @@ const THRIFTY_GC = ['--single-threaded-gc', '--no-incremental-marking'];
 const OUTPUT_KEPT = 4_000;
 
 export const engineProcesses: EngineProcesses = {
+  parentBytes: () => process.memoryUsage.rss(),
   spawn(on) {
     const temporary = join(tmpdir(), `vedette-history-${randomUUID()}`);
     // A broker that stops does not wait for the end of the child.
