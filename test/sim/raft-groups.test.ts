@@ -245,6 +245,34 @@ test('neither a short interruption of all connections nor a pause of a follower 
   }
 });
 
+test('no leader is lost if the whole server stands still, or if each broker pauses again and again for a short time', () => {
+  for (let seed = 1; seed <= 5; seed++) {
+    const { sim, clock, leader, statusOf } = start({}, seed);
+    const first = leader();
+    const term = statusOf(first)?.term;
+    const random = createRandom(seed);
+    for (const ms of [300, 600, 3_000, 450, 900]) {
+      clock.advance(random.integer(100, 2_000));
+      for (const member of sim.processes) member.pause();
+      clock.advance(ms);
+      for (const member of random.integer(0, 1) === 0 ? sim.processes : sim.processes.toReversed()) {
+        member.resume();
+        clock.advance(random.integer(0, 50));
+      }
+      assert.equal(statusOf(first)?.term, term, `seed ${seed}, after ${ms} ms`);
+    }
+    for (let pause = 0; pause < 60; pause++) {
+      const member = sim.process(random.integer(0, 2));
+      clock.advance(random.integer(5, 60));
+      member.pause();
+      clock.advance(180);
+      member.resume();
+    }
+    clock.advance(1_000);
+    assert.deepEqual([statusOf(first)?.serving, statusOf(first)?.term], [true, term], `seed ${seed}`);
+  }
+});
+
 // ---------------------------------------------------------------- shutdown
 
 test('a leader that stops hands over within a few messages, and without an election timeout', () => {

@@ -32,6 +32,7 @@ import type { Feature } from '../../core/control/features.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { type Excerpts, isAboutFailure } from '../../core/log-lines/excerpts.ts';
+import { during } from '../../streams/activity.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
 import { type Clock, timeRange } from '../../streams/clock.ts';
 import type { Random } from '../../streams/random.ts';
@@ -348,6 +349,6 @@ export function createNotifier(ports: NotifierPorts): Notifier {
     return [...outboxes.values()].flatMap((outbox) => outbox.work ?? []);
   }
 
-  const timer = repeat(clock, CHECK_EVERY_MS, runRound);
+  const timer = repeat(clock, CHECK_EVERY_MS, () => during('rules', runRound));
   return { outcomes, pause, stop: () => timer.cancel() };
 }
