@@ -17,6 +17,7 @@ const BENCHES: Readonly<Record<string, string>> = {
   ingest: 'samples into three brokers',
   'ingest-history': 'the same while history files are written, merged and read',
   exporters: 'a fleet of node_exporters by remote write, and the queries of a dashboard',
+  series: 'memory of one broker with 200,000 series of one target',
   scrape: 'one agent that scrapes 300 targets with 1,000 series each',
   import: 'a day of node_exporters from Prometheus, beside live samples',
   query: 'aggregates and the top k',
@@ -77,9 +78,12 @@ const EXPORTER_FLAGS = {
     help: 'exporters: length of the month (default 30; 0 leaves it out); small-fleet: of the past (default 2)',
   },
   record: { value: 'S', help: 'exporters: time for which this machine is recorded for the month (default 300)' },
-  port: { value: 'N', help: 'exporters, import: the first of the ports that it uses (default 19400)' },
+  port: { value: 'N', help: 'exporters, series, import: the first of the ports that it uses (default 19400)' },
   churn: { value: 'PERCENT', help: 'exporters: series that get a new label every ten minutes (default 0)' },
 } satisfies Flags;
+const SERIES_FLAGS: Flags = {
+  series: { value: 'N', help: 'series: series of the target (default 200000)' },
+};
 const DAY_FLAGS = {
   keep: {
     value: 'DIR',
@@ -110,6 +114,7 @@ const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   ingest: { ...CLUSTER_FLAGS, ...INGEST_FLAGS },
   'ingest-history': CLUSTER_FLAGS,
   exporters: { hosts: CLUSTER_FLAGS.hosts, shards: CLUSTER_FLAGS.shards, ...EXPORTER_FLAGS, ...DAY_FLAGS },
+  series: { port: EXPORTER_FLAGS.port, ...SERIES_FLAGS },
   scrape: { hosts: CLUSTER_FLAGS.hosts },
   import: {
     ...{ hosts: CLUSTER_FLAGS.hosts, shards: CLUSTER_FLAGS.shards, brokers: AGENT_FLAGS.brokers },
@@ -124,7 +129,14 @@ const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   history: CLUSTER_FLAGS,
   push: { ...CLUSTER_FLAGS, ...PUSH_FLAGS },
 };
-const NUMBER_FLAGS: Flags = { ...CLUSTER_FLAGS, ...INGEST_FLAGS, ...PUSH_FLAGS, ...EXPORTER_FLAGS, ...CULPRIT_FLAGS };
+const NUMBER_FLAGS: Flags = {
+  ...CLUSTER_FLAGS,
+  ...INGEST_FLAGS,
+  ...PUSH_FLAGS,
+  ...EXPORTER_FLAGS,
+  ...SERIES_FLAGS,
+  ...CULPRIT_FLAGS,
+};
 const SOME_FLAGS: Flags = {
   ...NUMBER_FLAGS,
   ...AGENT_FLAGS,

@@ -13,3 +13,17 @@ export function cached<Key, Value>(cache: Cache<Key, Value>, key: Key, create: (
   }
   return value;
 }
+
+/** Enough for the series of a fleet with the same exporters. Results for all series of a large target would take more memory than the series. */
+const REMEMBERED_MAX = 32_768;
+
+/** Returns a function that calls `create` once for each object. It forgets all results when it has many. */
+export function remembered<Key extends object, Value>(create: (key: Key) => Value): (key: Key) => Value {
+  let known = new WeakMap<Key, Value>();
+  let count = 0;
+  function counted(key: Key): Value {
+    if (++count % REMEMBERED_MAX === 0) known = new WeakMap();
+    return create(key);
+  }
+  return (key) => cached(known, key, counted);
+}

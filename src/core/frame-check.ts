@@ -59,7 +59,7 @@ export type AcceptedTimes = Pick<FrameContext, 'now' | 'futureMaxMs' | 'pastMaxM
 /** Returns the one shared schema for these series. @param made is given if they were made from a change. Only a broker's `hash` is trusted. */
 export type InternSchema = (
   series: readonly SeriesDefinition[],
-  made?: { readonly keys: readonly string[]; readonly change: SchemaChange; readonly hash?: string },
+  made?: { readonly change: SchemaChange; readonly hash?: string },
 ) => Schema;
 
 /** A schema announced for one host, or for all if `host` is ''. */
@@ -373,5 +373,5 @@ function fromChange(
   added.forEach(checkDefinition);
   const [series, keys] = [applyRuns(base.series, added, runs), applyRuns(base.keys, added.map(seriesKey), runs)];
   checkTogether(series, keys);
-  return intern(series, { keys, change: { baseHash: base.hash, added, runs } });
+  return intern(series, { change: { baseHash: base.hash, added, runs } });
 }

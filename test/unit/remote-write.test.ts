@@ -121,6 +121,17 @@ test('small and mostly ended blocks are formed anew, and idle series leave the m
   assert.equal(blocks.bytes, 0);
 });
 
+test('the labels of series that have ended leave the memory, while other series go on', () => {
+  const blocks = new SeriesBlocks(1);
+  const bytes: number[] = [];
+  for (let minute = 1; minute <= 60; minute++) {
+    blockSizes(blocks, Buffer.concat([numbered(0, 100), numbered(1_000 + 50 * minute, 1_050 + 50 * minute)]));
+    finish(blocks.sweep());
+    bytes.push(blocks.bytes);
+  }
+  assert.ok(Math.max(...bytes.slice(40)) < 1.05 * Math.max(...bytes.slice(0, 20)), String(bytes));
+});
+
 test('a full cache does not grow, and loses no sample', () => {
   const blocks = new SeriesBlocks(1, 5_000);
   for (let round = 0; round < 2; round++)
@@ -128,9 +139,9 @@ test('a full cache does not grow, and loses no sample', () => {
   assert.ok(blocks.bytes < 6_000);
 });
 
-test('keys with the same hash stay apart, also after they have moved to other pages', () => {
-  // Among this many keys, some pairs share their 30 bits.
-  const count = 100_000;
+test('keys with the same hash stay apart, also after they have moved to another table', () => {
+  // Among this many keys, some pairs share their 32 bits.
+  const count = 200_000;
   const words = Int32Array.from({ length: 2 * count }, (_, at) => Math.imul(at, at + 7));
   const view = new DataView(words.buffer);
   const cache = new LabelCache<number>(1);

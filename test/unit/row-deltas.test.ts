@@ -9,7 +9,6 @@ import { createSchemaCache, schemaOf } from '../../src/actors/shard/schemas.ts';
 import type { Schema } from '../../src/core/frame.ts';
 import type { ShardId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
-import { seriesKey } from '../../src/core/names.ts';
 import type { vedette } from '../../src/core/proto.ts';
 import { DeltaReader, DeltaWriter } from '../../src/core/row-deltas.ts';
 import { applyRuns, changeBetween } from '../../src/core/schema-change.ts';
@@ -127,7 +126,7 @@ test('a shard keeps only the changes of unused schemas, and still finds them whe
     const base = all[n - 1] as Schema;
     const { added, runs } = changeBetween(base.series, listOf(n));
     const list = applyRuns(base.series, added, runs);
-    all.push(cache.intern(list, { keys: list.map(seriesKey), change: { baseHash: base.hash, added, runs } }));
+    all.push(cache.intern(list, { change: { baseHash: base.hash, added, runs } }));
   }
   assert.equal(
     all.map(({ hash }) => cache.find(hash) !== undefined),

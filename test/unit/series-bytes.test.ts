@@ -42,6 +42,7 @@ function openBroker(memoryBytes: number) {
   const store = new SeriesStore(memory);
   const intake = createSampleIntake({
     ...{ hosts: new ReportingHosts(), intern: schemas.intern, clock, random: createRandom(1) },
+    definitions: schemas.definitions,
     sink: {
       acceptedTimes: () => ({ now: NOW, pastMaxMs: MINUTE, futureMaxMs: MINUTE }),
       store: async (samples) => (samples.forEach((record) => store.add(record)), { samples: 0, reason: '' }),
@@ -114,10 +115,10 @@ for (const [name, labelsOf] of Object.entries(KINDS))
 
 test('series that need more than the memory are still stored, and the broker says so once', async () => {
   const { warnings, send, pass } = openBroker(16 * 2 ** 20);
-  await send(KINDS['long labels'] as LabelsOf, 15_000);
+  await send(KINDS['long labels'] as LabelsOf, 20_000);
   for (let minute = 0; minute < 3; minute++) await pass(MINUTE);
   assert.is(warnings.length, 1);
-  assert.match(warnings[0] ?? '', /^15000 series take .* which is more than --memory \(16 ?Mi?B?\).*Raise --memory/);
+  assert.match(warnings[0] ?? '', /^20000 series take .* which is more than --memory \(16 ?Mi?B?\).*Raise --memory/);
 });
 
 test.run();

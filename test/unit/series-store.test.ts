@@ -1,4 +1,5 @@
 // The series store against a plain model of everything that was added.
+import { deepStrictEqual } from 'node:assert';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createSchemaTable } from '../../src/actors/shard/schema-table.ts';
@@ -6,10 +7,11 @@ import { createSchemaCache, schemaOf } from '../../src/actors/shard/schemas.ts';
 import { SeriesMemory } from '../../src/actors/shard/series/series-memory.ts';
 import { encodeSeries } from '../../src/actors/shard/series/series-snapshot.ts';
 import { SeriesStore } from '../../src/actors/shard/series/series-store.ts';
-import type { Schema } from '../../src/core/frame.ts';
+import type { Schema, SeriesDefinition } from '../../src/core/frame.ts';
 import type { HostId } from '../../src/core/ids.ts';
 import { ColumnCursor, columnBytesMax } from '../../src/core/series/column-codec.ts';
 import { limits } from '../../src/core/limits.ts';
+import { definitionHash } from '../../src/core/series/definition-map.ts';
 import { STALE } from '../../src/core/series/sample-record.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { fc } from '../support/fast-check.ts';
@@ -106,6 +108,68 @@ test('samples in any order give what a plain model gives, above the floor, also 
     }
     assert.is(host('h').floor !== null, limit < 1e9);
   }
+});
+
+test('heads give their samples back, however steady they were, and only unsteady ones take memory', () => {
+  const run = fc.record({
+    count: fc.integer({ min: 1, max: 70 }),
+    stepMs: fc.constantFrom(1, 15_000, 15_001, 2 ** 31),
+    value: fc.constantFrom(0, -0, 1, 0.1, Number.NaN, STALE),
+  });
+  const schema = schemaWith('a', 'b');
+  fc.assert(
+    fc.property(fc.array(fc.tuple(fc.nat(1), run), { maxLength: 12 }), (runs) => {
+      const { memory, store, add, read } = open();
+      const model: number[][][] = [[], []];
+      let time = START;
+      for (const [column, { count, stepMs, value }] of runs)
+        for (let at = 0; at < count; at++) {
+          add('h', schema, (time += stepMs), [value], [column]);
+          model[column]?.push([time, value]);
+        }
+      deepStrictEqual([read('h', 'a'), read('h', 'b')], model);
+      store.clear();
+      assert.equal([memory.fixedBytes, memory.slots.numbers.bytes], [0, 0]);
+    }),
+    { seed: 1, numRuns: 100 },
+  );
+
+  const { memory, add } = open();
+  for (let step = 0; step < 20; step++) add('h', schema, START + step * 15_000, [1, step]);
+  assert.is(memory.slots.headBytes, 32 * 8, 'only the values that change');
+  for (let step = 20; step < 70; step++) add('h', schema, START + step * 15_000, [1, 20]);
+  assert.is(memory.slots.headBytes, 0);
+});
+
+test('a query that has paused does not see the series that took the place of a dropped one', () => {
+  const { store, add } = open();
+  add('stays', schemaWith('a'), START, [1]);
+  add('goes', schemaWith('a'), START + 1, [2]);
+  const found = store.lookUp('goes' as HostId, schemaWith('a'))(0);
+  store.forget('goes' as HostId);
+  add('comes', schemaWith('a'), START + 2, [3]);
+  assert.ok(found);
+  assert.equal([found.newest, store.samples(found, NEVER, ALWAYS).times.length], [START + 1, 0]);
+});
+
+test('series whose definitions have the same hash stay apart', () => {
+  const byHash = new Map<number, string>();
+  let twins: string[] = [];
+  for (let pod = 0; twins.length === 0; pod++) {
+    const hash = definitionHash({ ...(schemaWith('').series[0] as SeriesDefinition), labels: { pod: `${pod}` } });
+    if (byHash.has(hash)) twins = [byHash.get(hash) ?? '', `${pod}`];
+    byHash.set(hash, `${pod}`);
+  }
+  const [a = '', b = ''] = twins;
+  const { store, add, read } = open();
+  add('one', schemaWith(a), START, [1]);
+  assert.equal(read('one', b), []);
+  add('two', schemaWith(a, b), START, [2, 3]);
+  assert.equal([read('two', a), read('two', b)], [[[START, 2]], [[START, 3]]]);
+  store.forget('two' as HostId);
+  assert.equal([read('one', a), store.index.size], [[[START, 1]], 1]);
+  store.forget('one' as HostId);
+  assert.equal([store.index.size, store.index.bytes], [0, 0]);
 });
 
 test('a counter that is scraped regularly takes less than three bytes a sample', () => {

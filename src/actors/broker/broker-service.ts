@@ -79,7 +79,7 @@ function createIntakes(
     random: broker.random.fork('protocols'),
   };
   return {
-    samples: stops.add(createBrokerIntake(common)),
+    samples: stops.add(createBrokerIntake({ ...common, definitions: ports.schemas.definitions })),
     imports: stops.add(createImportIntake({ ...common, takesImports, history: broker.history })),
   };
 }

@@ -16,14 +16,14 @@ import type { Gatherer } from '../ingest/gatherer.ts';
 import type { RowQueue } from '../ingest/row-queue.ts';
 import type { RefusedSamples } from '../shard/row-proposal.ts';
 import { type OldSamplePorts, refusingBackfill, withRoom } from './old-samples.ts';
-import { createSampleIntake, type Refusal, type SampleIntake } from './sample-intake.ts';
+import { createSampleIntake, type Refusal, type SampleIntake, type SampleIntakePorts } from './sample-intake.ts';
 
 export interface BrokerIntake extends SampleIntake {
   /** Returns the heartbeats that are due. Call it every `limits.peers.beatMs`. */
   takeHeartbeats(): HostHeartbeat[];
 }
 
-export interface BrokerIntakePorts extends OldSamplePorts {
+export interface BrokerIntakePorts extends OldSamplePorts, Pick<SampleIntakePorts, 'definitions'> {
   readonly address: string;
   readonly router: Gatherer;
   readonly shardOf: (host: HostId) => ShardId;

@@ -18,6 +18,7 @@ import { SampleBatch } from '../../core/protocols/sample-batch.ts';
 import { SeriesBlocks } from '../../core/protocols/series-blocks.ts';
 import { snappyHead, uncompressSnappy } from '../../core/protocols/snappy.ts';
 import { MalformedMessage } from '../../core/protocols/wire-reader.ts';
+import type { DefinitionPool } from '../../core/series/definition-pool.ts';
 import { sizeText } from '../../core/units.ts';
 import type { Work } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
@@ -69,6 +70,8 @@ export interface SampleIntakePorts {
   /** Is told which hosts report. */
   readonly hosts: ReportingHosts;
   readonly intern: InternSchema;
+  /** The pool of the cache behind `intern`. Without it, the intake has its own. */
+  readonly definitions?: DefinitionPool;
   readonly clock: Clock;
   readonly random: Random;
   /** The limit of this process's heap, if it is known. */
@@ -104,7 +107,11 @@ const oneAtATime = () => createQueryQueue({ atOnce: 1, waitingMax: Number.POSITI
 export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
   const { sink, hosts, intern, clock, random, heapBytes = Number.POSITIVE_INFINITY } = ports;
   const newBytesMax = Math.floor(heapShare * heapBytes);
-  const blocks = new SeriesBlocks(random.integer(0, 0xffff_ffff), Math.min(cacheBytesMax, newBytesMax));
+  const blocks = new SeriesBlocks(
+    random.integer(0, 0xffff_ffff),
+    Math.min(cacheBytesMax, newBytesMax),
+    ports.definitions,
+  );
   const [small, large] = [oneAtATime(), oneAtATime()];
   const open = new Set<AbortController>();
   const waiting = { bytes: 0, samples: 0 };

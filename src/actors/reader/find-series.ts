@@ -66,7 +66,8 @@ export function* findSelected(shards: readonly ReadableShard[], query: SeriesQue
   const found: FoundHost[][] = [];
   for (const shard of shards) {
     const hosts = yield* selectHosts(shard, query);
-    yield* addStored(hosts, candidatesOf(hosts, query.selector), ({ labels }) => query.selector.series(labels), query);
+    const matches = ({ labels, name }: Definition) => query.selector.series(labels, name);
+    yield* addStored(hosts, candidatesOf(hosts, query.selector), matches, query);
     found.push(hosts);
   }
   return found.flat();
@@ -78,8 +79,9 @@ export function candidatesOf(hosts: readonly FoundHost[], { matchers }: SeriesSe
   if (first?.inStore === undefined) return [];
   const { index } = first.store;
   const candidates = index.candidates(matchers);
-  const count = Array.isArray(candidates) ? candidates.length : index.size;
-  return second === undefined && first.inStore.series.size < count ? first.inStore.series.keys() : candidates;
+  return second === undefined && first.inStore.series.size < candidates.length
+    ? first.inStore.series.keys()
+    : candidates;
 }
 
 /** Adds their stored series to hosts of one shard. @param metrics series selectors (core/names.ts). */

@@ -90,7 +90,7 @@ export async function listSeries(
         }
       for (const { indexed } of stored)
         if (listed.size === 0 || !listed.has(identityOf(indexed.definition)))
-          yield { host: id, labels: indexed.labels };
+          yield { host: id, labels: labelsOf(indexed.definition) };
     }
   }
   function* batches(): Iterable<readonly HostSeries[]> {
@@ -177,9 +177,12 @@ function* addStoreLabels(hosts: readonly FoundHost[], query: SeriesQuery, texts:
   const isWanted = (series: StoredSeries) => wanted.has(series.host) && overlaps(series, query);
   const isUnlisted = (series: StoredSeries) => unlisted.has(series.host) && overlaps(series, query);
   let done = 0;
-  for (const { labels, series } of candidatesOf(hosts, query.selector)) {
-    const mayAdd = (texts.lacks(labels) && series.some(isWanted)) || (unlisted.size > 0 && series.some(isUnlisted));
-    if (mayAdd && (yield* query.selector.series(labels))) {
+  for (const { name, labels, series } of candidatesOf(hosts, query.selector)) {
+    const named = { __name__: name };
+    const isNew = texts.lacks(named) || texts.lacks(labels);
+    const mayAdd = (isNew && series.some(isWanted)) || (unlisted.size > 0 && series.some(isUnlisted));
+    if (mayAdd && (yield* query.selector.series(labels, name))) {
+      texts.add(named);
       texts.add(labels);
       for (const { host } of unlisted.size === 0 ? [] : series.filter(isUnlisted)) {
         texts.add(instanceOf(host.id));

@@ -3,7 +3,6 @@
 import type { InternSchema } from '../../core/frame-check.ts';
 import type { Schema, SchemaChange } from '../../core/frame.ts';
 import { limits } from '../../core/limits.ts';
-import { seriesKey } from '../../core/names.ts';
 import type { vedette } from '../../core/proto.ts';
 import { applyRuns, lengthOfRuns } from '../../core/schema-change.ts';
 import { seriesBytes, seriesFromProto, seriesToProto } from '../../core/series-codec.ts';
@@ -41,6 +40,5 @@ export function schemaFromProto(
   const runs = given ?? [];
   const length = lengthOfRuns(runs, base.series.length + added.length);
   if (length === null || length > limits.frames.seriesPerHostMax) throw new Error('a change does not fit its schema');
-  const keys = applyRuns(base.keys, added.map(seriesKey), runs);
-  return intern(applyRuns(base.series, added, runs), { keys, hash: hashIn(hash), change: { baseHash, added, runs } });
+  return intern(applyRuns(base.series, added, runs), { hash: hashIn(hash), change: { baseHash, added, runs } });
 }

@@ -11,11 +11,10 @@ import { assert } from '../../core/assert.ts';
 import type { Schema, SchemaChange, SeriesDefinition } from '../../core/frame.ts';
 import type { LogIndex, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import { seriesKey } from '../../core/names.ts';
 import { vedette } from '../../core/proto.ts';
 import { applyRuns } from '../../core/schema-change.ts';
 import { seriesFromProto, seriesToProto } from '../../core/series-codec.ts';
-import { type SchemaCache, schemaOf } from './schemas.ts';
+import { type SchemaCache, schemaOf, SeriesList } from './schemas.ts';
 
 /** A schema and the last entry that used it. */
 export interface UsedSchema {
@@ -69,12 +68,7 @@ function schemaIn(kept: Kept): Schema {
   assert(first.schema !== null, 'a schema has its series or a base');
   const whole = first.schema instanceof Uint8Array ? schemaOf(unpack(first.schema)) : first.schema;
   return changes.reduceRight(
-    ({ series, keys }, change) => ({
-      hash: kept.hash,
-      series: applyRuns(series, change.added, change.runs),
-      keys: applyRuns(keys, change.added.map(seriesKey), change.runs),
-      change,
-    }),
+    ({ series }, change) => new SeriesList(kept.hash, applyRuns(series, change.added, change.runs), change),
     whole,
   );
 }

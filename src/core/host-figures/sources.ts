@@ -28,7 +28,7 @@ const COLLECTOR_METRIC = /^system_(?:cpu|memory|paging|filesystem|disk_io|networ
 
 /** The labels that tell the series of one metric apart. The others, such as `job`, are the same for all series of a scrape. */
 export const DIMENSIONS: ReadonlySet<string> = new Set([
-  ...['__name__', 'cpu', 'core', 'mode', 'state', 'device', 'device_error', 'direction', 'master', 'file'],
+  ...['cpu', 'core', 'mode', 'state', 'device', 'device_error', 'direction', 'master', 'file'],
   ...['mountpoint', 'fstype', 'type', 'volume', 'disk', 'nic'],
   ...['cpu_mode', 'cpu_logical_number', 'system_cpu_state', 'system_cpu_logical_number', 'system_memory_state'],
 ]);

@@ -1,11 +1,11 @@
 // Splits the matchers of a selector into those for hosts and those for their series.
-import { cached } from '../cached.ts';
+import { remembered } from '../cached.ts';
 import type { Schema, SeriesDefinition } from '../frame.ts';
 import { DERIVED_FROM_IN_PROMQL } from '../host-figures/derived.ts';
 import { formerHostId, hostIdFrom, mayBeFormerId, NO_HOST } from '../instances.ts';
 import { labelOf, seriesKey } from '../names.ts';
-import { instanceOf, toPromqlLabels } from './series.ts';
-import { compileMatchers, type LabelsTest, resolved } from '../promql/matchers.ts';
+import { instanceOf, labelsInPromql, nameInPromql } from './series.ts';
+import { compileMatchers, resolved } from '../promql/matchers.ts';
 import type { Labels } from '../promql/samples.ts';
 import type { Matcher } from '../promql/syntax.ts';
 import { finish, mapped, SLICE, type Work } from '../work.ts';
@@ -16,7 +16,8 @@ export interface SeriesSelector {
   hosts(host: string): boolean;
   /** The matching columns of a schema. */
   columnsOf(schema: Schema): readonly number[];
-  series(labels: Labels): Work<boolean>;
+  /** @param name stands for the label `__name__`. */
+  series(labels: Labels, name?: string): Work<boolean>;
   /** False if no series of this metric matches. */
   metric(name: string): Work<boolean>;
   /** @returns the hosts that match. */
@@ -60,12 +61,12 @@ export function* selectSeries(matchers: readonly Matcher[]): Work<SeriesSelector
     ...(matchers.some(({ label }) => label === NOT_DERIVED.label) ? [] : [NOT_DERIVED]),
     ...matchers.filter(({ label }) => label !== 'instance' && label !== '__name__'),
   ]);
-  function* slowly(labels: Labels): Work<boolean> {
-    return (yield* resolved(matchesName(labels))) && (yield* resolved(matchesOthers(labels)));
+  function* slowly(labels: Labels, named: Labels): Work<boolean> {
+    return (yield* resolved(matchesName(named))) && (yield* resolved(matchesOthers(labels)));
   }
-  const matchesSeries: LabelsTest = (labels) => {
-    const answer = matchesName(labels);
-    return typeof answer === 'boolean' ? answer && matchesOthers(labels) : slowly(labels);
+  const matchesSeries = (labels: Labels, named = labels) => {
+    const answer = matchesName(named);
+    return typeof answer === 'boolean' ? answer && matchesOthers(labels) : slowly(labels, named);
   };
   const columnsCache = new WeakMap<Schema, readonly number[]>();
   const units = 20 + 5 * matchers.length;
@@ -101,9 +102,9 @@ export function* selectSeries(matchers: readonly Matcher[]): Work<SeriesSelector
       return typeof answer === 'boolean' ? answer : finish(answer);
     },
     columnsOf: (schema) => columnsCache.get(schema) ?? finish(learnSchema(schema)),
-    *series(labels) {
+    *series(labels, name) {
       yield units;
-      return yield* resolved(matchesSeries(labels));
+      return yield* resolved(matchesSeries(labels, name === undefined ? labels : { __name__: name }));
     },
     metric: (name) => resolved(matchesName({ __name__: name })),
     *learnHosts(hosts) {
@@ -115,15 +116,10 @@ export function* selectSeries(matchers: readonly Matcher[]): Work<SeriesSelector
   };
 }
 
-const labelsCache = new WeakMap<SeriesDefinition, Labels>();
-
 /** The labels of a series without its host. */
-export function labelsOf(series: SeriesDefinition): Labels {
-  return cached(labelsCache, series, () => {
-    const { instance: _, ...own } = toPromqlLabels('', series);
-    return own;
-  });
-}
+export const labelsOf = remembered(
+  (series: SeriesDefinition): Labels => ({ __name__: nameInPromql(series), ...labelsInPromql(series) }),
+);
 
 /** The value of a label, if it is there. @param name null gives the names of all labels. */
 export function labelTexts(labels: Labels, name: string | null): readonly string[] {
@@ -142,8 +138,7 @@ export function lacksText(texts: ReadonlySet<string>, labels: Labels, name: stri
   return false;
 }
 
-const identities = new WeakMap<SeriesDefinition, string>();
-
 /** A text that is equal for the definitions of one series. Another unit or kind makes another series only if it changes the name. */
-export const identityOf = (series: SeriesDefinition): string =>
-  cached(identities, series, () => [labelsOf(series)['__name__'], seriesKey(series)].join(' '));
+export const identityOf = remembered((series: SeriesDefinition): string =>
+  [nameInPromql(series), seriesKey(series)].join(' '),
+);

@@ -14,7 +14,7 @@ export type PromqlLabels = Readonly<Record<string, string>>;
  */
 export function toPromqlLabels(host: string, series: Omit<SeriesDefinition, 'labels'> & { labels: PromqlLabels }) {
   const isKept = isVerbatim(series.labels);
-  const labels: Record<string, string> = { __name__: isKept ? series.metric : promqlName(series) };
+  const labels: Record<string, string> = { __name__: nameInPromql(series) };
   for (const [name, value] of Object.entries(series.labels)) {
     if (isKept && name === VERBATIM) continue;
     const text = isKept ? name : promqlLabel(name);
@@ -25,6 +25,20 @@ export function toPromqlLabels(host: string, series: Omit<SeriesDefinition, 'lab
   labels['instance'] = instanceName(host);
   return labels;
 }
+
+/** The label `__name__` of `toPromqlLabels`. */
+export const nameInPromql = (series: SeriesDefinition): string =>
+  isVerbatim(series.labels) ? series.metric : promqlName(series);
+
+/** The other labels of `toPromqlLabels`, without the host. If no name changes, this is the series' own object. */
+export function labelsInPromql(series: SeriesDefinition): PromqlLabels {
+  const { labels } = series;
+  if (Object.keys(labels).every(isUnchanged)) return labels;
+  const { __name__: _, instance: __, ...own } = toPromqlLabels('', series);
+  return own;
+}
+
+const isUnchanged = (name: string): boolean => isClassicLabel(name) && name !== 'instance' && name !== '__name__';
 
 /** The label for the host; none for NO_HOST. */
 export const instanceOf = (host: string): PromqlLabels => (host === NO_HOST ? {} : { instance: instanceName(host) });

@@ -161,7 +161,10 @@ class SeriesFinder {
     return this.#batch.findByLabels(this.#keyView, 0, length) ?? this.#learn(described, [this.#keyView, 0, length]);
   }
 
-  /** | 0 | type | length (4) | unit | length (4) | name | …   No message begins with 0, so this is never the key of other labels. */
+  /**
+   * | 0 | 0 | unit | name | value | …   Each text is a field of protobuf, so that keys can share it. The tag of the unit is the type. No
+   * message begins with 0, so this is never the key of other labels.
+   */
   #writeKey({ bounds, type, unit }: Described): number {
     const [unitFrom, unitTo] = this.#boundsOfUnit(unit);
     let length = 6 + unitTo - unitFrom;
@@ -173,8 +176,8 @@ class SeriesFinder {
       this.#key = new Uint8Array(2 * length);
       this.#keyView = new DataView(this.#key.buffer);
     }
-    this.#key[1] = type < TYPES.length ? type : 0;
     let end = this.#writeText(2, unitFrom, unitTo);
+    this.#key[2] = type < TYPES.length ? type : 0;
     for (let at = 0; at < bounds.length; at += 2) end = this.#writeText(end, bounds[at] ?? 0, bounds[at + 1] ?? 0);
     return length;
   }
@@ -182,7 +185,12 @@ class SeriesFinder {
   #writeText(start: number, from: number, to: number): number {
     const key = this.#key;
     const message = this.#message;
-    this.#keyView.setUint32(start, to - from, true);
+    const length = to - from;
+    key[start] = 0;
+    // A varint of three bytes holds `definitionBytesMax`.
+    key[start + 1] = length | 0x80;
+    key[start + 2] = (length >> 7) | 0x80;
+    key[start + 3] = length >> 14;
     let end = start + 4;
     for (let at = from; at < to; at++) key[end++] = message[at] ?? 0;
     return end;

@@ -5,7 +5,7 @@ import { type AcceptedTimes, type InternSchema, problemWithSeries, problemWithTi
 import type { HostId, Millis } from '../ids.ts';
 import { instanceName, NO_HOST } from '../instances.ts';
 import { limits } from '../limits.ts';
-import { seriesKey } from '../names.ts';
+import { definitionHash } from '../series/definition-map.ts';
 import { isMeasured } from '../series/sample-record.ts';
 import { sizeText } from '../units.ts';
 import { each, mapped, SLICE, sorted, type Work } from '../work.ts';
@@ -104,19 +104,20 @@ export class SampleBatch {
     this.#checkHost(host);
     const problem = problemWithSeries(definition);
     if (problem !== '') return problem;
-    const key = seriesKey(definition);
-    const series = blocks.find(host, key) ?? (blocks.isFull ? undefined : this.#addTo(blocks, host, definition, key));
+    const hash = definitionHash(definition);
+    const series =
+      blocks.find(host, definition, hash) ?? (blocks.isFull ? undefined : this.#addTo(blocks, host, definition, hash));
     if (series === undefined) {
       this.#overflow ??= new SeriesBlocks(0);
-      return this.#overflow.find(host, key) ?? this.#addTo(this.#overflow, host, definition, key);
+      return this.#overflow.find(host, definition, hash) ?? this.#addTo(this.#overflow, host, definition, hash);
     }
     if (labels !== undefined) blocks.noteLabels(...labels, series);
     return series;
   }
 
-  #addTo(blocks: SeriesBlocks, host: HostId, definition: SeriesDefinition, key: string): KnownSeries {
+  #addTo(blocks: SeriesBlocks, host: HostId, definition: SeriesDefinition, hash: number): KnownSeries {
     const before = blocks.bytes;
-    const series = blocks.add(host, definition, key);
+    const series = blocks.add(host, definition, hash);
     this.#countMemory(blocks.bytes - before);
     return series;
   }
@@ -243,8 +244,9 @@ export class SampleBatch {
 
   /** False if the cache has forgotten the series. Otherwise it counts as sent. */
   #stillKnows(series: KnownSeries): boolean {
-    const [{ host }, { key }] = [series.block, series.shared];
-    return (this.#ports.blocks.find(host, key) ?? this.#overflow?.find(host, key)) === series;
+    const { host } = series.block;
+    const { definition, hash } = series.shared;
+    return (this.#ports.blocks.find(host, definition, hash) ?? this.#overflow?.find(host, definition, hash)) === series;
   }
 
   #countHistogram(samples: number): void {

@@ -9,25 +9,18 @@
 //   1. A block only grows, and not after it has its schema. So a block and a column stay valid in a request that has paused, even if the
 //      series has moved to another block or was forgotten.
 //   2. Nothing here must agree between brokers, or survive a restart. The shards join the schemas of a series.
+import { cached } from '../cached.ts';
 import type { Schema, SeriesDefinition } from '../frame.ts';
 import type { InternSchema } from '../frame-check.ts';
 import type { HostId } from '../ids.ts';
 import { limits } from '../limits.ts';
-import { labelOf, seriesKey } from '../names.ts';
-import { definitionHeap, sharedKey } from '../series/definition-memory.ts';
-import { definitionBytes, sharedLabels } from '../series-codec.ts';
+import { labelOf } from '../names.ts';
+import { DefinitionMap } from '../series/definition-map.ts';
+import { definitionHeapMax, DefinitionPool, type PooledDefinition } from '../series/definition-pool.ts';
+import { sharedLabels } from '../series-codec.ts';
 import { sharedText } from '../shared-text.ts';
 import type { Work } from '../work.ts';
 import { LabelCache } from './label-cache.ts';
-
-/** Hosts with the same exporter have the same definitions, so they share them. */
-interface SharedDefinition {
-  definition: SeriesDefinition;
-  readonly key: string;
-  /** Its size in the log. */
-  readonly bytes: number;
-  users: number;
-}
 
 export interface Block {
   readonly host: HostId;
@@ -38,7 +31,8 @@ export interface Block {
 }
 
 export interface KnownSeries {
-  readonly shared: SharedDefinition;
+  /** Hosts with the same exporter have the same definitions, so they share them. */
+  readonly shared: PooledDefinition;
   /** The label `job` if the metric is `up`; otherwise null. */
   readonly upOfJob: string | null;
   block: Block;
@@ -51,7 +45,8 @@ export interface KnownSeries {
 
 interface HostBlocks {
   readonly id: HostId;
-  readonly series: Map<string, KnownSeries>;
+  /** A series keeps its first unit and kind until it is forgotten. */
+  readonly series: DefinitionMap<KnownSeries>;
   readonly blocks: Set<Block>;
   /** The block that takes new series. */
   open: Block | null;
@@ -61,8 +56,6 @@ const { blockSeries, blockBytes, blockIdleMs, sweepEveryMs, cacheBytesMax } = li
 const IDLE_ROUNDS = Math.ceil(blockIdleMs / sweepEveryMs);
 /** A series, and its places in a map and a block. */
 const SERIES_BYTES = 120;
-/** A `SharedDefinition`, and its place in the map. */
-const SHARED_BYTES = 130;
 /** Small blocks are joined once a host has this many. Joining fewer would write their labels to the log too often. */
 const SMALL_BLOCKS = 4;
 
@@ -72,7 +65,7 @@ const isSmall = ({ members, bytes }: Block): boolean => members.length < blockSe
 export function sealBlock(block: Block, intern: InternSchema): Schema {
   if (block.schema !== null) return block.schema;
   const schema = intern(block.members.map(({ shared }) => shared.definition));
-  // The broker has equal definitions already if the series first came through another one.
+  // With a pool of its own, the intake may have a second copy of a definition.
   block.members.forEach(({ shared }, column) => (shared.definition = schema.series[column] ?? shared.definition));
   return (block.schema = schema);
 }
@@ -80,26 +73,27 @@ export function sealBlock(block: Block, intern: InternSchema): Schema {
 export class SeriesBlocks {
   readonly #labels: LabelCache<KnownSeries>;
   readonly #hosts = new Map<HostId, HostBlocks>();
-  readonly #definitions = new Map<string, SharedDefinition>();
+  readonly #definitions: DefinitionPool;
   readonly #bytesMax: number;
   #bytes = 0;
-  #definitionBytes = 0;
   #round = 0;
 
-  /** @param seed a random number that senders do not know. */
-  constructor(seed: number, bytesMax: number = cacheBytesMax) {
+  /** @param seed a random number that senders do not know. @param definitions no other intake may use them. */
+  constructor(seed: number, bytesMax: number = cacheBytesMax, definitions = new DefinitionPool()) {
+    this.#definitions = definitions;
     this.#labels = new LabelCache(seed);
     this.#bytesMax = bytesMax;
   }
 
   /** The approximate memory. */
   get bytes(): number {
-    return this.#bytes + this.#definitionBytes + this.#labels.bytes;
+    return this.#bytes + this.definitionBytes + this.#labels.bytes;
   }
 
   /** The part of `bytes` that is shared with the shards of this broker, if they have the same series. */
   get definitionBytes(): number {
-    return this.#definitionBytes;
+    const { bytes, count } = this.#definitions.held.intake;
+    return definitionHeapMax(bytes, count);
   }
 
   get isFull(): boolean {
@@ -115,21 +109,20 @@ export class SeriesBlocks {
     if (!this.isFull) this.#labels.add(view, from, to, this.#round, series);
   }
 
-  /** @param key the `seriesKey`. So a series keeps its first unit and kind until it is forgotten. */
-  find(host: HostId, key: string): KnownSeries | undefined {
-    return this.#used(this.#hosts.get(host)?.series.get(key));
+  /** @param hash the `definitionHash`. */
+  find(host: HostId, definition: SeriesDefinition, hash: number): KnownSeries | undefined {
+    return this.#used(this.#hosts.get(host)?.series.get(definition, hash));
   }
 
   /** Adds a series that `find` does not know. */
-  add(id: HostId, definition: SeriesDefinition, key = seriesKey(definition)): KnownSeries {
-    const host = this.#hosts.get(id) ?? { id, series: new Map(), blocks: new Set(), open: null };
-    this.#hosts.set(id, host);
-    const shared = this.#share(definition, key);
+  add(id: HostId, definition: SeriesDefinition, hash: number): KnownSeries {
+    const host = cached(this.#hosts, id, newHost);
+    const shared = this.#definitions.hold('intake', definition, hash, sharedDefinition);
     const block = blockWithRoom(host, shared.bytes);
     const upOfJob = definition.metric === 'up' ? (labelOf(definition.labels, 'job') ?? '') : null;
     const series = { shared, upOfJob, block, column: 0, round: this.#round };
     place(series, block);
-    host.series.set(shared.key, series);
+    host.series.add(series, hash);
     this.#bytes += SERIES_BYTES;
     return series;
   }
@@ -161,33 +154,28 @@ export class SeriesBlocks {
     return series;
   }
 
-  #share(given: SeriesDefinition, key: string): SharedDefinition {
-    const known = this.#definitions.get(key);
-    if (known?.definition.unit === given.unit && known.definition.kind === given.kind) {
-      known.users++;
-      return known;
-    }
-    // The hash of a schema depends on the order of the labels, and replicas read them sorted.
-    const definition = { ...given, metric: sharedText(given.metric), labels: sharedLabels(given.labels) };
-    const shared = { definition, key: sharedKey(definition, key), bytes: definitionBytes(definition), users: 1 };
-    if (known === undefined) this.#definitions.set(shared.key, shared);
-    this.#bytes += SHARED_BYTES;
-    this.#definitionBytes += definitionHeap(shared.bytes);
-    return shared;
-  }
-
   #forget(host: HostBlocks, series: KnownSeries): void {
-    const { shared } = series;
     // An earlier sweep may have forgotten it.
-    if (host.series.get(shared.key) !== series) return;
-    host.series.delete(shared.key);
+    if (!host.series.delete(series, series.shared.hash)) return;
     this.#bytes -= SERIES_BYTES;
-    if (--shared.users > 0) return;
-    if (this.#definitions.get(shared.key) === shared) this.#definitions.delete(shared.key);
-    this.#bytes -= SHARED_BYTES;
-    this.#definitionBytes -= definitionHeap(shared.bytes);
+    this.#definitions.release('intake', series.shared);
   }
 }
+
+const newHost = (id: HostId): HostBlocks => ({
+  id,
+  series: new DefinitionMap(({ shared }) => shared.definition),
+  blocks: new Set(),
+  open: null,
+});
+
+/** The hash of a schema depends on the order of the labels, and replicas read them sorted. */
+const sharedDefinition = ({ metric, labels, unit, kind }: SeriesDefinition): SeriesDefinition => ({
+  metric: sharedText(metric),
+  labels: sharedLabels(labels),
+  unit,
+  kind,
+});
 
 function* formAnew(host: HostBlocks, blocks: readonly Block[], oldest: number): Work<void> {
   host.open = null;

@@ -7,21 +7,47 @@
 import { cached } from '../cached.ts';
 import type { SeriesDefinition } from '../frame.ts';
 import { hash32 } from '../hash.ts';
-import { identityOf, labelsOf } from '../prometheus/selector.ts';
+import { identityOf } from '../prometheus/selector.ts';
+import { labelsInPromql, nameInPromql } from '../prometheus/series.ts';
 import type { Labels } from '../promql/samples.ts';
 import { isBoundLabel } from '../promql/bound-labels.ts';
 import type { Matcher } from '../promql/syntax.ts';
 import { definitionBytes } from '../series-codec.ts';
+import { isShared, sharedText } from '../shared-text.ts';
+import { DefinitionMap } from './definition-map.ts';
 
-export interface Indexed<Series> {
+/** Estimates of the heap for a definition with its places in the index and the cache of schemas, and for each of its labels. */
+const DEFINITION_BYTES = 400;
+const LABEL_BYTES = 20;
+/** Likewise for the list of a value, and for a string without its characters. */
+const LIST_BYTES = 100;
+const TEXT_BYTES = 24;
+
+export class Indexed<Series> {
   readonly definition: SeriesDefinition;
-  /** As PromQL names them, without `instance`. */
+  /** The label `__name__`. */
+  readonly name: string;
+  /** The other labels as PromQL names them, without `instance`. Usually this is the object that the definition has. */
   readonly labels: Labels;
   /** The size of the definition in a message. */
   readonly bytes: number;
+  /** The memory that it added to the index. */
+  heapBytes = 0;
+  series: Series[] = [];
+  #hash = -1;
+
+  constructor(definition: SeriesDefinition) {
+    this.definition = definition;
+    this.name = sharedText(nameInPromql(definition));
+    this.labels = labelsInPromql(definition);
+    this.bytes = definitionBytes(definition);
+  }
+
   /** `identityHash` of the definition. */
-  readonly hash: number;
-  series: Series[];
+  get hash(): number {
+    if (this.#hash < 0) this.#hash = identityHash(this.definition);
+    return this.#hash;
+  }
 }
 
 /** The same on all brokers. It has 30 bits, which V8 keeps as a small integer. */
@@ -35,38 +61,58 @@ export interface SeriesGroup {
 
 export const isInGroup = (hash: number, { index, count }: SeriesGroup): boolean => hash % count === index;
 
+/** The memory of a definition, without the values that it shares with others. */
+function ownBytes({ definition, labels }: Indexed<unknown>): number {
+  const labelBytes = labels === definition.labels ? LABEL_BYTES : 3 * LABEL_BYTES;
+  let bytes = DEFINITION_BYTES;
+  for (const value of Object.values(labels)) bytes += labelBytes + (isShared(value) ? 0 : TEXT_BYTES + value.length);
+  return bytes;
+}
+
+const valueBytes = (value: string): number => LIST_BYTES + (isShared(value) ? TEXT_BYTES + value.length : 0);
+
+const pairsOf = ({ name, labels }: Indexed<unknown>): (readonly [string, string])[] => [
+  ['__name__', name],
+  ...Object.entries(labels),
+];
+
+const hasSeries = ({ series }: Indexed<unknown>): boolean => series.length > 0;
+
 export class SeriesIndex<Series> {
-  readonly #byIdentity = new Map<string, Indexed<Series>>();
+  /** Another unit or kind makes another series only if it changes the name. */
+  readonly #byIdentity = new DefinitionMap<Indexed<Series>>(({ definition }) => definition, nameInPromql);
+  #all: Indexed<Series>[] = [];
   readonly #postings = new Map<string, Map<string, Indexed<Series>[]>>();
   readonly #byMetric = new Map<string, Indexed<Series>[]>();
+  /** The approximate memory of the index and its definitions. */
+  bytes = 0;
 
   /** The number of definitions. */
   get size(): number {
-    return this.#byIdentity.size;
+    return this.#all.length;
   }
 
   find(definition: SeriesDefinition): Indexed<Series> | undefined {
-    return this.#byIdentity.get(identityOf(definition));
+    return this.#byIdentity.get(definition);
   }
 
   /** Adds a definition that `find` does not know. */
   add(definition: SeriesDefinition): Indexed<Series> {
-    const indexed: Indexed<Series> = {
-      definition,
-      labels: labelsOf(definition),
-      bytes: definitionBytes(definition),
-      hash: identityHash(definition),
-      series: [],
-    };
-    this.#byIdentity.set(identityOf(definition), indexed);
+    const indexed = new Indexed<Series>(definition);
+    indexed.heapBytes = ownBytes(indexed);
+    this.#byIdentity.add(indexed);
+    this.#all.push(indexed);
     cached(this.#byMetric, definition.metric, () => []).push(indexed);
-    for (const [label, value] of Object.entries(indexed.labels)) {
+    for (const [label, value] of pairsOf(indexed)) {
       const values = cached(this.#postings, label, () => new Map());
       const list = values.get(value);
       // An empty array would reserve room for 17 items at the first push, and many values have one definition.
-      if (list === undefined) values.set(value, [indexed]);
-      else list.push(indexed);
+      if (list === undefined) {
+        values.set(value, [indexed]);
+        indexed.heapBytes += valueBytes(value);
+      } else list.push(indexed);
     }
+    this.bytes += indexed.heapBytes;
     return indexed;
   }
 
@@ -76,22 +122,23 @@ export class SeriesIndex<Series> {
     const staleMetrics = new Set<string>();
     for (const indexed of from) {
       indexed.series = indexed.series.filter((series) => !isRemoved(series));
-      if (indexed.series.length > 0) continue;
-      this.#byIdentity.delete(identityOf(indexed.definition));
+      if (hasSeries(indexed) || !this.#byIdentity.delete(indexed)) continue;
+      this.bytes -= ownBytes(indexed);
       staleMetrics.add(indexed.definition.metric);
-      for (const [label, value] of Object.entries(indexed.labels)) cached(stale, label, () => new Set()).add(value);
+      for (const [label, value] of pairsOf(indexed)) cached(stale, label, () => new Set()).add(value);
     }
+    if (staleMetrics.size > 0) this.#all = this.#all.filter(hasSeries);
     for (const metric of staleMetrics) {
-      const left = this.#byMetric.get(metric)?.filter(({ series }) => series.length > 0) ?? [];
+      const left = this.#byMetric.get(metric)?.filter(hasSeries) ?? [];
       if (left.length > 0) this.#byMetric.set(metric, left);
       else this.#byMetric.delete(metric);
     }
     for (const [label, staleValues] of stale) {
       const values = this.#postings.get(label);
       for (const value of staleValues) {
-        const left = values?.get(value)?.filter(({ series }) => series.length > 0) ?? [];
+        const left = values?.get(value)?.filter(hasSeries) ?? [];
         if (left.length > 0) values?.set(value, left);
-        else values?.delete(value);
+        else if (values?.delete(value) === true) this.bytes -= valueBytes(value);
       }
       if (values?.size === 0) this.#postings.delete(label);
     }
@@ -101,14 +148,14 @@ export class SeriesIndex<Series> {
    * The definitions that may match: the shortest list that a matcher with `=` gives, or all. The caller tests each, because a regular
    * expression may take long enough to need pauses.
    */
-  candidates(matchers: readonly Matcher[]): Iterable<Indexed<Series>> {
+  candidates(matchers: readonly Matcher[]): readonly Indexed<Series>[] {
     let shortest: readonly Indexed<Series>[] | null = null;
     for (const { label, op, value } of matchers) {
       if (op !== '=' || value === '' || label === 'instance' || isBoundLabel(label)) continue;
       const list = this.#postings.get(label)?.get(value) ?? [];
       if (shortest === null || list.length < shortest.length) shortest = list;
     }
-    return shortest ?? this.#byIdentity.values();
+    return shortest ?? this.#all;
   }
 
   /** The definitions of each metric, by its name in rows. That may differ from its name in PromQL. */

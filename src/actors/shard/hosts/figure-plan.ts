@@ -237,12 +237,16 @@ interface Scrape {
   newest: Millis;
 }
 
-const origins = new WeakMap<StoredSeries['indexed'], Pick<Scrape, 'source' | 'key'> | null>();
+const origins = new WeakMap<StoredSeries['indexed'], Pick<Scrape, 'source' | 'key'>>();
 
-function originOf({ definition, labels }: StoredSeries['indexed']): Pick<Scrape, 'source' | 'key'> | null {
-  const source = isDerived(definition) ? null : sourceOf(labels['__name__'] ?? '');
+function originOf(indexed: StoredSeries['indexed']): Pick<Scrape, 'source' | 'key'> | null {
+  const known = origins.get(indexed);
+  if (known !== undefined) return known;
+  const { definition, name, labels } = indexed;
+  const source = isDerived(definition) ? null : sourceOf(name);
   if (source === null) return null;
-  return { source, key: JSON.stringify([source, Object.entries(labels).filter(([name]) => !DIMENSIONS.has(name))]) };
+  const key = JSON.stringify([source, Object.entries(labels).filter(([label]) => !DIMENSIONS.has(label))]);
+  return cached(origins, indexed, () => ({ source, key }));
 }
 
 /** A host may have several exporters, or one that two jobs scrape. Of those that still report, the one with the most series counts. */
@@ -250,11 +254,10 @@ function bestScrape(all: readonly StoredSeries[]): Scrape | null {
   const scrapes = new Map<string, Scrape>();
   for (const series of all) {
     const { indexed } = series;
-    if (!origins.has(indexed)) origins.set(indexed, originOf(indexed));
-    const origin = origins.get(indexed);
-    if (!origin) continue;
+    const origin = originOf(indexed);
+    if (origin === null) continue;
     const scrape = cached(scrapes, origin.key, () => ({ ...origin, inputs: new Map(), size: 0, newest: NEVER }));
-    cached(scrape.inputs, indexed.labels['__name__'] ?? '', () => []).push({ labels: indexed.labels, series });
+    cached(scrape.inputs, indexed.name, () => []).push({ labels: indexed.labels, series });
     scrape.size++;
     scrape.newest = Math.max(scrape.newest, series.newest);
   }

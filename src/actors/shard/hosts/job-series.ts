@@ -18,22 +18,34 @@ export interface JobSeries {
 }
 
 const { quietMs, labelsMax, valueLengthMax } = limits.jobs;
+/** The metrics that describe a job. */
+const TELLING: ReadonlySet<string> = new Set(['up', 'target_info', SCRAPE_ERROR]);
 
-export const newestOf = (all: readonly StoredSeries[]): StoredSeries | undefined =>
-  all.reduce<StoredSeries | undefined>((best, one) => (best && best.newest >= one.newest ? best : one), undefined);
+/** It makes no list, because a job may have 200,000 series, and is looked at every second. */
+export function newestOf(
+  all: readonly StoredSeries[],
+  counts: (series: StoredSeries) => boolean = () => true,
+): StoredSeries | undefined {
+  let best: StoredSeries | undefined;
+  for (const one of all) if ((best === undefined || one.newest > best.newest) && counts(one)) best = one;
+  return best;
+}
 
-const nameOf = ({ indexed }: StoredSeries): string => indexed.labels['__name__'] ?? '';
+const nameOf = ({ indexed }: StoredSeries): string => indexed.name;
 
 /** The labels that the recent series share. Only those of a machine surely describe their source: a program may have just one queue or route today. */
 function sharedLabels(all: readonly StoredSeries[], newest: Millis): Labels {
-  const [first, ...others] = all.filter((one) => one.newest >= newest - quietMs);
+  const recent = all.filter((one) => one.newest >= newest - quietMs);
+  const [first] = recent;
   if (first === undefined) return {};
   const { labels } = first.indexed;
-  const isOfMachine = all.some((one) => sourceOf(nameOf(one)) !== null);
-  let names = isOfMachine && others.some((one) => nameOf(one) !== nameOf(first)) ? Object.keys(labels) : ['job'];
-  for (const { indexed } of others)
-    if (!names.every((name) => indexed.labels[name] === labels[name]))
-      names = names.filter((name) => indexed.labels[name] === labels[name]);
+  const metrics = new Set<string>();
+  for (const one of all) metrics.add(nameOf(one));
+  const isOfMachine = [...metrics].some((metric) => sourceOf(metric) !== null);
+  let names = isOfMachine && recent.some((one) => nameOf(one) !== nameOf(first)) ? Object.keys(labels) : ['job'];
+  for (const { indexed } of recent)
+    for (const name of names)
+      if (indexed.labels[name] !== labels[name]) names = names.filter((other) => other !== name);
   return Object.fromEntries(names.map((name) => [name, labels[name] ?? '']));
 }
 
@@ -42,7 +54,7 @@ function limited(...sets: readonly Labels[]): Labels {
   const kept = new Map<string, string>();
   for (const [name, value] of sets.flatMap((labels) => Object.entries(labels))) {
     const fits = name === 'job' || (value.length <= valueLengthMax && kept.size < labelsMax);
-    if (fits && value !== '' && name !== '__name__' && !kept.has(name)) kept.set(name, value);
+    if (fits && value !== '' && !kept.has(name)) kept.set(name, value);
   }
   return Object.fromEntries(kept);
 }
@@ -52,8 +64,9 @@ export function jobSeriesOf(host: SeriesHost): JobSeries[] {
   for (const series of host.series.values())
     if (!isComputed(series)) cached(byJob, jobName(series.indexed), () => []).push(series);
   return [...byJob.values()].flatMap((all): JobSeries[] => {
-    const named = (name: string) => all.filter((one) => nameOf(one) === name);
-    const current = (name: string) => newestOf(named(name).filter(({ isActive }) => isActive))?.indexed.labels;
+    const telling = all.filter((one) => TELLING.has(nameOf(one)));
+    const named = (name: string) => telling.filter((one) => nameOf(one) === name);
+    const current = (name: string) => newestOf(named(name), ({ isActive }) => isActive)?.indexed.labels;
     const info = current('target_info') ?? newestOf(named('target_info'))?.indexed.labels ?? {};
     const error = (labelOf(current(SCRAPE_ERROR) ?? {}, 'error') ?? '').slice(0, valueLengthMax);
     const ups = named('up');

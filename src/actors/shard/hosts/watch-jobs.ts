@@ -68,7 +68,7 @@ const RANKS = ['reporting', 'silent', 'ended'];
 const keyOf = ({ labels }: Pick<HostJob, 'labels'>): string => seriesKey({ metric: '', labels });
 
 function look(store: SeriesStore, job: JobSeries, learnsRhythm: boolean): Seen[] {
-  const last = newestOf(job.series.filter(({ isActive }) => isActive)) ?? newestOf(job.series);
+  const last = newestOf(job.series, ({ isActive }) => isActive) ?? newestOf(job.series);
   if (last === undefined || !Number.isFinite(last.newest)) return [];
   const { newest } = last;
   const distances = learnsRhythm ? lastDistances(store, last) : null;

@@ -35,9 +35,10 @@ export class SeriesCounts {
     yield* each(
       store.index.candidates([]),
       ({ series }) => LABELS_UNITS + 3 * series.length,
-      ({ labels, series }) => {
+      ({ name, labels, series }) => {
         const active = series.filter(({ isActive }) => isActive);
         for (const { oldest, newest, host } of active) this.addTimes(Math.max(oldest, host.floor ?? oldest), newest);
+        if (active.length > 0) this.addPair('__name__', name, active.length);
         this.#addLabels(labels, active.length);
       },
     );

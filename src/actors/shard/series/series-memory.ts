@@ -1,4 +1,4 @@
-// The samples of all series stores of a broker. A series collects samples in a head, which is then sealed: packed into a chunk.
+// The samples of all series stores of a broker. A series collects samples in a head (sample-chain.ts), which is then sealed: packed into a chunk.
 //
 //   sample ─▶ head ─▶ chunk, at the end of the newest slab ─▶ … ─▶ the oldest slab is evicted
 //     └─ not newer than all others of its series ─▶ late-samples.ts ─▶ evicted before a slab with newer samples
@@ -17,56 +17,19 @@ import { ColumnCursor, columnBytesMax } from '../../../core/series/column-codec.
 import { NO_SAMPLES, overlaid, type TimesAndValues } from '../../../core/series/sorted-samples.ts';
 import type { Work } from '../../../core/work.ts';
 import { LATE_BYTES, LateSamples } from './late-samples.ts';
+import { ChainSlots, type HasFloor, HEAD_SAMPLES, type SampleChain } from './sample-chain.ts';
 
 export type { TimesAndValues };
 
-/** With 32 samples, the fixed 30 bytes of a chunk are about one for each, and a head of 384 bytes is smaller than the labels of its series. */
-const HEAD_SAMPLES = 32;
-const HEAD_BYTES = HEAD_SAMPLES * (4 + 8);
-const PAGE_HEADS = 256;
+/** New series make room at this interval. */
+const HEADS_AT_ONCE = 256;
 /** Memory is given back in pieces of this size. A slab has about 5,000 chunks. */
 const SLAB_BYTES = 256 * 1024;
 const CHUNK_BYTES_MAX = 4 * 8 + 2 * columnBytesMax(HEAD_SAMPLES);
-/** A head keeps times as 32-bit distances from its first one. */
-const HEAD_SPAN_MAX_MS = 2 ** 32 - 1;
-
-/** Samples up to the floor may have left memory. Null if none have. */
-export interface HasFloor {
-  floor: Millis | null;
-}
 
 export interface KnownBytes {
   readonly bytes: number;
   readonly definitionBytes: number;
-}
-
-class HeadPage {
-  readonly times = new Uint32Array(PAGE_HEADS * HEAD_SAMPLES);
-  readonly values = new Float64Array(PAGE_HEADS * HEAD_SAMPLES);
-  readonly free = Array.from({ length: PAGE_HEADS }, (_, head) => (PAGE_HEADS - 1 - head) * HEAD_SAMPLES);
-}
-
-/** The place of a series' samples. Only `SeriesMemory` changes it. */
-export class SampleChain<Host extends HasFloor = HasFloor> {
-  readonly host: Host;
-  oldest: Millis = Number.POSITIVE_INFINITY;
-  newest: Millis = Number.NEGATIVE_INFINITY;
-  /** Like `newest`, but it still counts samples that a wrong clock has put far ahead. */
-  highest: Millis = Number.NEGATIVE_INFINITY;
-  /** Null while the series has no head. */
-  page: HeadPage | null = null;
-  headAt = 0;
-  headSamples = 0;
-  headMs: Millis = Number.NaN;
-  /** The address of the newest chunk. Addresses only grow, and one below the oldest slab means that there is none. */
-  chunk = -1;
-  /** The number of the newest chunk. */
-  chunks = 0;
-  late: LateSamples | null = null;
-
-  constructor(host: Host) {
-    this.host = host;
-  }
 }
 
 interface Slab {
@@ -82,22 +45,25 @@ export const raiseFloor = (host: HasFloor, time: Millis): void => {
 };
 
 export class SeriesMemory {
+  readonly slots = new ChainSlots();
   readonly #limit: () => number;
-  readonly #pagesWithRoom = new Set<HeadPage>();
   readonly #slabs: Slab[] = [];
   /** The addresses of the oldest slab, and of the next chunk. */
   #first = 0;
   #end = 0;
   #heads = 0;
+  /** The memory of the heads at the last `makeRoom`. */
+  #headBytes = 0;
   /** The series that have late samples in memory. */
   readonly #withLate = new Set<SampleChain>();
   #lateBytes = 0;
   readonly #headTimes = new Float64Array(HEAD_SAMPLES);
+  readonly #headValues = new Float64Array(HEAD_SAMPLES);
   #times = new Float64Array(1_024);
   #values = new Float64Array(1_024);
   /** The stores add what they need for series, labels and indexes. */
   otherBytes = 0;
-  /** The part of `otherBytes` for definitions. */
+  /** The definitions of the stores, as the intake would count them. */
   definitionBytes = 0;
   /** The schemas that only the logs still need. */
   schemaBytes = 0;
@@ -118,7 +84,7 @@ export class SeriesMemory {
   /** The memory that eviction cannot free. The intake and the stores mostly have the same definitions, so these count once. */
   get fixedBytes(): number {
     const shared = Math.min(this.definitionBytes, this.intake.definitionBytes);
-    return this.#heads * HEAD_BYTES + this.otherBytes + this.schemaBytes + this.intake.bytes - shared;
+    return this.slots.headBytes + this.otherBytes + this.schemaBytes + this.intake.bytes - shared;
   }
 
   /** The number of series that have a head. */
@@ -127,17 +93,13 @@ export class SeriesMemory {
   }
 
   add(chain: SampleChain, time: Millis, value: number): void {
-    const page = chain.page ?? this.giveHead(chain);
+    if (!chain.isActive) this.giveHead(chain);
     if (time > chain.newest) chain.newest = time;
     if (time <= chain.highest) return this.#addLate(chain, time, value);
     if (time < chain.oldest) chain.oldest = time;
-    if (chain.headSamples === HEAD_SAMPLES || (chain.headSamples > 0 && time - chain.headMs > HEAD_SPAN_MAX_MS))
-      this.#seal(chain, page);
-    if (chain.headSamples === 0) chain.headMs = time;
-    const at = chain.headAt + chain.headSamples++;
-    page.times[at] = time - chain.headMs;
-    page.values[at] = value;
-    chain.highest = time;
+    if (!chain.hasRoomFor(time)) this.#seal(chain);
+    chain.append(this.slots, time, value);
+    if (this.slots.headBytes >= this.#headBytes + SLAB_BYTES) this.makeRoom();
   }
 
   #addLate(chain: SampleChain, time: Millis, value: number): void {
@@ -158,7 +120,7 @@ export class SeriesMemory {
 
   /** Seals the head and takes it back. A later sample gets a new one. */
   rest(chain: SampleChain): void {
-    if (chain.page !== null && chain.headSamples > 0) this.#seal(chain, chain.page);
+    if (chain.headSamples > 0) this.#seal(chain);
     this.#takeHead(chain);
   }
 
@@ -166,6 +128,7 @@ export class SeriesMemory {
   drop(chain: SampleChain): void {
     this.#takeHead(chain);
     chain.chunk = -1;
+    chain.detach(this.slots);
     if (chain.late === null) return;
     this.#lateBytes -= LATE_BYTES + chain.late.bytes;
     this.#withLate.delete(chain);
@@ -187,6 +150,7 @@ export class SeriesMemory {
   /** Evicts the oldest samples down to the limit. The newest slab always stays. @returns false if that was not enough. */
   makeRoom(): boolean {
     const limit = this.#limit();
+    this.#headBytes = this.slots.headBytes;
     if (this.bytes > limit) this.#evictLate(this.#slabs[0]?.newestMs ?? Number.POSITIVE_INFINITY);
     while (this.bytes > limit && this.#slabs.length > 1) this.#evictSlab();
     if (this.bytes > limit) this.#evictLate(Number.POSITIVE_INFINITY);
@@ -236,10 +200,7 @@ export class SeriesMemory {
   #readInOrder(chain: SampleChain, startMs: Millis, endMs: Millis): TimesAndValues {
     // The newest chunk comes first, so the arrays are filled from their end.
     let count = chain.headMs <= endMs ? chain.headSamples : 0;
-    for (let sample = 0, at = this.#times.length - count; sample < count; sample++, at++) {
-      this.#times[at] = chain.headMs + (chain.page?.times[chain.headAt + sample] ?? 0);
-      this.#values[at] = chain.page?.values[chain.headAt + sample] ?? 0;
-    }
+    if (count > 0) chain.readHead(this.slots, this.#times, this.#values, this.#times.length - count);
     const isInHead = count > 0 && chain.headMs <= startMs;
     let address = isInHead ? -1 : count > 0 ? chain.chunk : this.#seek(chain.chunk, endMs);
     for (let cursor = this.#open(address); cursor !== undefined; cursor = this.#open(address)) {
@@ -296,29 +257,20 @@ export class SeriesMemory {
   }
 
   /** For a series that has none. */
-  giveHead(chain: SampleChain): HeadPage {
-    const [page = new HeadPage()] = this.#pagesWithRoom;
-    chain.page = page;
-    chain.headAt = page.free.pop() ?? 0;
-    this.#heads++;
-    if (page.free.length > 0) this.#pagesWithRoom.add(page);
-    else this.#pagesWithRoom.delete(page);
-    if (this.#heads % PAGE_HEADS === 0) this.makeRoom();
-    return page;
+  giveHead(chain: SampleChain): void {
+    chain.isActive = true;
+    if (++this.#heads % HEADS_AT_ONCE === 0) this.makeRoom();
   }
 
   #takeHead(chain: SampleChain): void {
-    const { page } = chain;
-    if (page === null) return;
-    chain.page = null;
-    chain.headSamples = 0;
+    if (!chain.isActive) return;
+    chain.isActive = false;
+    chain.clearHead(this.slots);
     this.#heads--;
-    if (page.free.push(chain.headAt) < PAGE_HEADS) this.#pagesWithRoom.add(page);
-    else this.#pagesWithRoom.delete(page);
   }
 
-  #seal(chain: SampleChain, page: HeadPage): void {
-    const { headAt, headSamples, headMs, host } = chain;
+  #seal(chain: SampleChain): void {
+    const { headSamples, host } = chain;
     const slab = this.#slabWithRoom();
     const { cursor, floors } = slab;
     const jump = this.#nextJump(chain);
@@ -328,15 +280,15 @@ export class SeriesMemory {
     cursor.writeInteger(this.#end - jump);
     cursor.writeInteger(chain.highest);
     cursor.writeInteger(headSamples);
-    for (let at = 0; at < headSamples; at++) this.#headTimes[at] = headMs + (page.times[headAt + at] ?? 0);
+    chain.readHead(this.slots, this.#headTimes, this.#headValues, 0);
     cursor.write(this.#headTimes, 0, headSamples);
-    cursor.write(page.values, headAt, headAt + headSamples);
+    cursor.write(this.#headValues, 0, headSamples);
     const last = this.#headTimes[headSamples - 1] ?? 0;
     floors.set(host, Math.max(floors.get(host) ?? last, last));
     slab.newestMs = Math.max(slab.newestMs, last);
     chain.chunk = this.#end;
     chain.chunks++;
-    chain.headSamples = 0;
+    chain.restartHead(this.slots, this.#headTimes, this.#headValues);
     this.#end += cursor.at - start;
   }
 

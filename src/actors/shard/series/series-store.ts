@@ -8,31 +8,25 @@ import { cached } from '../../../core/cached.ts';
 import type { SampleRecord, Schema, SeriesDefinition } from '../../../core/frame.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
-import { definitionHeap } from '../../../core/series/definition-memory.ts';
+import { definitionHeapMax } from '../../../core/series/definition-pool.ts';
 import { STALE, timeAt } from '../../../core/series/sample-record.ts';
 import { type Indexed, SeriesIndex } from '../../../core/series/series-index.ts';
 import type { TimesAndValues } from '../../../core/series/sorted-samples.ts';
 import { isImpossible } from '../../../core/trusted-time.ts';
+import { type ChainSlots, SampleChain } from './sample-chain.ts';
 import type { SeriesLimits, SeriesUse } from './series-limits.ts';
-import { raiseFloor, SampleChain, type SeriesMemory } from './series-memory.ts';
+import { raiseFloor, type SeriesMemory } from './series-memory.ts';
 
 const { idleMs, endedKeptMs, sweepSeriesMax } = limits.series;
-/** Estimates of the heap for a series with its columns in schemas, and for the place of a definition in the index. */
-const SERIES_BYTES = 300;
-const INDEXED_BYTES = 250;
+/** An estimate of the memory for a series with its columns in schemas. */
+const SERIES_BYTES = 250;
 
 export class StoredSeries extends SampleChain<SeriesHost> {
   readonly indexed: Indexed<StoredSeries>;
-  /** The newest time that this replica has proposed as the leader. */
-  proposedMs: Millis = Number.NEGATIVE_INFINITY;
 
-  constructor(host: SeriesHost, indexed: Indexed<StoredSeries>) {
-    super(host);
+  constructor(host: SeriesHost, indexed: Indexed<StoredSeries>, slots: ChainSlots) {
+    super(host, slots);
     this.indexed = indexed;
-  }
-
-  get isActive(): boolean {
-    return this.page !== null;
   }
 }
 
@@ -41,7 +35,7 @@ export class SeriesHost {
   readonly series = new Map<Indexed<StoredSeries>, StoredSeries>();
   activeSeries = 0;
   newest: Millis = Number.NEGATIVE_INFINITY;
-  /** As in `StoredSeries`. */
+  /** As in `SampleChain`. */
   proposedMs: Millis = Number.NEGATIVE_INFINITY;
   /** Samples up to this time may have left memory. Null if none have. */
   floor: Millis | null;
@@ -94,7 +88,7 @@ export class SeriesStore {
   *shares({ perBroker, bytes }: SeriesLimits): Generator<[HostId, number]> {
     for (const { id, series, activeSeries } of this.#hosts.values()) {
       let held = series.size * SERIES_BYTES;
-      for (const indexed of series.keys()) held += bytesOf(indexed) / indexed.series.length;
+      for (const indexed of series.keys()) held += indexed.heapBytes / indexed.series.length;
       yield [id, Math.max(activeSeries / perBroker, held / bytes)];
     }
   }
@@ -144,12 +138,13 @@ export class SeriesStore {
   seriesOf(host: SeriesHost, definition: SeriesDefinition): StoredSeries {
     let indexed = this.index.find(definition);
     if (indexed === undefined) {
+      const before = this.index.bytes;
       indexed = this.index.add(definition);
-      this.#account(0, bytesOf(indexed), definitionHeap(indexed.bytes));
+      this.#account(0, this.index.bytes - before, definitionHeapMax(indexed.bytes));
     }
     let series = host.series.get(indexed);
     if (series === undefined) {
-      series = new StoredSeries(host, indexed);
+      series = new StoredSeries(host, indexed, this.#memory.slots);
       host.series.set(indexed, series);
       if (indexed.series.length === 0) indexed.series = [series];
       else indexed.series.push(series);
@@ -305,10 +300,11 @@ export class SeriesStore {
       definitions.add(indexed);
     }
     for (const host of new Set(dropped.map((series) => series.host))) host.bindings = new WeakMap();
+    const before = this.index.bytes;
     this.index.remove(definitions, ({ host, indexed }) => !host.series.has(indexed));
-    this.#account(-dropped.length, -dropped.length * SERIES_BYTES);
+    this.#account(-dropped.length, this.index.bytes - before - dropped.length * SERIES_BYTES);
     for (const indexed of definitions)
-      if (indexed.series.length === 0) this.#account(0, -bytesOf(indexed), -definitionHeap(indexed.bytes));
+      if (indexed.series.length === 0) this.#account(0, 0, -definitionHeapMax(indexed.bytes));
   }
 }
 
@@ -321,5 +317,3 @@ function definitionAt({ series }: Schema, column: number): SeriesDefinition {
     throw new RangeError(`a record has column ${column}, but its schema has ${series.length} series`);
   return definition;
 }
-
-const bytesOf = ({ bytes }: Indexed<StoredSeries>): number => INDEXED_BYTES + definitionHeap(bytes);
