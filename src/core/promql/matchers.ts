@@ -66,7 +66,7 @@ function* compileValue({ label, op, value: expected }: Matcher): Work<ValueTest>
 }
 
 /** Most answers are known at once, and a generator for each would make ordinary queries slower. */
-export type LabelsTest = (labels: Labels) => boolean | Work<boolean>;
+type LabelsTest = (labels: Labels) => boolean | Work<boolean>;
 
 export function* resolved(answer: boolean | Work<boolean>): Work<boolean> {
   return typeof answer === 'boolean' ? answer : yield* answer;
