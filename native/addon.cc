@@ -12,6 +12,7 @@ NAPI_MODULE_INIT() {
   AddReadCached(env, exports);
   AddReduce(env, exports);
   AddSnappy(env, exports);
+  AddTrimMemory(env, exports);
   AddUnpack(env, exports);
   AddWriteDurably(env, exports);
   return exports;

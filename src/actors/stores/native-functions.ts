@@ -40,6 +40,8 @@ interface Addon {
   writeDurably?: NativeWriteDurably;
   readCached?: (descriptor: number, into: Uint8Array, position: number) => boolean;
   isClockSynchronized?: () => boolean | undefined;
+  /** Missing without glibc. */
+  trimMemory?: () => void;
 }
 
 function load(): Addon | null {
@@ -99,3 +101,6 @@ export const nativeReadCached: Required<Addon>['readCached'] | null = addon?.rea
 
 /** See native/clock.cc. Undefined without the addon; transports/systemd.ts then asks systemd. */
 export const nativeIsClockSynchronized = (): boolean | undefined => addon?.isClockSynchronized?.();
+
+/** See native/trim_memory.cc. Without the addon, free memory stays with the process, which uses it again. */
+export const trimMemory = (): void => addon?.trimMemory?.();

@@ -7,6 +7,7 @@
 // lower factor saves memory in a large heap. But new buffers count as growth, so a small heap would then be collected several times a second
 // under load. So a busy process gets a minimum of room.
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
+import { trimMemory } from '../../actors/stores/native-functions.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
 
@@ -25,6 +26,8 @@ const WEIGHT = 0.2;
 /** The young generation reaches its full size in two steps, instead of V8's five. */
 const BUSY_FACTOR = 8;
 const ADJUST_EVERY_MS = 1_000;
+/** Rows that have left memory, and the buffers of a peak, leave holes in the heap of malloc. Pages that are soon needed again cost a fault each. */
+const TRIM_EVERY_MS = 30_000;
 
 function busyPercent(): number {
   const oldSpaces = getHeapSpaceStatistics().filter(({ space_name: name }) => !name.startsWith('new_'));
@@ -47,6 +50,7 @@ export function sizeHeapByLoad(clock: Clock): void {
   let [before, beforeMs] = [cpuMs(), clock.monotonic()];
   let [lastCores, meanCores, isBusy] = [0, 0, false];
   setGrowth(isBusy);
+  repeat(clock, TRIM_EVERY_MS, trimMemory);
   repeat(clock, ADJUST_EVERY_MS, () => {
     const [used, atMs, wasBusy] = [cpuMs(), clock.monotonic(), isBusy];
     const cores = (used - before) / (atMs - beforeMs);
