@@ -76,4 +76,26 @@ threads('small jobs need no thread', async () => {
   await pool.close();
 });
 
+threads('small jobs neither start the threads nor keep them', async () => {
+  const clock = createVirtualClock();
+  const pool = createThreadPool({ clock, threadsMax: 1, worker, reduce: obeying });
+  const { inlineSamplesMax, inlineAtStartMax, idleMs } = limits.compute;
+  /** A chunk of one column has 32 samples. */
+  const jobOf = (samples: number) => ({
+    ...emptyJob(1),
+    headers: Int32Array.of(0, samples / 32),
+    schemas: Int32Array.of(1, 0, 1),
+  });
+  await pool.run(jobOf(2 * inlineSamplesMax));
+  assert.is(pool.figures.threads, 0);
+  await pool.run(jobOf(2 * inlineAtStartMax));
+  assert.is(pool.figures.threads, 1);
+  for (let round = 0; round < 4; round++) {
+    clock.advance(idleMs / 3);
+    await pool.run(jobOf(2 * inlineSamplesMax));
+  }
+  assert.is(pool.figures.threads, 0);
+  await pool.close();
+});
+
 threads.run();

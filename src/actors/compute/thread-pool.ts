@@ -1,4 +1,4 @@
-// Runs the jobs of queries in a piscina pool. The pool starts with the first job that is not small, and is destroyed after it has been idle.
+// Runs the jobs of queries in a piscina pool. The pool starts with the first large job, and is destroyed some time after the last one.
 //
 // With `minThreads: 0`, piscina does not replace a thread that dies while jobs are queued, and the jobs hang. So the pool always has at
 // least one thread, and is destroyed as a whole when idle or when a thread fails to start.
@@ -14,7 +14,7 @@ import { limits } from '../../core/limits.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import { reduceFailed, type ReducePool, poolClosed } from './reduce-pool.ts';
 
-const { waitingMax, idleMs, inlineSamplesMax, inlineAtStartMax } = limits.compute;
+const { waitingMax, idleMs, inlineSamplesMax, inlineAtStartMax, startSamplesMin } = limits.compute;
 
 /** The program runs from source in development, and from dist otherwise. */
 const isSource = import.meta.url.endsWith('.ts');
@@ -100,6 +100,12 @@ export function createThreadPool(ports: ThreadPoolPorts): ReducePool {
     await started?.destroy();
   }
 
+  /** A small job may be on a thread. Its end starts the timer again. */
+  function endIfIdle(): void {
+    idle = null;
+    if (running === 0) void end();
+  }
+
   return {
     async run(job) {
       if (isClosed) throw poolClosed();
@@ -108,13 +114,16 @@ export function createThreadPool(ports: ThreadPoolPorts): ReducePool {
         const message = `too many queries: ${running} are already running or waiting; try again later`;
         throw new VedetteError('RESOURCE_EXHAUSTED', message, { retryAfterMs: 1_000 });
       }
-      idle?.cancel();
-      idle = null;
+      const samples = samplesOf(job);
+      const needsThreads = reduce === undefined || samples > startSamplesMin;
+      if (needsThreads) {
+        idle?.cancel();
+        idle = null;
+      }
       running++;
       const began = clock.monotonic();
       try {
-        const samples = samplesOf(job);
-        if (reduce === undefined || samples > inlineSamplesMax) pool ??= start();
+        if (needsThreads) pool ??= start();
         const isInline = reduce !== undefined && samples <= (isReady ? inlineSamplesMax : inlineAtStartMax);
         const reduced: Reduced = isInline ? reduce(job) : await (await (pool ??= start())).run(job);
         done++;
@@ -127,7 +136,7 @@ export function createThreadPool(ports: ThreadPoolPorts): ReducePool {
         throw isClosed ? poolClosed() : reduceFailed(error);
       } finally {
         running--;
-        if (running === 0 && !isClosed) idle = clock.after(idleMs, () => void end());
+        if (running === 0 && pool !== null && !isClosed) idle ??= clock.after(idleMs, endIfIdle);
       }
     },
     get figures() {

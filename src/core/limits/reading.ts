@@ -110,7 +110,9 @@ export const compute = {
    */
   inlineSamplesMax: 20_000,
   inlineAtStartMax: 500_000,
-  /** Idle threads end after this time. */
+  /** Only a larger query starts the threads, or keeps them. They take 20 MB, which the rules of a small fleet are not worth. */
+  startSamplesMin: 150_000,
+  /** Threads end after this time without such a query. */
   idleMs: 30_000,
 } as const;
 
