@@ -69,6 +69,27 @@ test('entries, truncations and hard states of several groups survive a restart',
   assert.equal(again.warnings, []);
 });
 
+test('one read gives several entries from disk, although those of another group lie between them', () => {
+  const { clock, disk, open } = setUp();
+  const { log } = open();
+  for (let index = 1; index <= 100; index++) {
+    for (const group of ['shard-0', 'shard-1'] as const)
+      log.write({ group, entries: [entry(index, 1, `${group} ${index}`)] }, () => {});
+    settle(clock);
+  }
+  disk.crash();
+  const again = openLogOn(disk, clock, { cacheBytes: 0 }).log;
+  let found: readonly LogEntry[] = [];
+  again.read('shard-1', 3, 100, 1 << 20, (_, entries) => (found = entries));
+  assert.is(found.length, 0, 'the entries are not in memory');
+  settle(clock);
+  assert.ok(found.length >= 10, `${found.length} entries`);
+  assert.equal(
+    found.map(({ payload }) => text(payload)),
+    found.map((_, at) => `shard-1 ${3 + at}`),
+  );
+});
+
 test('writes in the same turn of the event loop go into one batch', () => {
   const { clock, disk, open } = setUp();
   const { log } = open();

@@ -1,4 +1,5 @@
-// Reads entries from disk, adjacent ones with a single read, and checks their checksums.
+// Reads entries from disk, and checks their checksums. Adjacent entries are a run, which takes a single read. The groups share the log, so a
+// run often has only one entry. Several runs are therefore read at once: a busy broker takes too long to come back for each.
 import { present } from '../../../core/assert.ts';
 import { describeError, VedetteError } from '../../../core/errors.ts';
 import type { LogIndex } from '../../../core/ids.ts';
@@ -11,7 +12,7 @@ import type { SegmentFile } from './segment-files.ts';
 type ReadDone = (error: Error | null, entries: readonly LogEntry[]) => void;
 
 export interface EntryReader {
-  /** Reads at least one entry, and more as long as they are adjacent on disk and fit into `maxBytes`. */
+  /** Reads at least one entry, and more as long as they are in the same segment and fit into `maxBytes`. */
   read(group: GroupIndex, from: LogIndex, through: LogIndex, maxBytes: number, done: ReadDone): void;
   /** Calls `done` when no read of this segment, or of any, is in progress. */
   whenIdle(segment: number | 'any', done: () => void): void;
@@ -21,6 +22,29 @@ interface PlacedEntry {
   readonly index: LogIndex;
   readonly term: number;
   readonly place: EntryPlace;
+}
+
+/** Syncs of the log wait behind these reads for a thread. */
+const RUNS_MAX = 16;
+/** No further run begins after this size. After a restart, all groups apply what they have read in the same turn of the event loop. */
+const RUNS_BYTES_MAX = 256 * 1024;
+
+/** The entries from `from` on that one call reads. */
+function runsOf(group: GroupIndex, from: LogIndex, through: LogIndex, maxBytes: number): PlacedEntry[][] {
+  const runs: PlacedEntry[][] = [];
+  let bytes = 0;
+  for (let index = from; index <= through && group.isOnDisk(index); index++) {
+    const place = group.place(index);
+    const last = runs.at(-1)?.at(-1)?.place;
+    if (last !== undefined && (place.segment !== last.segment || bytes + place.bytes > maxBytes)) break;
+    if (last === undefined || place.offset !== last.offset + last.bytes) {
+      if (runs.length === RUNS_MAX || bytes >= RUNS_BYTES_MAX) break;
+      runs.push([]);
+    }
+    runs.at(-1)?.push({ index, term: group.term(index), place });
+    bytes += place.bytes;
+  }
+  return runs;
 }
 
 export function createEntryReader(segments: ReadonlyMap<number, SegmentFile>, crc32c: Crc32c): EntryReader {
@@ -37,25 +61,13 @@ export function createEntryReader(segments: ReadonlyMap<number, SegmentFile>, cr
     for (const { done } of idle) done();
   }
 
-  function adjacent(group: GroupIndex, from: LogIndex, through: LogIndex, maxBytes: number): PlacedEntry[] {
-    const wanted: PlacedEntry[] = [];
-    let bytes = 0;
-    for (let index = from; index <= through && group.isOnDisk(index); index++) {
-      const place = group.place(index);
-      const first = wanted[0]?.place ?? place;
-      if (place.segment !== first.segment || place.offset !== first.offset + bytes) break;
-      if (wanted.length > 0 && bytes + place.bytes > maxBytes) break;
-      wanted.push({ index, term: group.term(index), place });
-      bytes += place.bytes;
-    }
-    return wanted;
-  }
-
   /** @throws VedetteError DATA_LOSS if a payload is incomplete or has a wrong checksum. */
   function split(path: string, bytes: Uint8Array, wanted: readonly PlacedEntry[]): LogEntry[] {
     const start = wanted[0]?.place.offset ?? 0;
     return wanted.map(({ index, term, place }) => {
-      const payload = bytes.slice(place.offset - start, place.offset - start + place.bytes);
+      // A copy, so that an entry does not keep the others of its run in memory.
+      const payload =
+        wanted.length === 1 ? bytes : bytes.slice(place.offset - start, place.offset - start + place.bytes);
       if (payload.length !== place.bytes || crc32c(payload) !== place.crc) {
         throw new VedetteError(
           'DATA_LOSS',
@@ -68,14 +80,20 @@ export function createEntryReader(segments: ReadonlyMap<number, SegmentFile>, cr
 
   return {
     read(group, from, through, maxBytes, done) {
-      const wanted = adjacent(group, from, through, maxBytes);
-      const first = present(wanted[0], () => `entry ${from} must be on disk`).place;
-      const { path, file } = present(segments.get(first.segment), () => `segment ${first.segment} must exist`);
-      const length = wanted.reduce((total, { place }) => total + place.bytes, 0);
-      reading.push(first.segment);
-      file.read(first.offset, length, (error, bytes) => {
-        finish(path, bytes, wanted, error, done);
-        ended(first.segment);
+      const runs = runsOf(group, from, through, maxBytes);
+      const { segment } = present(runs[0]?.[0], () => `entry ${from} must be on disk`).place;
+      const { path, file } = present(segments.get(segment), () => `segment ${segment} must exist`);
+      const results: (readonly LogEntry[] | Error)[] = [];
+      let left = runs.length;
+      reading.push(segment);
+      runs.forEach((run, at) => {
+        const length = run.reduce((total, { place }) => total + place.bytes, 0);
+        file.read(run[0]?.place.offset ?? 0, length, (error, bytes) => {
+          results[at] = entriesOf(path, bytes, run, error);
+          if (--left > 0) return;
+          answer(results, done);
+          ended(segment);
+        });
       });
     },
     whenIdle(segment, done) {
@@ -84,24 +102,25 @@ export function createEntryReader(segments: ReadonlyMap<number, SegmentFile>, cr
     },
   };
 
-  function finish(
-    path: string,
-    bytes: Uint8Array,
-    wanted: readonly PlacedEntry[],
-    error: Error | null,
-    done: ReadDone,
-  ): void {
+  function entriesOf(path: string, bytes: Uint8Array, run: readonly PlacedEntry[], error: Error | null) {
     if (error !== null) {
-      const at = wanted[0]?.place.offset ?? 0;
-      const message = `${path} cannot be read at byte ${at}: ${describeError(error)}`;
-      return done(new VedetteError('DATA_LOSS', message, { cause: error }), []);
+      const message = `${path} cannot be read at byte ${run[0]?.place.offset ?? 0}: ${describeError(error)}`;
+      return new VedetteError('DATA_LOSS', message, { cause: error });
     }
-    let entries: LogEntry[];
     try {
-      entries = split(path, bytes, wanted);
+      return split(path, bytes, run);
     } catch (damaged) {
-      return done(damaged instanceof Error ? damaged : new Error(String(damaged)), []);
+      return damaged instanceof Error ? damaged : new Error(String(damaged));
     }
-    done(null, entries);
   }
+}
+
+/** Gives the entries before the first run that has failed. The next call then begins with that run, and fails. */
+function answer(results: readonly (readonly LogEntry[] | Error)[], done: ReadDone): void {
+  const entries: LogEntry[] = [];
+  for (const result of results) {
+    if (result instanceof Error) return done(entries.length === 0 ? result : null, entries);
+    for (const entry of result) entries.push(entry);
+  }
+  done(null, entries);
 }
