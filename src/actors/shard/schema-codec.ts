@@ -1,23 +1,47 @@
 // Schemas in proposals, log entries and snapshots (SchemaSeries in log.proto). One that has a `change` is written as that if the reader knows
 // its base. Only a cluster with the format `schema-changes` has such schemas (schemas.ts).
+import { cached } from '../../core/cached.ts';
 import type { InternSchema } from '../../core/frame-check.ts';
-import type { Schema, SchemaChange } from '../../core/frame.ts';
+import type { Schema, SchemaChange, SeriesDefinition } from '../../core/frame.ts';
 import { limits } from '../../core/limits.ts';
-import type { vedette } from '../../core/proto.ts';
+import { vedette } from '../../core/proto.ts';
 import { applyRuns, lengthOfRuns } from '../../core/schema-change.ts';
 import { seriesBytes, seriesFromProto, seriesToProto } from '../../core/series-codec.ts';
-import { UnknownSchema } from './rows-codec.ts';
+import { asBuffer, UnknownSchema } from './rows-codec.ts';
 
 /** The change of a schema if `isKnown` says that the reader has its base. */
 export const usableChange = ({ change }: Schema, isKnown: (hash: string) => boolean): SchemaChange | undefined =>
   change !== undefined && isKnown(change.baseHash) ? change : undefined;
 
-export const schemaToProto = ({ series }: Schema): vedette.v1.ISchemaSeries => ({ series: series.map(seriesToProto) });
+/**
+ * Recent definitions by their bytes. Hosts have mostly the same series, and decoding them for each host would be most of the work of a restart.
+ * Larger schemas and definitions would only displace these.
+ */
+const decoded = new Map<string, SeriesDefinition>();
+const DECODED_MAX = 2_048;
+const DECODED_BYTES_MAX = 256;
+
+const encodeOne = (series: SeriesDefinition): Uint8Array => vedette.v1.Series.encode(seriesToProto(series)).finish();
+const decodeOne = (bytes: Uint8Array): SeriesDefinition => seriesFromProto(vedette.v1.Series.decode(bytes));
+
+function recognize(bytes: Uint8Array): SeriesDefinition {
+  if (bytes.length > DECODED_BYTES_MAX) return decodeOne(bytes);
+  if (decoded.size >= DECODED_MAX) decoded.clear();
+  return cached(decoded, asBuffer(bytes).toString('latin1'), () => decodeOne(bytes));
+}
+
+/** The series of a schema, or those that a change adds. */
+export function definitionsIn({ series }: vedette.v1.ISchemaSeries): SeriesDefinition[] {
+  const all = series ?? [];
+  return all.map(all.length <= DECODED_MAX / 2 ? recognize : decodeOne);
+}
+
+export const schemaToProto = ({ series }: Schema): vedette.v1.ISchemaSeries => ({ series: series.map(encodeOne) });
 
 export const changeToProto = (hash: string, { baseHash, added, runs }: SchemaChange): vedette.v1.ISchemaSeries => ({
   hash: Buffer.from(hash, 'latin1'),
   baseHash: Buffer.from(baseHash, 'latin1'),
-  series: added.map(seriesToProto),
+  series: added.map(encodeOne),
   runs: [...runs],
 });
 
@@ -28,11 +52,12 @@ const hashIn = (bytes?: Uint8Array | null): string => (bytes?.length === 8 ? Str
 
 /** @throws UnknownSchema if `find` does not know the base of a change, Error if the change does not fit it. */
 export function schemaFromProto(
-  { series, hash, baseHash: baseBytes, runs: given }: vedette.v1.ISchemaSeries,
+  encoded: vedette.v1.ISchemaSeries,
   find: (hash: string) => Schema | undefined,
   intern: InternSchema,
 ): Schema {
-  const added = (series ?? []).map(seriesFromProto);
+  const { hash, baseHash: baseBytes, runs: given } = encoded;
+  const added = definitionsIn(encoded);
   const baseHash = hashIn(baseBytes);
   if (baseHash === '') return intern(added);
   const base = find(baseHash);

@@ -13,7 +13,7 @@ import type { LogIndex, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { vedette } from '../../core/proto.ts';
 import { applyRuns } from '../../core/schema-change.ts';
-import { seriesFromProto, seriesToProto } from '../../core/series-codec.ts';
+import { definitionsIn, schemaToProto } from './schema-codec.ts';
 import { type SchemaCache, schemaOf, SeriesList } from './schemas.ts';
 
 /** A schema and the last entry that used it. */
@@ -55,11 +55,10 @@ interface Kept {
 const { recentEntries } = limits.schemas;
 const { idleMs, sweepSeriesMax } = limits.series;
 
-const pack = ({ series }: Schema): Uint8Array =>
+const pack = (schema: Schema): Uint8Array =>
   // A copy, because the encoder's result may keep a larger buffer alive.
-  new Uint8Array(vedette.v1.SchemaSeries.encode({ series: series.map(seriesToProto) }).finish());
-const unpack = (bytes: Uint8Array): SeriesDefinition[] =>
-  vedette.v1.SchemaSeries.decode(bytes).series.map(seriesFromProto);
+  new Uint8Array(vedette.v1.SchemaSeries.encode(schemaToProto(schema)).finish());
+const unpack = (bytes: Uint8Array): SeriesDefinition[] => definitionsIn(vedette.v1.SchemaSeries.decode(bytes));
 
 function schemaIn(kept: Kept): Schema {
   const changes: SchemaChange[] = [];
