@@ -90,6 +90,14 @@ test('logs do not grow without limit, and all brokers restart from snapshots wit
   assert.equal(cluster.failures, []);
 });
 
+test('many small entries bring a snapshot, however few bytes they have', async () => {
+  const cluster = await started(1, 3, 1, { ...TINY, everyBytes: 1e9, everyEntries: 10 });
+  const { agent } = startAgent(cluster, 'a', 1);
+  await cluster.advance(40_000);
+  agent.stop();
+  assert.ok(cluster.ids.every((id) => isCompacted(cluster, id)));
+});
+
 test('a broker that was down for a long time gets snapshots, and then has everything', async () => {
   for (const seed of [2, 3]) {
     const cluster = await started(seed, 3, 2, TINY);

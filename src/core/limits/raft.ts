@@ -72,6 +72,10 @@ export const log = {
 export const snapshots = {
   /** A snapshot is taken after this many applied bytes, or after the size of the last snapshot if that is more. */
   everyBytes: 32 * MIB,
+  /** Small entries bring it sooner: after this many, if applying them takes as long as reading the last snapshot. */
+  everyEntries: 8_192,
+  /** Reading and applying an entry takes about as long as this many more bytes in it would. */
+  entryCostBytes: 4 * KIB,
   /** Applied entries stay in the log for this time, for subscribers that read it, … */
   horizonMs: 15 * 60 * 1000,
   /** … up to this size, … */

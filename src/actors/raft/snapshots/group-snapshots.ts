@@ -68,12 +68,28 @@ export interface GroupSnapshotsPorts extends SnapshotPorts {
   readonly failed: (error: Error) => void;
 }
 
+/**
+ * True if applying this much log would delay a restart, and take longer than reading a snapshot. The time is estimated from entries and bytes:
+ * a measured one would bring more snapshots just when the broker is overloaded.
+ */
+function isLong(
+  bytes: number,
+  entries: number,
+  newest: StoredSnapshot | null,
+  state: SavedState,
+  { everyBytes, everyEntries, entryCostBytes }: SnapshotLimits,
+): boolean {
+  const snapshotBytes = Math.max(newest?.bytes ?? 0, state.bytesUntilDue?.() ?? 0);
+  if (bytes >= Math.max(everyBytes, snapshotBytes)) return true;
+  return entries >= Math.max(everyEntries, snapshotBytes / entryCostBytes);
+}
+
 export function createGroupSnapshots(ports: GroupSnapshotsPorts): GroupSnapshots {
   const { group, store, transfers, clock, applier, context } = ports;
   const options = { ...limits.snapshots, ...ports.options };
   const horizon = createHorizon(options, applier.applied, clock.monotonic());
   const sending = new Map<BrokerId, StoredSnapshot>();
-  let bytesAtLastSnapshot = 0;
+  let lastBegun = { bytes: 0, index: 0 };
   let isWriting = false;
   /** The requests that have no answer yet. */
   let requests: readonly Request[] = [];
@@ -87,8 +103,8 @@ export function createGroupSnapshots(ports: GroupSnapshotsPorts): GroupSnapshots
     unavailable(`the member of ${group} on this broker stopped before the snapshot was written`);
 
   function isDue(): boolean {
-    const dueBytes = Math.max(options.everyBytes, newest()?.bytes ?? 0, ports.state.bytesUntilDue?.() ?? 0);
-    return horizon.bytes() - bytesAtLastSnapshot >= dueBytes;
+    const entries = applier.applied - Math.max(lastBegun.index, newest()?.meta.index ?? 0);
+    return isLong(horizon.bytes() - lastBegun.bytes, entries, newest(), ports.state, options);
   }
 
   function create(done: Request['done']): void {
@@ -99,7 +115,7 @@ export function createGroupSnapshots(ports: GroupSnapshotsPorts): GroupSnapshots
 
   function writeSnapshot(): void {
     isWriting = true;
-    bytesAtLastSnapshot = horizon.bytes();
+    lastBegun = { bytes: horizon.bytes(), index: applier.applied };
     const earlier = new Set(requests);
     store.save(currentState, () => {
       isWriting = false;
