@@ -1,7 +1,7 @@
 // The memory of the server of `bench idle` after it has watched ten agents for two days. The past is sent at full speed, and the server's
 // clock advances with it. Then the agents of `bench agents` report in real time.
 //
-//   vedette bench small-fleet [--agents=10] [--days=2] [--seconds=90] [--data=DIR] [--json]
+//   vedette bench small-fleet [--agents=10] [--days=2] [--seconds=210] [--data=DIR] [--json]
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 import { freePortBase } from '../scenarios/engine/live/ports.ts';
@@ -28,7 +28,7 @@ const EARLIER_EVERY_MS = 4_000;
 const LOOKS = 9;
 const QUERY_ROUNDS = 9;
 
-const flags = benchFlags('small-fleet', { seconds: 90, agents: 10, days: 2 });
+const flags = benchFlags('small-fleet', { seconds: 210, agents: 10, days: 2 });
 const report = createReport('small-fleet', flags);
 const port = (await freePortBase(5)) + 1;
 const clockFile = `${flags.directory}/clock`;
@@ -118,6 +118,7 @@ await sleep(1_000);
 const clock = createRealClock();
 const tally = new Tally();
 for (const host of hosts) startAgent(host, clock, tally, { brokers: [address], trust, token, warn: () => {} });
+// V8 takes two minutes to shrink its heap after a load.
 report.progress('the agents report in real time');
 await sleep((2_000 * flags.seconds) / 3);
 report.heading('', 'PSS, MB');

@@ -41,8 +41,8 @@ export const health = {
 export const memory = {
   /** Older rows and samples leave memory once they are in files. Queries of the last hour, which look back a little further, need no files. */
   keptMs: 70 * 60 * 1000,
-  /** Older rows are packed, in a broker that has a history. */
-  plainMs: 15 * 60 * 1000,
+  /** Older rows are packed, in a broker that has a history. Most rules read five minutes. */
+  plainMs: 6 * 60 * 1000,
   /** The interval at which a broker looks for both. */
   ageEveryMs: 20_000,
   /** Below this, rows leave memory, oldest first. */
