@@ -24,7 +24,7 @@ for (const { history } of [limits, bundled.limits]) {
 }
 
 if (process.env['BENCH_QUICK_MEMORY'] !== undefined) {
-  Object.assign(bundled.limits.memory, { ageEveryMs: 250 });
+  Object.assign(bundled.limits.memory, { ageEveryMs: 1_000 });
   Object.assign(bundled.limits.snapshots, { horizonMs: 5_000 });
   Object.assign(bundled.limits.series, { idleMs: 5_000, sweepEveryMs: 2_000, tidyEveryMs: 5_000 });
 }
