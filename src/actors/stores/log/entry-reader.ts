@@ -26,7 +26,7 @@ interface PlacedEntry {
 
 /** Syncs of the log wait behind these reads for a thread. */
 const RUNS_MAX = 16;
-/** No further run begins after this size. After a restart, all groups apply what they have read in the same turn of the event loop. */
+/** No further run begins after this size. A group applies what it has read without a pause. */
 const RUNS_BYTES_MAX = 256 * 1024;
 
 /** The entries from `from` on that one call reads. */
