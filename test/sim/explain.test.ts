@@ -402,6 +402,103 @@ test('an alert names only the changes that concern it', async () => {
   assert.equal(Object.fromEntries(said), expected);
 });
 
+/** The sentences of the alerts that a rule raises on these series. */
+async function saidAbout(rule: object, ...rows: Parameters<typeof commit>[1][]): Promise<string[]> {
+  const { cluster, hooked } = await withReceivers();
+  await commit(cluster, ...rows);
+  const { alerts } = cluster.broker('broker-1' as BrokerId);
+  await answerOf(cluster, 'the rule', alerts.putRule('tried', { threshold: 0.5, ...rule }, undefined));
+  await cluster.until('it is sent', () => hooked.length > 0, 60_000);
+  return hooked.map(({ text }) => /Since \S+ UTC, (.*)\.$/.exec(text)?.[1] ?? '');
+}
+
+const growing = (perSecond: number) => (second: number) => MIB * perSecond * Math.max(0, second + 1);
+
+test('an alert about one of several servers names only its own series, and only in words', async () => {
+  const neighbour = {
+    'redis_connected_clients job=redis port=6383': step(5, 5_000),
+    'redis_rdb_changes_since_last_save job=redis port=6383': step(15, 4_000),
+    'redis_rdb_changes_since_last_save job=redis port=6380': step(15, 4_000),
+    'redis_memory_used_bytes job=redis port=6380': step(0, 1e9),
+    'redis_memory_used_bytes job=redis port=6383': () => 0,
+  };
+  const programs = rowsOf('db', ONSET, [-340, 60], [[program('cpu', 'redis-server'), step(0, 2)]]);
+  const clients = { 'redis_connected_clients job=redis port=6380': step(5, 50) };
+  for (const rule of [
+    { promql: 'redis_memory_used_bytes' },
+    { promql: 'max by (instance) (redis_memory_used_bytes{port="6380"})' },
+    { metric: 'redis_memory_used_bytes', each: 'series' },
+    { metric: 'redis_memory_used_bytes', each: 'host' },
+  ]) {
+    assert.equal(await saidAbout(rule, scraped('db', neighbour), programs), [''], JSON.stringify(rule));
+    assert.equal(await saidAbout(rule, scraped('db', { ...neighbour, ...clients }), programs), [
+      '`Redis clients (port 6380)` is up from 5 to 50',
+    ]);
+  }
+  const vague = { promql: 'max by (instance) (redis_memory_used_bytes{port=~"638[01]"})' };
+  assert.equal(await saidAbout(vague, scraped('db', neighbour), programs), ['']);
+});
+
+test('a full file system is explained only by whoever has written as much as it has grown', async () => {
+  const io = (direction: string, unit: string, perSecond: number): Course[] => [
+    [own('systemd.unit.disk.io', { 'disk.io.direction': direction, 'systemd.unit': unit }), growing(perSecond)],
+    [own('system.disk.io', { 'disk.io.direction': direction, 'system.device': 'sdb' }), growing(perSecond)],
+  ];
+  function filling(device: string, mountpoint: string, isFull = true): Course[] {
+    const labels = { 'system.device': device, 'system.filesystem.mountpoint': mountpoint };
+    return [
+      [own('system.filesystem.utilization', labels), step(0.1, isFull ? 1 : 0.2)],
+      [own('system.filesystem.usage', { ...labels, 'system.filesystem.state': 'used' }), growing(80)],
+    ];
+  }
+  const rule = { metric: 'system.filesystem.utilization', each: 'series' };
+  const said = (...courses: Course[][]) => saidAbout(rule, rowsOf('db', ONSET, [-340, 60], courses.flat()));
+  const dump = io('write', 'dump.service', 80);
+  assert.equal(await said(filling('tmpfs', '/run'), io('read', 'scan.service', 300), dump), ['']);
+  assert.equal(await said(filling('/dev/sda1', '/'), filling('/dev/sdb1', '/srv', false), dump), ['']);
+  assert.equal(await said(filling('/dev/sda1', '/'), io('write', 'db.service', 900)), ['']);
+  assert.equal(await said(filling('/dev/sdb1', '/srv'), io('read', 'scan.service', 300), dump), [
+    '`dump.service` writes 80 MiB/s more',
+  ]);
+});
+
+test('an alert about a disk, an interface, a container or a unit does not name its neighbour', async () => {
+  const written = (device: string) => own('system.disk.io', { 'disk.io.direction': 'write', 'system.device': device });
+  const nic = (name: string) => ({ 'network.interface.name': name, 'network.io.direction': 'receive' });
+  const inContainer = (name: string) => {
+    const { labels, ...series } = program('memory', 'java');
+    return { ...series, labels: { 'container.name': name, ...labels } };
+  };
+  const host = rowsOf(
+    'db',
+    ONSET,
+    [-340, 60],
+    [
+      [own('system.disk.weighted_io_time', { 'system.device': 'sda' }), (second) => 30 * Math.max(0, second + 1)],
+      [written('sda'), growing(20)],
+      [written('sdb'), growing(300)],
+      [own('systemd.unit.disk.io', { 'disk.io.direction': 'write', 'systemd.unit': 'dump.service' }), growing(300)],
+      [own('system.network.errors', nic('eth0')), (second) => 30 * Math.max(0, second + 1)],
+      [own('system.network.io', nic('eth0')), growing(10)],
+      [own('system.network.io', nic('eth1')), growing(900)],
+      [own('system.network.conntrack.utilization'), step(0.1, 0.9)],
+      [own('container.memory.utilization', { 'container.name': 'web' }), step(0.1, 0.9)],
+      [inContainer('web'), step(100 * MIB, 400 * MIB)],
+      [inContainer('web-test'), step(100 * MIB, 9_000 * MIB)],
+      [own('systemd.unit.memory.utilization', { 'systemd.unit.name': 'shop.service' }), step(0.1, 0.9)],
+      [program('memory', 'ruby', 'shop.service'), step(100 * MIB, 300 * MIB)],
+    ],
+  );
+  for (const [metric, fn, text] of [
+    ['system.disk.weighted_io_time', 'rate', 'disk `sda` writes 20 MiB/s more'],
+    ['system.network.errors', 'rate', 'interface `eth0` receives 10 MiB/s more'],
+    ['system.network.conntrack.utilization', 'last', ''],
+    ['container.memory.utilization', 'last', '`java` in `web` uses 300 MiB more memory'],
+    ['systemd.unit.memory.utilization', 'last', '`ruby` in `shop.service` uses 200 MiB more memory'],
+  ])
+    assert.equal(await saidAbout({ metric, fn, each: 'series' }, host), [text], metric);
+});
+
 test('an alert is sent without a sentence if the answer does not come', async () => {
   const { cluster, hooked, putRule } = await withReceivers({ brokers: 3, shards: 8 });
   const hosts = Array.from({ length: 8 }, (_, at) => `db-${at}`);

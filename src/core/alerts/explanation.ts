@@ -10,6 +10,7 @@ import type { vedette } from '../proto.ts';
 import { MINUTE_MS } from '../units.ts';
 import type { FoundWaits } from '../waits/waited.ts';
 import type { Alert, Explanation } from './alert-log.ts';
+import type { HostParts } from './alert-object.ts';
 import { isBuiltInMetric } from './built-in.ts';
 import { concernOf } from './concern.ts';
 import { watchesOffline } from './stand-ins.ts';
@@ -17,8 +18,8 @@ import type { Rule } from './rule.ts';
 import { SERVICE_RULES } from './service-rules.ts';
 import { THING_RULES } from './things/all.ts';
 
-/** The times of a host, by the brokers' clock. */
-export interface HostTimes {
+/** A host, with its times by the brokers' clock. */
+export interface HostTimes extends HostParts {
   readonly lastSeen: Millis;
   readonly stateSince: Millis | null;
   readonly clockSkewMs: Millis;
@@ -37,18 +38,18 @@ export const isExplainable = ({ host }: Alert, rule: Rule): boolean =>
 /** The range does not depend on the time of the call, so a new leader asks the same. */
 export function questionAbout(alert: Alert, rule: Rule, times: HostTimes | undefined): ExplainRequest {
   const { host, beganMs, firedMs } = alert;
-  const { metrics, ofPrograms } = concernOf(rule, alert);
+  const { metrics, onsetMetrics } = concernOf(rule, alert, times);
   const skewMs = Math.round(times?.clockSkewMs ?? 0);
-  const question = (startMs: Millis, endMs: Millis, onsetMetrics: readonly string[]): ExplainRequest => ({
+  const question = (startMs: Millis, endMs: Millis): ExplainRequest => ({
     ...{ hosts: [host], startMs: Math.round(startMs + skewMs), endMs: Math.round(endMs + skewMs) },
-    ...{ k, metrics, findsOnset: true, onsetMetrics: onsetMetrics.filter((metric) => metric !== '') },
+    ...{ k, metrics, findsOnset: true, onsetMetrics },
   });
   if (watchesOffline(rule)) {
     const silentMs = Math.min(beganMs, times?.stateSince ?? beganMs);
-    return question(Math.min(silentMs, times?.lastSeen ?? silentMs) - MINUTE_MS, silentMs, ofPrograms);
+    return question(Math.min(silentMs, times?.lastSeen ?? silentMs) - MINUTE_MS, silentMs);
   }
   const searchMs = Math.min(searchMaxMs, Math.max(searchMinMs, firedMs - beganMs + rule.windowMs + MINUTE_MS));
-  return question(firedMs - searchMs, firedMs, [rule.promql === '' ? rule.metric : '', ...ofPrograms]);
+  return question(firedMs - searchMs, firedMs);
 }
 
 /** True if the text of the alert is about this series already. */
@@ -63,9 +64,16 @@ function isWatched({ promql, metric }: Rule, change: Change): boolean {
 }
 
 /** Null if nothing stands out. @param answer the answer to `questionAbout`. */
-export function explanationOf(alert: Alert, rule: Rule, answer: vedette.v1.IExplainResponse): Explanation | null {
-  const concern = concernOf(rule, alert);
-  const found = inOrderOfInterest((answer.changes ?? []).map(chartedFromProto), concern.ofPrograms[0]);
+export function explanationOf(
+  alert: Alert,
+  rule: Rule,
+  answer: vedette.v1.IExplainResponse,
+  host?: HostParts,
+): Explanation | null {
+  const concern = concernOf(rule, alert, host);
+  const [startMs, endMs] = [answer.startMs ?? 0, answer.endMs ?? 0];
+  const notable = inOrderOfInterest((answer.changes ?? []).map(chartedFromProto), concern.first);
+  const found = concern.tied(notable, (endMs - startMs) / 1_000);
   const said = found.filter((change) => !isWatched(rule, change) && concern.isWorthSaying(change));
   let length = 0;
   const changes = [...new Set([...said, ...found])]
@@ -73,12 +81,18 @@ export function explanationOf(alert: Alert, rule: Rule, answer: vedette.v1.IExpl
     .filter((change) => JSON.stringify(change).length <= lengthMax)
     .filter((change, at) => at < changesMax && (length += JSON.stringify(change).length) <= lengthMax);
   if (changes.length === 0) return null;
-  const [startMs, endMs] = [answer.startMs ?? 0, answer.endMs ?? 0];
   const isOver = watchesOffline(rule);
   const when = isOver ? 'In its last minute' : `Since ${new Date(startMs).toISOString().slice(11, 19)} UTC`;
   const note = answer.complete === true ? '' : ' Some of its rows could not be compared.';
   const sentence = changeSentence(said, isOver);
   return { text: sentence === '' ? '' : `${when}, ${sentence}.${note}`, changes, startMs, endMs };
+}
+
+/** Puts the sentence about a change (recent-change.ts) first. */
+export function withChange(found: Explanation | null, text: string, { beganMs, firedMs }: Alert): Explanation | null {
+  if (text === '') return found;
+  const rest = found ?? { text: '', changes: [], startMs: Math.min(beganMs, firedMs - MINUTE_MS), endMs: firedMs };
+  return { ...rest, text: `${text} ${rest.text}`.trim() };
 }
 
 /** Puts the sentence about the waits first. */

@@ -85,8 +85,7 @@ const BY_METRIC: ReadonlyMap<string, string> = new Map(
 
 /** The title names the service, and `datname` the database. */
 const isImplied = ([name, value]: readonly [string, string]): boolean =>
-  name === 'datid' ||
-  name === 'master_uuid' ||
+  /^(?:datid|master_uuid|backend_type|wait_event_type)$/.test(name) ||
   value === '' ||
   (name === 'job' && /^(?:postgres(?:ql)?|mysql|redis|nginx)$/.test(value));
 
@@ -95,6 +94,8 @@ export function serviceTitle(metric: string, labels: readonly (readonly [string,
   const title = BY_METRIC.get(metric);
   // Each of `port` and `server` tells two servers apart.
   const repeated = labels.some(([name]) => name === 'port') ? 'server' : '';
-  const details = labels.flatMap((label) => (isImplied(label) || label[0] === repeated ? [] : label[1]));
+  const details = labels
+    .filter((label) => !isImplied(label) && label[0] !== repeated)
+    .map(([name, value]) => (name === 'port' ? `port ${value}` : value));
   return title === undefined ? null : { title, details };
 }
