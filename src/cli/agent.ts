@@ -25,6 +25,7 @@ import { hasUnescapedLogin } from '../core/url-login.ts';
 import { containersFlag, startContainers } from './common/containers.ts';
 import { type Command, type Flag, isOn, type Values } from './common/flags.ts';
 import { httpOptionsOf, scrapeHttpFlags } from './common/http-flags.ts';
+import { annotateFlag, changesOf } from './common/host-changes.ts';
 import { hostLabels } from './common/host-labels.ts';
 import { kubernetesNodeFlag, ownNodeOf } from './common/kubernetes-node.ts';
 import { scrapeConfigFlags, scrapeConfigOf, scrapeGroupOf } from './common/scrape-config.ts';
@@ -70,6 +71,7 @@ export const agentCommand: Command = {
     interval: { value: 'DURATION', default: '1s', help: 'sampling interval' },
     programs: programsFlag,
     containers: containersFlag,
+    annotate: annotateFlag,
     'host-root': { value: 'DIR', help: 'in a container: measure the host, whose / is mounted at this directory' },
     'kubernetes-node': kubernetesNodeFlag,
     ...serviceFlags,
@@ -100,6 +102,7 @@ async function runAgent(values: Values): Promise<number> {
   checkHostLabels(labels, '--label');
   const [hasPrograms, host] = [reportsPrograms(values), hostPorts(values)];
   const hasContainers = isOn(values, 'containers');
+  const startChanges = changesOf(values);
   const [targets, options] = [scrapeTargets(values), httpOptionsOf(values, 'scrape')];
   const textfile = textfileOf(values, targets);
   const scrapeMs = parseDuration(values.text('scrape-interval'), 'scrape-interval');
@@ -184,6 +187,7 @@ async function runAgent(values: Values): Promise<number> {
         startLastWords: (broker) =>
           journal.start({ ...ports, hostId, broker, failingThings: containers?.failingThings }),
       }),
+      startChanges: (broker) => startChanges({ ...ports, ...host, ...naming, hostId, broker }, mayWrite),
       queue,
       schemas: openSchemaTable(ownDisk, directory, warn),
     });

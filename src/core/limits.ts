@@ -7,6 +7,7 @@ import { checks } from './limits/checks.ts';
 import { containers } from './limits/containers.ts';
 import { statusPages } from './limits/status-pages.ts';
 import { annotations, dashboards } from './limits/dashboards.ts';
+import { hostChanges } from './limits/host-changes.ts';
 import { http, mcp } from './limits/http.ts';
 import { kubernetes } from './limits/kubernetes.ts';
 import { logLines } from './limits/log-lines.ts';
@@ -45,6 +46,7 @@ export const limits = {
   explain,
   dashboards,
   annotations,
+  hostChanges,
   webTransport,
   promql,
   stepCache,

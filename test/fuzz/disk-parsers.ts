@@ -24,6 +24,7 @@ import { parseHistoryFile } from '../../src/core/history/files.ts';
 import type { BrokerId, ClusterId, GroupId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
 import { mostPortsInUse, parseTcpTable } from '../../src/core/linux/tcp-table.ts';
+import { changedPackages, parseDpkgStatus, parseRpmList } from '../../src/core/annotations/packages.ts';
 import { parseUnitList, parseUnitStates } from '../../src/core/systemd/unit-state.ts';
 import { parseJournal } from '../../src/core/log-lines/journal.ts';
 import { readConfig as readScrapeConfig } from '../../src/core/scrape-targets/config.ts';
@@ -432,6 +433,11 @@ export const diskParsers: readonly Parser[] = [
       'Id=a.service\nNRestarts=3\nRequiredBy="b\\\\x2dc.service" d.service\n\nId=-.mount\n',
     ],
     (output) => [parseUnitList(output), parseUnitStates(output)],
+  ),
+  ofText(
+    'lists of packages',
+    ['Package: a\nStatus: install ok installed\nVersion: 1:2~rc1-3\n\nPackage: b\n', 'a 2-1.el9 17\na 1:3-1 18\n'],
+    (text) => changedPackages(parseDpkgStatus([text]), parseRpmList(text).versions, () => 0),
   ),
   ofText(
     'table of TCP sockets',

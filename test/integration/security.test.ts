@@ -243,9 +243,9 @@ test('each role is refused every gRPC method that it does not need', async () =>
     nobody: 'Check List Watch',
     viewer: `${forAll} ${reads}`,
     operator: `${forAll} ${reads}`,
-    agent: `${forAll} ${reports} SyncChecks SyncTargets SendLogLines`,
+    agent: `${forAll} ${reports} SyncChecks SyncTargets SendLogLines SendHostChange`,
     dashboard: `${forAll} ${reads} ${reports}`,
-    admin: `${forAll} ${reads} ${reports} SyncChecks SyncTargets SendLogLines ${changes}`,
+    admin: `${forAll} ${reads} ${reports} SyncChecks SyncTargets SendLogLines SendHostChange ${changes}`,
   };
   const isIn = (names: string, path: string) => names.split(' ').some((name) => path.endsWith(`/${name}`));
   // The rules of these methods must not change by accident. Any other one is refused as its entry in the table says.

@@ -30,6 +30,8 @@ export interface AgentPorts extends ReporterPorts {
   readonly startChecks?: (broker: () => string | null) => AgentScraper;
   /** Likewise, for --journal. */
   readonly startLastWords?: (broker: () => string | null) => LastWords;
+  /** Likewise, for the annotations of changes (changes/annotate-changes.ts). */
+  readonly startChanges?: (broker: () => string | null) => { stop(): void } | null;
   readonly queue: SampleQueue;
   readonly schemas: SchemaTable;
   readonly options?: Partial<typeof limits.agent>;
@@ -106,6 +108,7 @@ export function createAgent(ports: AgentPorts): Agent {
     },
   });
   const lastWords = ports.startLastWords?.(() => link.status.broker);
+  const changes = ports.startChanges?.(() => link.status.broker);
   const scraper = ports.startScraper?.(() => link.status.broker);
   const checks = ports.startChecks?.(() => link.status.broker);
   const scrapers = [scraper, checks].flatMap((one) => one ?? []);
@@ -146,6 +149,7 @@ export function createAgent(ports: AgentPorts): Agent {
       ports.changingLabels?.stop();
       ports.services?.stop();
       lastWords?.stop();
+      changes?.stop();
       for (const one of scrapers) one.stop();
       link.stop();
       queue.close();

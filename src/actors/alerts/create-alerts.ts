@@ -157,7 +157,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   const names = createKnownNames({ pool, state, clock, warn });
   const isLeading = () => control.raft.status.serving && state.cluster !== null;
   const record = createRecord(ports);
-  const common = { isLeading, record, clock, warn, rules: documents.rules, recorded: () => state.alerts.active };
+  const common = { state, isLeading, record, clock, warn, rules: documents.rules, recorded: () => state.alerts.active };
   const { dispatch, router } = createDispatching(ports, documents, stores, readings.list);
   const linesOf = (alert: Alert) => state.excerpts.linesOf(alert);
   const silences = () => [...documents.silences().values()];
@@ -207,7 +207,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   const alarms = [overloadAlarm, ...createOutageAlarms(ports, alarmPorts, record, overloadAlarm.explainsOutage)];
 
   const silenceStore = createSilences({
-    ...{ ...common, state, documents, store: stores.silences },
+    ...{ ...common, documents, store: stores.silences },
     ...{ readNames: names.read, random: ports.random },
   });
 

@@ -8,11 +8,13 @@ import {
   type HostTimes,
   isExplainable,
   questionAbout,
+  withChange,
   withWaits,
 } from '../../core/alerts/explanation.ts';
+import { changeSourcesOf, concernedHost, recentChangeText } from '../../core/alerts/recent-change.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { cached } from '../../core/cached.ts';
-import type { ControlChange } from '../../core/control/control-state.ts';
+import type { ControlChange, ControlState } from '../../core/control/control-state.ts';
 import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
@@ -30,6 +32,7 @@ export interface ExplainerPorts {
   readonly hosts: () => ReadonlyMap<string, HostTimes>;
   readonly explain: Pick<Explain, 'find'>;
   readonly waits: Waits;
+  readonly state: Pick<ControlState, 'documents'>;
   /** Resolves to false if the change was not made, or may not have been. */
   readonly record: (change: ControlChange) => Promise<boolean>;
   readonly clock: Clock;
@@ -93,7 +96,16 @@ export function createExplainer(ports: ExplainerPorts): Explainer {
           ports.waits.find(alert, rule, signal),
         ]),
       );
-      const explanation = withWaits(explanationOf(alert, rule, answer), waits, alert);
+      const hostOf = (host: string) => ports.hosts().get(host);
+      const found = explanationOf(alert, rule, answer, hostOf(alert.host));
+      const change = recentChangeText(
+        alert,
+        rule,
+        found,
+        waits?.waitsFor ?? [],
+        changeSourcesOf(ports.state.documents, hostOf),
+      );
+      const explanation = withWaits(withChange(found, change, alert), waits, alert);
       if (explanation !== null) {
         unrecorded.push({ task, explained: { id: alertId(alert), explanation: explanationToProto(explanation) } });
         void recordAll();
@@ -126,7 +138,7 @@ export function createExplainer(ports: ExplainerPorts): Explainer {
     for (const alert of fresh) {
       const rule = rules.get(alert.rule);
       if (ids.size >= room || rule === undefined) continue;
-      if (!isExplainable(alert, rule) && !ports.waits.mayWait(alert, rule)) continue;
+      if (concernedHost(alert) === '' && !ports.waits.mayWait(alert, rule)) continue;
       ids.add(alertId(alert));
       const task = cached(tasks, alertId(alert), (): Task => ({ alert, rule, state: 'waiting', attempts: 0 }));
       if (task.state === 'failed') task.state = 'waiting';

@@ -9,6 +9,7 @@ import {
   namesFor,
   parseAnnotation,
 } from '../../core/annotations/annotation.ts';
+import { annotationOf, hostChangeKind } from '../../core/annotations/host-change.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { OWN_HOSTS } from '../../core/own-hosts.ts';
@@ -29,6 +30,7 @@ export function annotationRoutes(ports: DocumentPorts, pool: QueryPool): Route[]
   const { clock } = ports;
   const store = openStore(annotationKind, ports);
   const annotations = store.all;
+  const changes = openStore(hostChangeKind, ports);
   const fetchHosts = createFetchHosts(pool);
   const addForToken = createTokenShares(ports, add);
 
@@ -57,20 +59,34 @@ export function annotationRoutes(ports: DocumentPorts, pool: QueryPool): Route[]
     const end = timeOf(query, 'end', clock.now()) ?? Number.POSITIVE_INFINITY;
     if (end < start) throw invalidArgument('end', `end is ${end}; it must not be before start, which is ${start}`);
     const [hosts, limit] = [listOf(query, 'hosts'), limitOf(query)];
-    const inRange = [...annotations()].filter(([, { atMs }]) => start <= atMs && atMs <= end);
+    const inRange = [...annotations(), ...changes.all()].filter(([, { atMs }]) => start <= atMs && atMs <= end);
     const isWanted = isAbout(hosts);
     const matching = mapped(
       inRange,
-      ([, one]) => 10 * (1 + one.hosts.length) * (1 + hosts.length),
-      ([id, one]) => (isWanted(one) ? [{ id, ...one }] : []),
+      ([, one]) => 10 * (1 + ('hosts' in one ? one.hosts.length : 3)) * (1 + hosts.length),
+      ([id, stored]) => {
+        const one = 'hosts' in stored ? stored : annotationOf(stored);
+        return isWanted(one) ? [{ id, ...one }] : [];
+      },
     );
     const found = (await runWork(matching, clock, signal)).flat();
-    const incompleteReason = `these are the newest ${limit} of ${found.length} annotations`;
-    return { items: found.slice(-limit).reverse(), complete: found.length <= limit, incompleteReason };
+    // Those of agents get only the room that the others leave.
+    const ofAgents = found.filter((one) => 'change' in one);
+    const kept = [...ofAgents, ...found.slice(0, found.length - ofAgents.length)].slice(-limit);
+    const order = ofAgents.length === 0 ? '' : '; those of agents are left out first';
+    const incompleteReason = `these are the newest ${limit} of ${found.length} annotations${order}`;
+    return { items: kept.sort((a, b) => (a.id < b.id ? 1 : -1)), complete: found.length <= limit, incompleteReason };
+  }
+
+  async function remove(id: string): Promise<Annotation | undefined> {
+    await ports.caughtUp();
+    if (changes.versionOf(id) === 0) return store.remove(id);
+    const change = await changes.remove(id);
+    return change && annotationOf(change);
   }
 
   return [
-    ...documentRoutes(annotationKind, { ...store, list }),
+    ...documentRoutes(annotationKind, { ...store, list, remove }),
     route('POST /api/v1/annotations', async ({ body, caller = localCaller, signal }) => {
       const annotation = parseAnnotation(body, clock.now());
       const beyond = hostBeyond(caller.hosts, annotation);

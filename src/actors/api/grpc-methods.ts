@@ -38,6 +38,8 @@ const DATA_CALLS = {
 export const CONTROL_CALLS = {
   /** Since release 0.3.0. */
   sendLogLines: method('LogLineService/SendLogLines', v1.HostExcerpts, v1.SendLogLinesResponse, 'agent'),
+  /** Since release 0.4.0. */
+  sendHostChange: method('HostChangeService/SendHostChange', v1.SentHostChange, v1.SendHostChangeResponse, 'agent'),
 };
 
 /** The leader of the control group answers these, and other brokers pass them on (leader.ts). broker/control-clients.ts names their handlers. */

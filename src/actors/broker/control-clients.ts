@@ -8,6 +8,7 @@ import { createClusterAccess } from '../access/cluster-access.ts';
 import { createAlerts } from '../alerts/create-alerts.ts';
 import type { ClusterTrouble } from '../alerts/excuses.ts';
 import { createLogLineIntake } from '../alerts/log-line-intake.ts';
+import { createHostChangeIntake } from '../annotations/host-change-intake.ts';
 import { createLocalPool } from '../api/query-client.ts';
 import { createChecks } from '../checks/checks.ts';
 import type { ControlGroup } from '../control/control-group.ts';
@@ -43,9 +44,8 @@ export function createControlClients({
   ...ports
 }: ControlClientPorts) {
   const { id, clock, random, inspector, warn } = broker;
-  const { state } = control;
   const { change, caughtUp, reachesLeader } = admin;
-  const documents = { state, change, caughtUp, clock, warn, slackMs: () => directory.slackMs() };
+  const documents = { state: control.state, change, caughtUp, clock, warn, slackMs: () => directory.slackMs() };
   const { leader } = parts;
   const { isLeading } = leader;
   const tokenHosts: TokenHosts = () => access.tokens.all.map(({ hosts }) => hosts);
@@ -123,6 +123,7 @@ export function createControlClients({
   stops.add(access);
   const handlers: ControlHandlers = {
     sendLogLines: createLogLineIntake({ ...documents, tokenHosts, features: () => control.features }),
+    sendHostChange: createHostChangeIntake(documents),
     ...leader.serve({
       syncChecks: checks.votes.syncChecks,
       readVotes: checks.votes.readVotes,

@@ -73,12 +73,14 @@ function checkNew({ atMs, text, hosts }: Annotation, now: Millis): void {
   );
 }
 
+export const idStartOf = (atMs: Millis): string => Math.round(atMs).toString(36).padStart(9, '0');
+
 /**
  * Ids sort by time, which decides what is deleted at the limit (control/documents.ts). They depend only on the content, so a script may
  * repeat a request that has `atMs`.
  */
 export const idOf = ({ atMs, text, hosts }: Annotation): string =>
-  `${atMs.toString(36).padStart(9, '0')}-${hash32(JSON.stringify([text, hosts])).toString(36)}`;
+  `${idStartOf(atMs)}-${hash32(JSON.stringify([text, hosts])).toString(36)}`;
 
 /** The names by which an annotation can refer to a host. A deploy script knows `web-1`, but not the port in an exporter's name. */
 export const namesFor = (host: string): string[] => [

@@ -19,6 +19,8 @@ export interface Container extends Listed {
   /** The first TCP ports of the host that it publishes, such as `80,443`. They tie its alerts to the checks of these ports. */
   readonly ports: string;
   readonly image: string;
+  /** The first 12 digits of its image's id. */
+  readonly imageId?: string;
   /** Its project of Compose, or its stack of Swarm; '' if it has none. */
   readonly project: string;
   /** '' without a health check, and while it does not run. */

@@ -93,6 +93,7 @@ export function parseContainer(json: unknown, isOfPodman: boolean): Container {
     name: textOf(fieldOf(json, 'Name')).replace(/^\//, ''),
     ports: portsOf(json),
     image: textOf(fieldOf(json, 'Config', 'Image')).replace(/(?<=.)@sha256:.*/, ''),
+    imageId: /[0-9a-f]{12}/.exec(textOf(fieldOf(json, 'Image')))?.[0] ?? '',
     project: label('com.docker.compose.project') || label('com.docker.stack.namespace'),
     state,
     health: state === 'running' ? healthOf(ofState('Health') ?? ofState('Healthcheck')) : '',

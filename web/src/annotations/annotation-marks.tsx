@@ -39,10 +39,11 @@ export function AnnotationMarks(props: { view: TimeView; hosts: readonly string[
     return found;
   });
   const keys = createMemo(() => [...slots().keys()]);
-  /** The place of a slot's newest annotation, from 0 to 1. */
+  /** The place of the annotation that gives a slot its text, from 0 to 1. */
   function placeOf(key: number | undefined): number {
     const [from, to] = props.view.range();
-    const newest = key === undefined ? undefined : slots().get(key)?.at(-1);
+    const all = (key === undefined ? undefined : slots().get(key)) ?? [];
+    const newest = all.findLast(({ change }) => !change) ?? all.at(-1);
     return newest === undefined ? 0 : (newest.atMs / 1000 - from) / (to - from);
   }
   return (
@@ -78,6 +79,8 @@ function Mark(props: {
   /** A text is to the left of its line. Only the last one may take the room to its right. */
   const isRight = () => props.isLast && 1 - props.place > props.place - props.before;
   const room = () => (isRight() ? 1 - props.place : props.place - props.before);
+  /** Those of people come last, so they give the text and lead the list. */
+  const ordered = createMemo(() => props.annotations.toSorted((a, b) => Number(!a.change) - Number(!b.change)));
   const others = () => (props.annotations.length > 1 ? `${props.annotations.length} · ` : '');
   const remove = ({ id }: Annotation) =>
     request('DELETE /api/v1/annotations/{id}', { params: { id } }).then(props.reload, (error: unknown) =>
@@ -88,20 +91,21 @@ function Mark(props: {
       class="annotation-mark"
       style={{ '--place': props.place, '--room': room() }}
       data-right={isRight()}
+      data-change={ordered().at(-1)?.change}
       onPointerEnter={({ pointerType }) => setHovered(pointerType === 'mouse')}
       onPointerLeave={() => setHovered(false)}
       // The plot would begin to zoom, and take the click.
       onPointerDown={(event) => event.stopPropagation()}
     >
       <button type="button" aria-expanded={isHovered() || isPinned()} onClick={() => setPinned(!isPinned())}>
-        <span>{others() + (props.annotations.at(-1)?.text ?? '')}</span>
+        <span>{others() + (ordered().at(-1)?.text ?? '')}</span>
       </button>
       <Show when={isHovered() || isPinned()}>
         <ul class="card small">
           <Show when={problem()}>
             <li role="alert">{problem()}</li>
           </Show>
-          <For each={props.annotations.slice(-LISTED_MAX).reverse()}>
+          <For each={ordered().slice(-LISTED_MAX).reverse()}>
             {(annotation) => (
               <li>
                 <div>

@@ -23,20 +23,32 @@ export function HostChanges(props: { hostId: string }) {
   );
 }
 
+const DAY_MS = 86_400_000;
+
+/** Brokers do not know the reader's time zone. Their times have no date, and are within hours of `nearMs`. */
+const withLocalTimes = (text: string, nearMs: number): string =>
+  text.replaceAll(/(\d\d:\d\d)(:\d\d)? UTC/g, (_, minute: string, second?: string) => {
+    const inDayMs = Date.parse(`1970-01-01T${minute}${second ?? ''}Z`);
+    const atMs = inDayMs + DAY_MS * Math.round((nearMs - inDayMs) / DAY_MS);
+    return timeOfDay(atMs, second !== undefined);
+  });
+
 export function AlertChanges(props: { alert: Json<'Alert'> }) {
   return (
     <Show when={props.alert.explanation}>
       {(explanation) => {
-        // Brokers do not know the reader's time zone. Names are in backticks, and have none themselves.
+        // Names are in backticks, and have none themselves.
         const parts = () =>
           explanation()
-            .text.replace(/^Since \S+ UTC/, `Since ${timeOfDay(explanation().startMs)}`)
-            .split('`');
+            .text.split('`')
+            .map((part, at) => (at % 2 === 0 ? withLocalTimes(part, explanation().endMs) : part));
         const range = () => `?from=${explanation().startMs}&to=${explanation().endMs}&explain=1`;
         return (
           <p class="alert-changes">
             <For each={parts()}>{(part, at) => <>{at() % 2 === 0 ? part : <code>{part}</code>}</>}</For>{' '}
-            <a href={link(hostPath(props.alert.host) + range())}>All changes</a>
+            <Show when={props.alert.host !== ''}>
+              <a href={link(hostPath(props.alert.host) + range())}>All changes</a>
+            </Show>
           </p>
         );
       }}

@@ -6,6 +6,7 @@ import { query, setQuery } from '../frame/address.ts';
 import { type Json, messageOf, request } from '../parts/api.ts';
 import { count, dayAndTime, day, timeOfDay } from '../parts/format.ts';
 import { ChangeList } from './change-list.tsx';
+import { RecentChanges } from './recent-changes.tsx';
 import './explain.css';
 
 type Outcome = { readonly answer?: Json<'Explanation'>; readonly problem?: string };
@@ -92,6 +93,7 @@ function Answer(props: {
             These are the changes of all hosts, because {count(props.hosts.length, 'host')} are too many to name.
           </p>
         </Show>
+        <RecentChanges range={props.range} hosts={isTooMany() ? [] : props.hosts} timeText={momentText} />
         <Show when={outcome.loading}>
           <p class="muted">Comparing …</p>
         </Show>

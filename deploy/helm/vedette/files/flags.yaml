@@ -50,6 +50,7 @@ agent:
   - interval
   - programs
   - containers
+  - annotate
   - host-root
   - kubernetes-node
   - services

@@ -1,10 +1,9 @@
 // Watches the containers of Docker and Podman. Little else is loaded until the host has an engine.
-import { type Runtime, RUNTIMES } from '../../../core/containers/container.ts';
+import { type Container, type Runtime, RUNTIMES } from '../../../core/containers/container.ts';
 import { describeError } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
 import type { Clock } from '../../../streams/clock.ts';
 import { repeat } from '../../../streams/repeat.ts';
-import type { ListContainers } from '../host/container-names.ts';
 import type { CounterFile } from '../host/counter-file.ts';
 import { createProblemLog, LASTING_MS } from '../problem-log.ts';
 import type { Watcher } from '../watcher.ts';
@@ -24,7 +23,7 @@ export interface ContainerPorts {
 }
 
 export interface ContainerWatcher extends Required<Watcher> {
-  readonly listContainers: ListContainers;
+  readonly listContainers: () => Promise<readonly Container[]>;
 }
 
 export function watchEngines(ports: ContainerPorts): ContainerWatcher {

@@ -24,3 +24,6 @@ export const runningServices = (root: string): string[] =>
 
 /** The id of a unit's run; '' if it does not run. */
 export const runOf = (root: string, unit: string): string => targetOf(`${directoryOf(root)}/${PREFIX}${unit}`);
+
+/** The time at which a unit's run began; 0 if it does not run. */
+export const startOfRun = (root: string, unit: string): Millis => changedMs(`${directoryOf(root)}/${PREFIX}${unit}`);

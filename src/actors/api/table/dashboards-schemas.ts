@@ -130,6 +130,10 @@ const Annotation = z.object({
   atMs: time,
   text,
   hosts: texts.describe('Names and globs. Empty: all hosts.'),
+  change: z
+    .enum(['boot', 'packages', 'image', 'restart'])
+    .exactOptional()
+    .describe('Only if an agent has made it: what was changed on its host.'),
 });
 
 export const dashboardSchemas = {

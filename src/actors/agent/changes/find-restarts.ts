@@ -1,0 +1,90 @@
+// Finds the services of systemd that have restarted. The runs of jobs are no restarts, and a loop gets only a few annotations.
+import type { ChangedThing } from '../../../core/annotations/host-change.ts';
+import type { Millis } from '../../../core/ids.ts';
+import { limits } from '../../../core/limits.ts';
+import { lastingUnit } from '../../../core/programs/units.ts';
+import { lastChangeOfRuns, runningServices, runOf, startOfRun } from '../units/runs.ts';
+import type { Systemctl } from '../units/watch-units.ts';
+import { bootIdOf, type FinderPorts, type Look, openMemory } from './finder.ts';
+
+interface Unit {
+  run: string;
+  /** Missing while it runs. */
+  stoppedMs?: Millis;
+  /** The restarts since it was last calm, and the time of the newest. */
+  restarts?: number;
+  restartedMs?: Millis;
+}
+
+/** `job`: each run is planned. `on demand`: it also ends by itself when it is idle. */
+type Nature = 'service' | 'job' | 'on demand';
+
+const { restartGapMs, restartsMax, calmMs, thingsMax } = limits.hostChanges;
+/** These restart with each login. */
+const OF_LOGINS = /^(?:user|user-runtime-dir|(?:[\w-]+-)?getty|autovt)(?:@|\.service)/;
+const RUN_LENGTH = 8;
+
+const isLasting = (name: string): boolean => lastingUnit(name) === name && !OF_LOGINS.test(name);
+
+function natureOf(shown: string): Nature {
+  if (/^Type=oneshot$|^TriggeredBy=.*\.(?:timer|path)\b/m.test(shown)) return 'job';
+  return /^Type=dbus$|^UnitFileState=static$/m.test(shown) && !/^Restart=always$/m.test(shown)
+    ? 'on demand'
+    : 'service';
+}
+
+export function findRestarts({ root, clock, file, found }: FinderPorts, systemctl?: Systemctl): Look {
+  const memory = openMemory<{ boot: string; units: [string, Unit][] }>(file);
+  const boot = bootIdOf(root);
+  const saved = memory.load();
+  const units = new Map(saved?.boot === boot ? saved.units : []);
+  const natures = new Map<string, Nature>();
+  let seenMs = 0;
+
+  /** Without an answer, only a restart that leaves no gap counts. */
+  async function isRestart(name: string, { stoppedMs }: Unit, atMs: Millis): Promise<boolean> {
+    if (stoppedMs !== undefined && atMs - stoppedMs > restartGapMs) return false;
+    if (!natures.has(name)) {
+      const shown = await systemctl?.(['show', '--property=Type,TriggeredBy,UnitFileState,Restart', '--', name]);
+      if (shown) natures.set(name, natureOf(shown));
+    }
+    const nature = natures.get(name) ?? 'on demand';
+    return nature === 'service' || (nature === 'on demand' && stoppedMs === undefined);
+  }
+
+  return async () => {
+    const changedMs = lastChangeOfRuns(root);
+    if (changedMs === seenMs) return;
+    seenMs = changedMs;
+    const now = clock.now();
+    const running = new Set(runningServices(root).filter(isLasting));
+    const things: ChangedThing[] = [];
+    let key = '';
+    for (const name of running) {
+      const run = runOf(root, name).slice(0, RUN_LENGTH);
+      const atMs = Math.round(startOfRun(root, name));
+      const unit = units.get(name) ?? { run };
+      if (run === '' || atMs === 0) continue;
+      if (run !== unit.run && (await isRestart(name, unit, atMs))) {
+        unit.restarts = atMs - (unit.restartedMs ?? 0) < calmMs ? (unit.restarts ?? 0) + 1 : 1;
+        unit.restartedMs = atMs;
+        key ||= run;
+        const verb = unit.restarts === restartsMax ? 'looping' : 'restarted';
+        if (unit.restarts <= restartsMax) things.push({ name, verb, detail: '', atMs });
+      }
+      delete unit.stoppedMs;
+      units.set(name, { ...unit, run });
+    }
+    for (const [name, unit] of units) {
+      if (!running.has(name)) unit.stoppedMs ??= now;
+      if (now - (unit.stoppedMs ?? now) > calmMs) {
+        units.delete(name);
+        natures.delete(name);
+      }
+    }
+    const atMs = Math.min(...things.map((thing) => thing.atMs));
+    if (things.length > 0)
+      found({ kind: 'restart', key, atMs, things: things.slice(0, thingsMax), count: things.length });
+    memory.save({ boot, units: [...units].filter(([name]) => natures.get(name) !== 'job') });
+  };
+}

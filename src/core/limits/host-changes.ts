@@ -1,0 +1,32 @@
+// Limits of the annotations that agents make. See limits.ts.
+import { MIB } from './units.ts';
+
+export const hostChanges = {
+  /** Changes in a cluster, and the characters of all together. Beyond that, the oldest are deleted. They do not count as `annotations.stored`. */
+  stored: { max: 10_000, lengthMax: 8 * MIB },
+  /** The changes of one kind that are kept for a host, by the brokers and by an agent that cannot reach them. The oldest are deleted. */
+  perHostMax: 50,
+  /** The packages or units that a change names, and the characters in a name. Further ones are only counted. */
+  thingsMax: 40,
+  nameLengthMax: 200,
+  /** A change that is dated further ahead gets the brokers' time. */
+  aheadMaxMs: 24 * 60 * 60_000,
+  /** An agent looks for changes this often. It asks rpm, which is a process, less often. */
+  lookMs: 2_000,
+  rpmEveryMs: 10_000,
+  /** A longer pause between two packages begins a new annotation. */
+  runGapMs: 2 * 60_000,
+  /** A unit that stops and starts within this time has restarted. */
+  restartGapMs: 5 * 60_000,
+  /** After so many restarts, a unit gets no further annotation until it has had none for `calmMs`. */
+  restartsMax: 4,
+  calmMs: 30 * 60_000,
+  /** The containers whose images an agent remembers. It forgets those that it has not seen for the longest time. */
+  containersMax: 2_000,
+  /** The changes that a broker stores at a time. It refuses more, and their agents try again. */
+  callsAtOnce: 4,
+  retry: { baseMs: 1_000, maxMs: 30_000 },
+  /** An explanation names a change from this time before the alert began. If something is down, a package may also be this much later. */
+  beforeMs: 15 * 60_000,
+  lateMs: 60_000,
+} as const;

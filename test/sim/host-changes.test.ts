@@ -1,0 +1,300 @@
+// level: slow
+// The annotations of agents, and the sentences about them: whole brokers on virtual time, and hosts whose files are in a directory.
+import { lutimesSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../scenarios/engine/world/world.ts';
+import { annotateChanges } from '../../src/actors/agent/changes/annotate-changes.ts';
+import type { ListImages } from '../../src/actors/agent/changes/find-images.ts';
+import { counterFileAt } from '../../src/actors/agent/host/counter-file.ts';
+import type { Json } from '../../src/actors/api/table/json.ts';
+import type { Alert } from '../../src/core/alerts/alert-log.ts';
+import { builtInRules } from '../../src/core/alerts/built-in.ts';
+import { NO_TIES } from '../../src/core/alerts/inhibitions/ties.ts';
+import { recentChangeText } from '../../src/core/alerts/recent-change.ts';
+import type { Rule } from '../../src/core/alerts/rule.ts';
+import type { ChangeKind, StoredChange, Verb } from '../../src/core/annotations/host-change.ts';
+import { compareVersions } from '../../src/core/annotations/packages.ts';
+import { describeError } from '../../src/core/errors.ts';
+import type { BrokerId, HostId } from '../../src/core/ids.ts';
+import { limits } from '../../src/core/limits.ts';
+import { vedette } from '../../src/core/proto.ts';
+import { createRandom } from '../../src/streams/random.ts';
+import { own, rowsOf, step } from '../support/changing-host.ts';
+import { allReady, answerOf, commit } from '../support/scenes.ts';
+
+const test = suite('changes of hosts');
+const FIRST = 'broker-1' as BrokerId;
+const NOW = 1_700_000_000_000;
+const MINUTE = 60_000;
+const directory = mkdtempSync(join(tmpdir(), 'vedette-changes-'));
+test.after(() => rmSync(directory, { recursive: true }));
+
+async function started(): Promise<World> {
+  const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, startMs: NOW });
+  cluster.start(FIRST);
+  await cluster.until('the broker is ready', allReady(cluster));
+  return cluster;
+}
+
+async function listed(cluster: World, query = ''): Promise<Json<'Annotation'>[]> {
+  const answer = await answerOf(
+    cluster,
+    'a list',
+    cluster.fetchJson('http-broker-1:1', `/api/v1/annotations?${query}`),
+  );
+  return (answer.body as Json<'AnnotationList'>).annotations.toReversed();
+}
+
+const texts = async (cluster: World, query = '') => (await listed(cluster, query)).map(({ text }) => text);
+
+function createHost(cluster: World) {
+  const { clock } = cluster;
+  const root = mkdtempSync(join(directory, 'host-'));
+  const packages = new Map([['mariadb-server', '1:10.11.6-0']]);
+  const containers: Awaited<ReturnType<ListImages>>[number][] = [];
+  const seconds = () => clock.now() / 1_000;
+  let runs = 0;
+  function write(path: string, text: string): void {
+    mkdirSync(dirname(root + path), { recursive: true });
+    writeFileSync(root + path, text);
+    utimesSync(root + path, seconds(), seconds());
+  }
+  function install(...versions: [name: string, version: string][]): void {
+    for (const [name, version] of versions) {
+      packages.set(name, version);
+      write(`/var/lib/dpkg/info/${name}.list`, '');
+    }
+    const paragraphs = [...packages].map(
+      ([name, version]) => `Package: ${name}\nStatus: install ok installed\nVersion: ${version}\n`,
+    );
+    write('/var/lib/dpkg/status', paragraphs.join('\n'));
+  }
+  function run(unit: string, isRunning = true): void {
+    const link = `${root}/run/systemd/units/invocation:${unit}`;
+    rmSync(link, { force: true });
+    mkdirSync(dirname(link), { recursive: true });
+    if (isRunning) symlinkSync(`${++runs}`, link);
+    if (isRunning) lutimesSync(link, seconds(), seconds());
+    utimesSync(dirname(link), seconds(), seconds());
+  }
+  const start = () =>
+    annotateChanges({
+      hostId: 'db-1' as HostId,
+      root,
+      clock,
+      broker: () => null,
+      brokers: cluster.addresses,
+      clients: cluster.client,
+      random: createRandom(1),
+      warn: () => {},
+      fileOf: (name) => counterFileAt(`${root}/${name}`),
+      systemctl: async (args) => (args.includes('backup.service') ? 'Type=oneshot\n' : 'Type=simple\n'),
+      rpm: async () => '',
+      listContainers: async () => containers,
+    });
+  write('/proc/sys/kernel/random/boot_id', 'first\n');
+  write('/proc/uptime', '40.00 1.00\n');
+  install();
+  run('mariadb.service');
+  return { write, install, run, start, containers };
+}
+
+test('a run of 600 packages is one annotation, which grows, and names the server first', async () => {
+  const cluster = await started();
+  const host = createHost(cluster);
+  const libraries = (version: string) =>
+    Array.from({ length: 599 }, (_, at): [string, string] => [`lib${at}`, version]);
+  host.install(...libraries('1'));
+  host.start();
+  await cluster.advance(5_000);
+  assert.equal(await texts(cluster), []);
+  host.install(...libraries('2'));
+  await cluster.advance(30_000);
+  assert.equal(await texts(cluster), ['lib0, lib1, lib2 and 596 more packages were upgraded']);
+  host.install(['mariadb-server', '1:10.11.11-0']);
+  await cluster.advance(5_000);
+  host.install(['mariadb-server', '1:10.11.6-0']);
+  await cluster.advance(5_000);
+  assert.equal(await texts(cluster), [
+    'mariadb-server, lib0, lib1 and 597 more packages were upgraded',
+    'mariadb-server was downgraded from 1:10.11.11-0 to 1:10.11.6-0',
+  ]);
+});
+
+test('each change is annotated once, across restarts of the agent and an outage of the broker', async () => {
+  const cluster = await started();
+  const host = createHost(cluster);
+  const container = { name: 'web', image: 'shop:latest', use: 'service', createdMs: NOW } as const;
+  host.containers.push({ ...container, id: 'a', imageId: 'aaa' });
+  let agent = host.start();
+  await cluster.advance(3_000);
+  cluster.crash(FIRST);
+  host.run('mariadb.service');
+  host.containers[0] = { ...container, id: 'b', imageId: 'aaa' };
+  await cluster.advance(3_000);
+  agent.stop();
+  const upgradedMs = cluster.clock.now();
+  host.install(['mariadb-server', '1:11.4.2-1']);
+  await cluster.advance(MINUTE);
+  host.write('/proc/sys/kernel/random/boot_id', 'second\n');
+  host.run('mariadb.service');
+  host.containers[0] = { ...container, id: 'c', imageId: 'bbb', createdMs: cluster.clock.now() };
+  for (const isUp of [false, true, true]) {
+    agent = host.start();
+    await cluster.advance(10_000);
+    agent.stop();
+    if (isUp) continue;
+    cluster.start(FIRST);
+    await cluster.until('the broker is back', allReady(cluster));
+  }
+  const all = await listed(cluster, 'hosts=db-1');
+  assert.equal(
+    all.map(({ change, text }) => `${change}: ${text}`),
+    [
+      'restart: mariadb.service was restarted',
+      'packages: mariadb-server was upgraded from 1:10.11.6-0 to 1:11.4.2-1',
+      'boot: The host booted',
+      'image: web got a new image (shop:latest, bbb)',
+    ],
+  );
+  assert.is(all[1]?.atMs, Math.round(upgradedMs));
+  assert.equal(await texts(cluster, 'hosts=db-2'), []);
+});
+
+test('a loop gets four annotations, and jobs, logins and first starts none', async () => {
+  const cluster = await started();
+  const host = createHost(cluster);
+  host.start();
+  const quiet = ['backup.service', 'user@1000.service', 'getty@tty1.service'];
+  for (let turn = 0; turn < 40; turn++) {
+    await cluster.advance(3_000);
+    for (const unit of [...quiet, 'app.service']) host.run(unit, turn % 2 === 0);
+  }
+  const restarted = 'app.service was restarted';
+  assert.equal(await texts(cluster), [restarted, restarted, restarted, 'app.service began to restart again and again']);
+});
+
+test('an agent annotates only its own host, and pushes out only its own changes of the same kind', async () => {
+  const cluster = await started();
+  const { service } = cluster.broker(FIRST);
+  function send(hostId: string, kind: string, key: number, hosts: string[] = []): Promise<string> {
+    const things = [{ name: `thing-${key}`, verb: 'restarted', atMs: NOW + key }];
+    const sent = vedette.v1.SentHostChange.create({ hostId, kind, key: `${key}`, atMs: NOW + key, things });
+    const call = service.sendHostChange(sent, { forwarded: false, remoteAddress: '', hosts });
+    return answerOf(
+      cluster,
+      'an answer',
+      call.then(() => '', describeError),
+    );
+  }
+  const body = { text: 'deployed', atMs: NOW - MINUTE };
+  await answerOf(
+    cluster,
+    'a note',
+    cluster.fetchJson('http-broker-1:1', '/api/v1/annotations', { method: 'POST', body }),
+  );
+  assert.match(await send('db-2', 'restart', 0, ['db-1']), 'db-2');
+  assert.match(await send('db-1', 'reboot', 0), 'kind is "reboot"; it must be boot, packages');
+  await send('db-1', 'boot', 0);
+  for (let key = 0; key < 60; key++) await send('db-1', 'restart', key, ['db-1']);
+  await send('db-1', 'restart', 59);
+  const all = await listed(cluster);
+  assert.equal([all.length, all[1]?.change], [2 + limits.hostChanges.perHostMax, 'boot']);
+  assert.equal(await texts(cluster, 'limit=2'), ['deployed', 'thing-59 was restarted']);
+  const deleting = cluster.fetchJson('http-broker-1:1', `/api/v1/annotations/${all[1]?.id}`, {
+    method: 'DELETE',
+    body: undefined,
+  });
+  await answerOf(cluster, 'it is deleted', deleting);
+  assert.is((await listed(cluster)).length, all.length - 1);
+});
+
+test('an alert names the upgrade before it', async () => {
+  const cluster = await started();
+  const host = createHost(cluster);
+  host.start();
+  await cluster.advance(3_000);
+  host.install(['mariadb-server', '1:11.4.2-1'], ['nano', '7']);
+  await cluster.advance(3_000);
+  const unit = { 'systemd.unit.name': 'mariadb.service', 'systemd.unit.problem': 'crashed' };
+  await commit(
+    cluster,
+    rowsOf('db-1', cluster.clock.now(), [-9, 0], [[own('systemd.unit.problem', unit), step(1, 1)]]),
+  );
+  const said = () =>
+    cluster
+      .broker(FIRST)
+      .alerts.list()
+      .alerts.find(({ rule }) => rule === 'unit-crashed')?.explanation;
+  await cluster.until('the alert is explained', () => Boolean(said()), 30_000);
+  assert.is(said()?.text, '`mariadb-server` was upgraded on db-1 at 22:13 UTC.');
+});
+
+test('a sentence names only a change that is tied to the alert, or may be', () => {
+  const change = (kind: ChangeKind, verb: Verb, names: string, agoMs = MINUTE, host = 'db-1'): StoredChange => {
+    const things = names.split(' ').map((name) => ({ name, verb, detail: '', atMs: NOW - agoMs }));
+    return { host, kind, atMs: NOW - agoMs, things, count: things.length };
+  };
+  const upgrade = (names: string, agoMs?: number, host?: string) => change('packages', 'upgraded', names, agoMs, host);
+  const restart = (name: string, agoMs?: number) => change('restart', 'restarted', name, agoMs);
+  const services = [6380, 6383].map(
+    (port) => ({ name: 'redis', port, state: 'read', unit: `r@${port}.service` }) as const,
+  );
+  function said(name: string, more: Partial<Alert>, changes: StoredChange[], waitsFor: string[] = []): string {
+    const alert = { rule: name, host: 'db-1', labels: {}, beganMs: NOW, ...more } as Alert;
+    const waited = waitsFor.map((host) => ({ host, program: 'mariadbd', address: '10.0.0.2:3306' }));
+    const text = recentChangeText(alert, builtInRules.get(name) as Rule, null, waited, {
+      changesOf: (host) => changes.filter((one) => one.host === host),
+      annotationsIn: () => (changes.length === 0 ? [{ atMs: NOW, text: 'deployed `1.4`', hosts: ['db-*'] }] : []),
+      hostOf: () => ({ services, clockSkewMs: 0 }),
+    });
+    return text.replace(/ at \d\d:\d\d UTC\.$/, '');
+  }
+  const redis = { labels: { job: 'redis', port: '6380' } };
+  const web = { labels: { 'container.name': 'web' } };
+  const tmpfs = { labels: { 'system.filesystem.mountpoint': '/run' } };
+  const check = { host: '', ties: { ...NO_TIES, host: 'db-1', needs: ['db-1 port 443'] } };
+  const neighbours = [restart('r@6383.service'), change('image', 'replaced', 'db'), upgrade('mariadb-server')];
+  assert.is(said('redis-down', redis, neighbours), '');
+  assert.is(said('container-failed', web, [...neighbours, upgrade('libssl3')]), '');
+  assert.is(said('disk-full', tmpfs, neighbours), '');
+  assert.is(said('redis-down', redis, [upgrade('redis-server', 20 * MINUTE), restart('r@6380.service', -5_000)]), '');
+  assert.is(said('redis-memory-full', redis, [upgrade('redis-server', -20_000)]), '');
+  assert.is(said('redis-down', redis, [upgrade('redis-server', -20_000)]), '`redis-server` was upgraded on db-1');
+  assert.is(said('redis-restarting', redis, [restart('r@6380.service')]), '');
+  assert.is(said('redis-down', redis, [upgrade('redis-server', MINUTE, 'db-2')]), '');
+  assert.is(
+    said('redis-down', redis, [restart('r@6380.service'), upgrade('nano')]),
+    '`r@6380.service` was restarted on db-1',
+  );
+  assert.is(said('redis-down', redis, [upgrade('libssl3 nano')]), '`libssl3` and `nano` were upgraded on db-1');
+  assert.is(said('container-failed', web, [change('image', 'replaced', 'web')]), '`web` got a new image on db-1');
+  assert.is(said('cpu-high', {}, [{ ...restart('x'), kind: 'boot', things: [] }]), 'db-1 booted');
+  assert.is(said('cpu-high', {}, []), "`deployed '1.4'` was noted for db-1");
+  assert.is(said('check-down', check, [restart('app.service')]), '`app.service` was restarted on db-1');
+  assert.is(
+    said('check-down', check, [upgrade('nano'), upgrade('curl mariadb-server', MINUTE, 'db-2')], ['db-2']),
+    '`mariadb-server` was upgraded there',
+  );
+});
+
+test('versions are in the order of dpkg', () => {
+  const ascending = [
+    '1.0~rc1-1',
+    '1.0-1',
+    '1.0-1+deb12u2',
+    '1.0-10',
+    '1.0a-1',
+    '1.0+git-1',
+    '1.9-1',
+    '1.10-1',
+    '1:0.1',
+  ];
+  assert.equal(ascending.toReversed().sort(compareVersions), ascending);
+});
+
+test.run();
