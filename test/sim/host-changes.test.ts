@@ -165,6 +165,20 @@ test('each change is annotated once, across restarts of the agent and an outage 
   assert.equal(await texts(cluster, 'hosts=db-2'), []);
 });
 
+test('a machine in a container has booted when its systemd has started anew', async () => {
+  const cluster = await started();
+  const host = createHost(cluster);
+  host.write('/run/systemd/system/shop.service', '');
+  for (const ticks of [100, 100, 3_000]) {
+    host.write('/proc/1/stat', `1 (systemd) ${'0 '.repeat(19)}${ticks} 0`);
+    host.run('mariadb.service', ticks > 100);
+    const agent = host.start();
+    await cluster.advance(3_000);
+    agent.stop();
+  }
+  assert.equal(await texts(cluster), ['The host booted']);
+});
+
 test('a loop gets four annotations, and jobs, logins and first starts none', async () => {
   const cluster = await started();
   const host = createHost(cluster);

@@ -18,6 +18,7 @@ import type { ControlChange, ControlState } from '../../core/control/control-sta
 import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
+import type { FoundWaits } from '../../core/waits/waited.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
 import { withDeadline } from '../../streams/run-work.ts';
@@ -55,6 +56,19 @@ interface Task {
 
 const { freshMs, atOnce, deadlineMs, attemptsMax, explainedMax, perEntryMax } = limits.alerts.explanations;
 const CHECK_EVERY_MS = 1_000;
+
+/** Says what the alert waits for, then what was changed, and then which series have moved. */
+function wholeExplanation(
+  ports: ExplainerPorts,
+  { alert, rule }: Task,
+  answer: vedette.v1.IExplainResponse,
+  waits: FoundWaits | null,
+) {
+  const sources = changeSourcesOf(ports.state.documents, (host) => ports.hosts().get(host));
+  const found = explanationOf(alert, rule, answer, sources.hostOf(alert.host));
+  const change = recentChangeText(alert, rule, found, waits?.waitsFor ?? [], sources);
+  return withWaits(withChange(found, change, alert), waits, alert);
+}
 
 export function createExplainer(ports: ExplainerPorts): Explainer {
   const { clock } = ports;
@@ -96,16 +110,7 @@ export function createExplainer(ports: ExplainerPorts): Explainer {
           ports.waits.find(alert, rule, signal),
         ]),
       );
-      const hostOf = (host: string) => ports.hosts().get(host);
-      const found = explanationOf(alert, rule, answer, hostOf(alert.host));
-      const change = recentChangeText(
-        alert,
-        rule,
-        found,
-        waits?.waitsFor ?? [],
-        changeSourcesOf(ports.state.documents, hostOf),
-      );
-      const explanation = withWaits(withChange(found, change, alert), waits, alert);
+      const explanation = wholeExplanation(ports, task, answer, waits);
       if (explanation !== null) {
         unrecorded.push({ task, explained: { id: alertId(alert), explanation: explanationToProto(explanation) } });
         void recordAll();

@@ -1,17 +1,14 @@
 // Finds out whether the host has booted since the agent last ran.
 import { parseUptime } from '../../../core/linux-proc.ts';
 import { readText } from '../host/files.ts';
-import { bootIdOf, type FinderPorts, openMemory } from './finder.ts';
+import { bootIdOf, type FinderPorts, firstStartOf, openMemory } from './finder.ts';
 
 const TICKS_PER_SECOND = 100;
-/** The place of `starttime` among the fields after the name in /proc/PID/stat. */
-const START_FIELD = 19;
 
 /** A machine in a container may see the uptime of its host, so the start of its first process counts. */
 function secondsSinceBoot(root: string): number {
   const uptime = parseUptime(readText(`${root}/proc/uptime`)) || 0;
-  const fields = readText(`${root}/proc/1/stat`).split(') ').at(-1)?.split(' ');
-  const started = Number(fields?.[START_FIELD]) / TICKS_PER_SECOND;
+  const started = firstStartOf(root) / TICKS_PER_SECOND;
   return started <= uptime ? uptime - started : uptime;
 }
 

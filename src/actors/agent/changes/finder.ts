@@ -1,5 +1,5 @@
 // What the finders of changes share.
-import { lstatSync } from 'node:fs';
+import { existsSync, lstatSync } from 'node:fs';
 import type { HostChange } from '../../../core/annotations/host-change.ts';
 import type { Millis } from '../../../core/ids.ts';
 import type { Clock } from '../../../streams/clock.ts';
@@ -40,4 +40,15 @@ export function modifiedMs(path: string): Millis {
   }
 }
 
-export const bootIdOf = (root: string): string => readWord(`${root}/proc/sys/kernel/random/boot_id`);
+/** The place of `starttime` among the fields after the name in /proc/PID/stat. */
+const START_FIELD = 19;
+
+/** The start of process 1, in ticks since the kernel's boot; NaN if it is hidden. */
+export const firstStartOf = (root: string): number =>
+  Number(readWord(`${root}/proc/1/stat`).split(') ').at(-1)?.split(' ')[START_FIELD]);
+
+/** In a machine that is a container, the sandbox of a unit shows the boot id of the outer host. So the start of systemd counts, too. */
+export function bootIdOf(root: string): string {
+  const id = readWord(`${root}/proc/sys/kernel/random/boot_id`);
+  return id !== '' && existsSync(`${root}/run/systemd/system`) ? `${id} ${firstStartOf(root)}` : id;
+}
