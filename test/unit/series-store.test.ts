@@ -13,6 +13,7 @@ import { ColumnCursor, columnBytesMax } from '../../src/core/series/column-codec
 import { limits } from '../../src/core/limits.ts';
 import { definitionHash } from '../../src/core/series/definition-map.ts';
 import { STALE } from '../../src/core/series/sample-record.ts';
+import { finish } from '../../src/core/work.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { fc } from '../support/fast-check.ts';
 
@@ -86,6 +87,26 @@ test('late, repeated and changed samples give what a plain model gives, above th
     assert.is(JSON.stringify(read('h', pod, startMs, endMs)), JSON.stringify(expected));
   }
   assert.ok((host('h').floor ?? 0) > START, 'chunks were evicted');
+});
+
+test('old samples leave by their age, also late ones, and all newer ones stay', () => {
+  const { memory, add, read, host } = open();
+  const random = createRandom(2);
+  const schema = schemaWith('a');
+  const timeOf = (step: number) => START + 1_000 * step;
+  const steps = Array.from({ length: 200_000 }, (_, step) => step);
+  for (const step of steps.filter((one) => one % 100 !== 0)) add('h', schema, timeOf(step), [random.next()]);
+  for (const step of steps.filter((one) => one % 100 === 0)) add('h', schema, timeOf(step), [random.next()]);
+  const beforeMs = timeOf(160_000);
+  const kept = read('h', 'a', beforeMs);
+  const { bytes } = memory;
+
+  finish(memory.evictBefore(beforeMs));
+  assert.ok(memory.bytes < bytes / 2, `${memory.bytes} of ${bytes} bytes`);
+  const floor = host('h').floor ?? NEVER;
+  assert.ok(floor > timeOf(100_000) && floor < beforeMs);
+  assert.is(read('h', 'a', floor + 1).length, steps.filter((step) => timeOf(step) > floor).length);
+  assert.is(String(read('h', 'a', beforeMs)), String(kept));
 });
 
 test('samples in any order give what a plain model gives, above the floor, also while late ones are evicted', () => {
