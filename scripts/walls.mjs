@@ -25,7 +25,7 @@ const ACTORS = [
   ...['stores', 'processes', 'api', 'inspector', 'faults'],
   ...['raft', 'peers', 'shard', 'control', 'access'],
   ...['agent', 'fleet', 'ingest'],
-  ...['redis', 'history', 'compute', 'reader', 'queries', 'explain', 'subscriptions'],
+  ...['redis', 'history', 'compute', 'reader', 'queries', 'explain', 'logs', 'subscriptions'],
   ...['protocols', 'promql', 'targets', 'checks', 'alerts', 'mcp'],
   ...['dashboards', 'annotations', 'status-pages'],
   ...['broker', 'dashboard', 'sign-on', 'transports'],

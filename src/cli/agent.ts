@@ -28,6 +28,7 @@ import { httpOptionsOf, scrapeHttpFlags } from './common/http-flags.ts';
 import { annotateFlag, changesOf } from './common/host-changes.ts';
 import { hostLabels } from './common/host-labels.ts';
 import { kubernetesNodeFlag, ownNodeOf } from './common/kubernetes-node.ts';
+import { logFlags, logsOf } from './common/logs.ts';
 import { scrapeConfigFlags, scrapeConfigOf, scrapeGroupOf } from './common/scrape-config.ts';
 import { serviceFlags, servicesOf } from './common/services.ts';
 import { reporterFlags, runReporter } from './common/reporter.ts';
@@ -76,6 +77,7 @@ export const agentCommand: Command = {
     'kubernetes-node': kubernetesNodeFlag,
     ...serviceFlags,
     journal: journalFlag,
+    ...logFlags,
     scrape: scrapeFlag,
     ...scrapeHttpFlags,
     ...scrapeConfigFlags,
@@ -95,9 +97,7 @@ const TEXTFILE_JOB = 'textfile';
 
 async function runAgent(values: Values): Promise<number> {
   const hostId = parseHostName(values.text('host-id'), 'host-id');
-  const intervalMs = parseDuration(values.text('interval'), 'interval');
-  if (intervalMs < 100 || intervalMs > 60_000)
-    throw invalidArgument('interval', `--interval must be between 100ms and 60s, not ${values.text('interval')}`);
+  const intervalMs = intervalOf(values);
   const labels = hostLabels(values.optional('label') ?? '');
   checkHostLabels(labels, '--label');
   const [hasPrograms, host] = [reportsPrograms(values), hostPorts(values)];
@@ -105,8 +105,7 @@ async function runAgent(values: Values): Promise<number> {
   const startChanges = changesOf(values);
   const [targets, options] = [scrapeTargets(values), httpOptionsOf(values, 'scrape')];
   const textfile = textfileOf(values, targets);
-  const scrapeMs = parseDuration(values.text('scrape-interval'), 'scrape-interval');
-  if (scrapeMs < 1_000) throw invalidArgument('scrape-interval', '--scrape-interval must be at least 1s');
+  const scrapeMs = scrapeIntervalOf(values);
   const [group, watchConfig] = [scrapeGroupOf(values), await scrapeConfigOf(values)];
   const watchNode = await ownNodeOf(values);
   const services = await servicesOf(values);
@@ -123,6 +122,7 @@ async function runAgent(values: Values): Promise<number> {
   const scraping = isScraping ? await loadScraping() : null;
   const checks = values.switch('run-checks') ? await loadChecks() : null;
   const journal = values.switch('journal') ? await loadJournal() : null;
+  const startLogs = await logsOf(values);
   const allLabels = { 'host.name': hostname(), 'os.type': process.platform, 'host.arch': process.arch, ...labels };
   return runReporter(`agent ${hostId}`, values, (ports) => {
     protectData(directory);
@@ -139,6 +139,7 @@ async function runAgent(values: Values): Promise<number> {
     const mayWrite = () => !ownDisk.isWaiting();
     const containers = hasContainers ? startContainers({ clock, warn, root: host.root, directory, mayWrite }) : null;
     const errorsFile = counterFileAt(`${directory}/unit-errors`, { mayWrite });
+    const logs = startLogs?.({ clock, warn, containerLogs: containers?.logs });
     const naming = containers && { listContainers: containers.listContainers };
     const found = services.start({ hostId, clock, warn, intervalMs: scrapeMs, ...naming });
     return createAgent({
@@ -156,7 +157,9 @@ async function runAgent(values: Values): Promise<number> {
         ...host,
         hostNames: [values.text('host-id'), hostname()],
         isClockSynchronized,
-        watchers: [containers, journal?.watchErrors(ports, errorsFile, host.root)].flatMap((one) => one ?? []),
+        watchers: [containers, logs?.counter, journal?.watchErrors(ports, errorsFile, host.root)].flatMap(
+          (one) => one ?? [],
+        ),
         journalctl: journal?.journalctl,
         hasPrograms,
         counterFile: counterFileAt(`${directory}/counters`, { mayWrite, warn }),
@@ -188,10 +191,25 @@ async function runAgent(values: Values): Promise<number> {
           journal.start({ ...ports, hostId, broker, failingThings: containers?.failingThings }),
       }),
       startChanges: (broker) => startChanges({ ...ports, ...host, ...naming, hostId, broker }, mayWrite),
+      searchLogs: logs?.search,
       queue,
       schemas: openSchemaTable(ownDisk, directory, warn),
     });
   });
+}
+
+/** @throws VedetteError INVALID_ARGUMENT */
+function intervalOf(values: Values): number {
+  const intervalMs = parseDuration(values.text('interval'), 'interval');
+  if (intervalMs >= 100 && intervalMs <= 60_000) return intervalMs;
+  throw invalidArgument('interval', `--interval must be between 100ms and 60s, not ${values.text('interval')}`);
+}
+
+/** @throws VedetteError INVALID_ARGUMENT */
+function scrapeIntervalOf(values: Values): number {
+  const scrapeMs = parseDuration(values.text('scrape-interval'), 'scrape-interval');
+  if (scrapeMs >= 1_000) return scrapeMs;
+  throw invalidArgument('scrape-interval', '--scrape-interval must be at least 1s');
 }
 
 /** From a container, systemctl would not reach the host's systemd. @throws VedetteError INVALID_ARGUMENT */

@@ -25,6 +25,7 @@ const COMMANDS: Readonly<Record<CommandName, (firstWord?: string) => Promise<Com
   export: async () => (await import('./export.ts')).exportCommand,
   top: async () => (await import('./top.ts')).topCommand,
   why: async () => (await import('./why.ts')).whyCommand,
+  logs: async () => (await import('./logs.ts')).logsCommand,
   alerts: async () => (await import('./alerts/alerts.ts')).alertsCommand,
   checks: async () => (await import('./checks/checks.ts')).checksCommand,
   'status-pages': async () => (await import('./status-pages.ts')).statusPagesCommand,

@@ -92,6 +92,7 @@ const PAGES = [
   /^\/compare$/,
   /^\/top$/,
   /^\/explore$/,
+  /^\/logs$/,
   /^\/alerts$/,
   /^\/checks$/,
   /^\/targets$/,

@@ -7,6 +7,7 @@ import { invalidArgument } from '../core/errors.ts';
 import { createRealClock } from '../streams/real-clock.ts';
 import type { Command } from './common/flags.ts';
 import { say } from './common/log.ts';
+import { allowedLogs, logsFlag } from './common/logs.ts';
 import { stopSignal } from './common/process.ts';
 import { keepHeapSmall } from './common/small-heap.ts';
 import { SUMMARIES } from './summaries.ts';
@@ -15,12 +16,15 @@ export const engineRelayCommand: Command = {
   name: 'engine-relay',
   summary: SUMMARIES['engine-relay'],
   words: RUNTIMES.join('|'),
-  flags: { journal: { help: 'also pass on the last log lines of containers' } },
+  flags: {
+    journal: { help: 'also pass on the last log lines of containers' },
+    logs: { ...logsFlag, help: 'also pass on the logs of the containers that match this glob; can be repeated' },
+  },
   async run(values) {
     const runtime = RUNTIMES.find((one) => one === values.words.join(' '));
     if (runtime === undefined) throw invalidArgument('words', `say which engine: ${RUNTIMES.join(' or ')}`);
     const engine = askEngine(ENGINE_SOCKETS[runtime], '');
-    const server = await serveRelay(engine, relaySocket(runtime), values.switch('journal'));
+    const server = await serveRelay(engine, relaySocket(runtime), values.switch('journal'), allowedLogs(values));
     keepHeapSmall(createRealClock());
     say(`the relay of ${runtime} is ready at ${relaySocket(runtime)}`);
     await stopSignal();

@@ -19,6 +19,7 @@ export const SUMMARIES = {
   export: "write a broker's history to a directory, as Parquet files",
   top: 'show the hosts with the highest values of a metric, or the busiest programs, live or in the past',
   why: 'show what has changed on a host, and since when',
+  logs: 'search the logs of hosts, and follow them',
   alerts: 'list and acknowledge alerts, check and test rules, silence hosts, send test messages',
   checks: 'list, add, export, apply and delete checks of services and jobs',
   'status-pages': 'publish the state of some checks, and notes about incidents',

@@ -158,6 +158,10 @@ export const hostMetrics = {
   'systemd.unit.restarts': counter('{restart}'),
   /** With `--journal`: the error lines of a service that has had one within an hour. Label: `systemd.unit.name`. */
   'systemd.unit.log.errors': counter('{line}'),
+  /** With `--log-patterns`: the lines that match a pattern. Label: `log.pattern`. */
+  'log.matches': counter('{line}'),
+  /** With `--log-patterns`: 0 while the agent cannot read or count all lines. */
+  'log.patterns.ok': flag,
   /** The used share of MemoryHigh or MemoryMax, without the cache of files. Only near the limit. Label: `systemd.unit.name`. */
   'systemd.unit.memory.utilization': gauge('1', 3),
   /**

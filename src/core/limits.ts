@@ -11,6 +11,7 @@ import { hostChanges } from './limits/host-changes.ts';
 import { http, mcp } from './limits/http.ts';
 import { kubernetes } from './limits/kubernetes.ts';
 import { logLines } from './limits/log-lines.ts';
+import { logSearch } from './limits/log-search.ts';
 import { imports, protocols, remoteWrite } from './limits/protocols.ts';
 import { log, raft, snapshots } from './limits/raft.ts';
 import { compute, explain, promql, queries, stepCache, subscriptions, webTransport } from './limits/reading.ts';
@@ -106,7 +107,7 @@ export const limits = {
     /** Each broker and dashboard reports the use of a token once in this time. */
     lastUseStepMs: 900_000,
     /** The entries of each kind in the audit log. Logouts count as logins. All replicas must agree, so a change needs a new format. */
-    audit: { changes: 2_000, logins: 1_000, acknowledgements: 1_000 },
+    audit: { changes: 2_000, logins: 1_000, acknowledgements: 1_000, searches: 1_000 },
   },
   signOn,
   control: {
@@ -255,6 +256,7 @@ export const limits = {
   },
   alerts,
   logLines,
+  logSearch,
   checks,
   statusPages,
   agent,

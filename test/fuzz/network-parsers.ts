@@ -200,8 +200,8 @@ const agentTransition = { id: 'agent/web-1', at: NOW, event: 'e', from: 'a', to:
 
 /** An agent must not break the list of all statecharts, or add one in the name of a broker. */
 async function listMachinesWith(answer: unknown): Promise<void> {
-  const agent = createAgentQuestions(createVirtualClock(), ({ number = 0 }) =>
-    agent.take({ number, answer: JSON.stringify(answer) }),
+  const agent = createAgentQuestions(createVirtualClock(), ({ machines: question }) =>
+    agent.take({ machines: { number: question?.number ?? 0, answer: JSON.stringify(answer) } }),
   );
   const own = async () => ({ machines: [agentMachine], transitions: [agentTransition], complete: true });
   const ask = gatherMachines(own, () => [{ name: 'agent/web-1', ask: agent.ask }]);

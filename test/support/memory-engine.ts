@@ -1,4 +1,5 @@
 // A container engine in memory. It has the events and the answers that Docker 20.10 has, and they pass the real parser.
+import { Readable } from 'node:stream';
 import type { Engine } from '../../src/actors/agent/containers/engine.ts';
 import { parseContainer, parseEvent, parseList } from '../../src/core/containers/docker-api.ts';
 import type { Clock } from '../../src/streams/clock.ts';
@@ -101,6 +102,7 @@ export function createMemoryEngine(clock: Clock) {
         world.inspections++;
         return all.has(id) ? parseContainer(all.get(id), false) : null;
       }),
+    openLog: () => answer(() => Readable.from([])),
     lastLines: (id) => answer(() => [{ atMs: clock.now(), text: `last words of ${all.get(id)?.Name}` }]),
     follow: (sinceMs, hear, signal) =>
       new Promise((resolve) => {

@@ -27,6 +27,8 @@ test('all documented metrics are reported, with their units, kinds and labels, e
   const rare = ['container.disk.io', 'systemd.unit.disk.io', 'system.filesystem.damaged'];
   // These exist only around a problem (units.test.ts, program-limits.test.ts).
   rare.push(...Object.keys(hostMetrics).filter((name) => AROUND_PROBLEMS.test(name)));
+  // These need --log-patterns (log-search.test.ts).
+  rare.push('log.matches', 'log.patterns.ok');
   // The agent counts its losses itself (losses.ts).
   const notOfHost = ['vedette.agent.dropping'];
   // Only containers with limits have the first two, and an engine gives the others (containers.test.ts).

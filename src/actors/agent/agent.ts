@@ -9,6 +9,7 @@ import { createBatcher } from './batcher.ts';
 import { type BrokerLinkStatus, openBrokerLink, type ReporterPorts } from './broker-link.ts';
 import type { Collector } from './collector.ts';
 import type { LastWords } from './last-words.ts';
+import type { SearchLogs } from './logs/answer-searches.ts';
 import { type Loss, queueLossReporter, withLosses } from './losses.ts';
 import { startRecorder } from './recorder.ts';
 import type { SchemaTable } from './schema-table.ts';
@@ -32,6 +33,7 @@ export interface AgentPorts extends ReporterPorts {
   readonly startLastWords?: (broker: () => string | null) => LastWords;
   /** Likewise, for the annotations of changes (changes/annotate-changes.ts). */
   readonly startChanges?: (broker: () => string | null) => { stop(): void } | null;
+  readonly searchLogs?: SearchLogs | undefined;
   readonly queue: SampleQueue;
   readonly schemas: SchemaTable;
   readonly options?: Partial<typeof limits.agent>;

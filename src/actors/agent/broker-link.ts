@@ -9,7 +9,7 @@ import { describeError, VedetteError } from '../../core/errors.ts';
 import type { AgentId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { sameLabels } from '../../core/names.ts';
-import type { vedette } from '../../core/proto.ts';
+import { vedette } from '../../core/proto.ts';
 import { listToProto, sameLists, type ServiceList } from '../../core/services/host-service.ts';
 import { type AgentEffect, agentMachine } from '../../machines/agent.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
@@ -23,6 +23,7 @@ import type { MachineQuestion } from '../inspector/machine-questions.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
 import type { Batcher } from './batcher.ts';
 import { createCandidates } from './candidates.ts';
+import type { SearchLogs } from './logs/answer-searches.ts';
 
 /** The source of the rows to send. */
 export interface WaitingRows {
@@ -58,6 +59,8 @@ export interface BrokerLinkPorts extends Omit<ReporterPorts, 'agentId' | 'versio
   readonly hostsAlive: () => string[];
   /** The services of the host that the Hello names; null while they are not known. */
   readonly services?: () => ServiceList | null;
+  /** Missing without --logs. */
+  readonly searchLogs?: SearchLogs | undefined;
   readonly rows: WaitingRows;
   readonly options?: { readonly [Name in keyof typeof limits.agent]?: Millis };
 }
@@ -220,7 +223,7 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
       brokerClockMs: null,
     };
     const labels = { ...ports.hello.labels, ...session.moreLabels };
-    wire.outbox.next({ hello: { ...ports.hello, labels, ...session.batcher.offer } });
+    wire.outbox.next({ hello: { ...ports.hello, labels, logs: logAccessOf(ports), ...session.batcher.offer } });
   }
 
   function disconnect(): void {
@@ -233,7 +236,7 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
   }
 
   function receive(current: Session, response: Response): void {
-    if (response.machines) return current.wire.outbox.next({ machines: answerAboutMachines(ports, response.machines) });
+    if (response.machines ?? response.logs) return answerQuestion(ports, response, current, () => session === current);
     current.batcher.answered?.(response);
     if (response.serverTimeMs > 0) current.brokerClockMs = response.serverTimeMs - clock.monotonic();
     if (response.echoSentAtMs > 0) noteSkew(response);
@@ -393,6 +396,22 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
       machine.stop();
     },
   };
+}
+
+const logAccessOf = ({ searchLogs }: BrokerLinkPorts): vedette.v1.LogAccess =>
+  searchLogs === undefined ? vedette.v1.LogAccess.LOG_ACCESS_OFF : vedette.v1.LogAccess.LOG_ACCESS_ON;
+
+/** A search ends later, and rows are sent meanwhile. Without --logs, the agent refuses it, whatever the broker sends. */
+function answerQuestion(
+  ports: BrokerLinkPorts,
+  { machines, logs }: Response,
+  { wire }: Session,
+  isOpen: () => boolean,
+): void {
+  if (machines) wire.outbox.next({ machines: answerAboutMachines(ports, machines) });
+  if (!logs) return;
+  const search: SearchLogs = ports.searchLogs ?? (async () => ({ refusal: 'its agent has no --logs' }));
+  void search(logs).then((answer) => isOpen() && wire.outbox.next({ logs: { ...answer, number: logs.number ?? 0 } }));
 }
 
 /** The broker asks about the statecharts of this process, for the inspector. */

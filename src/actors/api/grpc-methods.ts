@@ -40,6 +40,8 @@ export const CONTROL_CALLS = {
   sendLogLines: method('LogLineService/SendLogLines', v1.HostExcerpts, v1.SendLogLinesResponse, 'agent'),
   /** Since release 0.4.0. */
   sendHostChange: method('HostChangeService/SendHostChange', v1.SentHostChange, v1.SendHostChangeResponse, 'agent'),
+  findLogAgents: method('LogSearchService/FindLogAgents', v1.FindLogAgentsRequest, v1.FindLogAgentsResponse, 'broker'),
+  askLogAgent: method('LogSearchService/AskLogAgent', v1.AskLogAgentRequest, v1.LogAnswer, 'broker'),
 };
 
 /** The leader of the control group answers these, and other brokers pass them on (leader.ts). broker/control-clients.ts names their handlers. */

@@ -17,6 +17,7 @@ import { dashboardRoutes } from '../dashboards/dashboard-routes.ts';
 import { documentRoutes } from '../control/document-routes.ts';
 import { protocolRoutes } from '../protocols/protocol-routes.ts';
 import { commonRoutes } from '../api/common-routes.ts';
+import { logRoutes } from '../logs/log-routes.ts';
 import { hostRoutes } from '../queries/host-routes.ts';
 import { createLocalPool } from '../api/query-client.ts';
 import { queryRoutes } from '../promql/query-routes.ts';
@@ -52,6 +53,7 @@ export function brokerRoutes(broker: Broker, clock: Clock, inspector: Inspector,
     ...statusPageRoutes(broker.documents, broker.checks),
     ...accessRoutes(broker.access, clock),
     ...hostRoutes(pool),
+    ...logRoutes({ search: broker.searchLogs, record: broker.access.record, clock }),
     ...queryRoutes(pool, clock),
     ...protocolRoutes({
       write: (request, caller) => broker.service.write(request, { ...caller, forwarded: false, remoteAddress: 'HTTP' }),

@@ -22,6 +22,7 @@ import type { MonitorClient } from '../api/monitor-client.ts';
 import type { MonitorService } from '../api/monitor-service.ts';
 import type { ReducePool } from '../compute/reduce-pool.ts';
 import type { OtherProcess } from '../inspector/machine-questions.ts';
+import type { SearchLogs } from '../logs/log-search.ts';
 import type { RemoteWriteFigures, RemoteWriteTarget } from '../protocols/remote-writers.ts';
 import type { RecordingRules } from '../promql/recording-rules.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
@@ -107,6 +108,7 @@ export interface Broker {
   readonly durations: { readonly writes: Histogram; readonly queries: Histogram };
   /** Returns the agents that report to this broker, to ask them for their statecharts. */
   agents(): readonly OtherProcess[];
+  readonly searchLogs: SearchLogs;
   readonly groups: readonly RaftGroup[];
   /** The shards that this broker serves. */
   readonly shards: ReadonlyMap<ShardId, Shard>;

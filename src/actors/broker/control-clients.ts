@@ -13,6 +13,7 @@ import { createLocalPool } from '../api/query-client.ts';
 import { createChecks } from '../checks/checks.ts';
 import type { ControlGroup } from '../control/control-group.ts';
 import type { ControlChanges } from '../control/create-admin-service.ts';
+import { logAgentHandlers, type SearchLogs, searchLogs } from '../logs/log-search.ts';
 import type { Peers } from '../peers/peers.ts';
 import { createRecordingRules } from '../promql/recording-rules.ts';
 import { createRuleErrors, type RunsByKind } from '../promql/rule-errors.ts';
@@ -32,6 +33,9 @@ export interface ControlClientPorts {
   readonly leaderlessShards: () => number;
   readonly trouble: () => ClusterTrouble;
 }
+
+const isBehind = ({ leader, applied, commit }: ControlGroup['raft']['status']): boolean =>
+  leader === null || applied < commit;
 
 export function createControlClients({
   broker,
@@ -113,10 +117,7 @@ export function createControlClients({
     ...documents,
     changes: control.changes,
     index: () => control.raft.status.applied,
-    isBehind() {
-      const { leader, applied, commit } = control.raft.status;
-      return leader === null || applied < commit;
-    },
+    isBehind: () => isBehind(control.raft.status),
     isLeading,
     newSecret: broker.newSecret,
   });
@@ -124,6 +125,7 @@ export function createControlClients({
   const handlers: ControlHandlers = {
     sendLogLines: createLogLineIntake({ ...documents, tokenHosts, features: () => control.features }),
     sendHostChange: createHostChangeIntake(documents),
+    ...logAgentHandlers(parts.ingest.logAgents),
     ...leader.serve({
       syncChecks: checks.votes.syncChecks,
       readVotes: checks.votes.readVotes,
@@ -131,5 +133,7 @@ export function createControlClients({
     }),
   };
 
-  return { handlers, remoteWrite, recordingRules, checks, targets, alerts, access, documents, tokenHosts };
+  const search: SearchLogs = (...call) => searchLogs({ directory, pool: createLocalPool(parts.service) }, ...call);
+  const members = { alerts, checks, access, recordingRules, documents, searchLogs: search };
+  return { ...members, members, handlers, remoteWrite, targets, tokenHosts };
 }

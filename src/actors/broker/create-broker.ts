@@ -408,15 +408,11 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     durations: { writes: ingest.durations, queries: measured.queries.durations },
     view,
     admin,
-    alerts: clients.alerts,
-    checks: clients.checks,
-    access: clients.access,
+    ...clients.members,
     health,
     readiness: createReadiness(health, { control: control.raft, shards: shards.voting }),
     storage: storage.figures,
     remoteWrite: () => clients.remoteWrite?.figures() ?? null,
-    recordingRules: clients.recordingRules,
-    documents: clients.documents,
     figures: () =>
       figuresOf({
         ...parts,

@@ -36,6 +36,11 @@ export type FetchJson = (
 ) => Promise<{ readonly status: number; readonly body: unknown }>;
 
 const FORBIDDEN = 403;
+const NOT_FOUND = 404;
+
+/** True if another broker may accept the request that one has answered with this status. */
+export const isRefusal = (key: RouteKey, status: number): boolean =>
+  status === FORBIDDEN || (status === NOT_FOUND && entryOf(key).isNew === true);
 
 /**
  * Returns the first response that is not a refusal (403), or else a refusal: a remote broker may refuse a change that one on this host
@@ -53,13 +58,19 @@ export function createAskBrokers(pool: BrokerPool, clock: Clock, fetchJson: Fetc
         unknown = unknownOutcome(key, error);
         throw unknown ?? error;
       });
-      if (answer.status !== FORBIDDEN) return answer;
-      refusal = answer;
+      if (!isRefusal(key, answer.status)) return answer;
+      if (refusal?.status !== FORBIDDEN) refusal = answer;
       throw new VedetteError('PERMISSION_DENIED', 'refused');
     }
+    const isAlive = ({ httpAddress }: { readonly httpAddress: string }) =>
+      fetchJson(httpAddress, '/healthz').then(
+        () => true,
+        () => false,
+      );
     return firstAnswer(brokers, askOne, {
       clock,
       timeoutMs: (change?.method ?? 'GET') === 'GET' ? limits.dashboard.callTimeoutMs : null,
+      ...(entryOf(key).waitMs !== undefined && { timeoutMs: limits.dashboard.callDeadlineMs, isWorking: isAlive }),
       signal: change?.signal,
       // A test of a rule that has used up its time at one broker would do so at the next.
       isRetryable: (error) => unknown === null && !(key === 'POST /api/v1/alerts/test' && isTimeout(error)),

@@ -1,9 +1,11 @@
-// Asks an agent for its statecharts over its session.
+// Asks an agent for its statecharts and for lines of its logs, over its session.
 import { invalidArgument, unavailable, VedetteError } from '../../core/errors.ts';
 import { checkJsonSize } from '../../core/json-size.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { isOwnHost } from '../../core/own-hosts.ts';
 import type { vedette } from '../../core/proto.ts';
+import { durationText } from '../../core/units.ts';
 import { agentMachine } from '../../machines/agent.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { askOverChannel } from '../inspector/machine-channel.ts';
@@ -15,55 +17,89 @@ import type { AskMachines, MachineQuestion } from '../inspector/machine-question
  */
 const UNANSWERED_MAX = 3;
 
+/** Rejects with UNAVAILABLE if the agent does not answer. The answer is as the agent has sent it. */
+type AskLogs = (question: vedette.v1.ILogQuestion) => Promise<vedette.v1.ILogAnswer>;
+
+export interface LogAgent {
+  readonly hostId: string;
+  readonly access: vedette.v1.LogAccess;
+  /** True if its heartbeat is late. */
+  readonly isOverdue: boolean;
+  readonly ask: AskLogs;
+}
+
 export interface AgentQuestions {
   readonly ask: AskMachines;
-  /** False if the agent seems to ignore the questions. */
+  /** Null unless the Hello is that of a host's own agent. */
+  logAgent(hello: vedette.v1.IHello | null, isOverdue: boolean): LogAgent | null;
+  /** False if the agent seems to ignore the questions about statecharts. */
   readonly areAnswered: boolean;
   /** Handles an answer of the agent. */
-  take(answer: vedette.v1.IMachineAnswer): void;
+  take(answer: Pick<vedette.v1.IReportRequest, 'machines' | 'logs'>): void;
   end(): void;
 }
 
 export function createAgentQuestions(
   clock: Clock,
-  send: (question: vedette.v1.IMachineQuestion) => void,
+  send: (question: Pick<vedette.v1.IReportResponse, 'machines' | 'logs'>) => void,
 ): AgentQuestions {
   const { agentTimeoutMs, sharedMs } = limits.inspector;
-  const waiting = new Map<number, { readonly settle: (answer: unknown) => void; readonly fail: () => void }>();
+  const waiting = new Map<string, { readonly settle: (answer: unknown) => void; readonly fail: () => void }>();
   /** The latest answers, by question. Everyone who asks the same question within `sharedMs` gets the same answer. */
   const shared = new Map<string, { readonly at: Millis; readonly answer: Promise<unknown> }>();
   let lastNumber = 0;
   let unanswered = 0;
 
-  function askAgent(question: string): Promise<unknown> {
+  /** @param kind only an answer of this kind counts. @param timedOut returns the error. */
+  function askAgent(
+    kind: 'machines' | 'logs',
+    sendAs: (number: number) => void,
+    timeoutMs: Millis,
+    timedOut: () => Error,
+  ): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const number = ++lastNumber;
       const end = () => {
         timer.cancel();
-        waiting.delete(number);
+        waiting.delete(kind + number);
       };
-      const fail = () => {
+      const fail = (error: Error = unavailable('the agent does not answer')) => {
         end();
-        reject(unavailable('the agent does not answer'));
+        reject(error);
       };
-      const timer = clock.after(agentTimeoutMs, () => {
-        unanswered++;
-        fail();
-      });
+      const timer = clock.after(timeoutMs, () => fail(timedOut()));
       const settle = (answer: unknown) => {
         end();
         resolve(answer);
       };
-      waiting.set(number, { settle, fail });
-      send({ number, question });
+      waiting.set(kind + number, { settle, fail });
+      sendAs(number);
     });
   }
+
+  function askMachines(question: string): Promise<unknown> {
+    return askAgent(
+      'machines',
+      (number) => send({ machines: { number, question } }),
+      agentTimeoutMs,
+      () => {
+        unanswered++;
+        return unavailable('the agent does not answer');
+      },
+    );
+  }
+
+  const askLogs: AskLogs = async (question) => {
+    const { answerMs } = limits.logSearch;
+    const timedOut = () => unavailable(`its agent has not answered within ${durationText(answerMs)}`);
+    return fieldsIn(await askAgent('logs', (number) => send({ logs: { ...question, number } }), answerMs, timedOut));
+  };
 
   const ask = askOverChannel((question) => {
     const text = JSON.stringify(question);
     const now = clock.monotonic();
     for (const [key, { at }] of shared) if (now - at > sharedMs) shared.delete(key);
-    const entry = shared.get(text) ?? { at: now, answer: askAgent(text) };
+    const entry = shared.get(text) ?? { at: now, answer: askMachines(text) };
     shared.set(text, entry);
     return entry.answer;
   });
@@ -73,9 +109,15 @@ export function createAgentQuestions(
     get areAnswered() {
       return unanswered < UNANSWERED_MAX;
     },
-    take({ number, answer }) {
+    logAgent(hello, isOverdue) {
+      const hostId = hello?.hostId ?? '';
+      return hostId === '' || isOwnHost(hostId) ? null : { hostId, access: hello?.logs ?? 0, isOverdue, ask: askLogs };
+    },
+    take({ machines, logs }) {
+      if (logs) waiting.get(`logs${logs.number}`)?.settle(logs);
+      if (!machines) return;
       unanswered = 0;
-      waiting.get(number ?? 0)?.settle(parse(answer ?? ''));
+      waiting.get(`machines${machines.number}`)?.settle(parse(machines.answer ?? ''));
     },
     end() {
       for (const { fail } of waiting.values()) fail();

@@ -15,6 +15,7 @@ import type { OtherProcess } from '../inspector/machine-questions.ts';
 import type { RowQueue } from './row-queue.ts';
 import { recordsBytes } from '../shard/rows-codec.ts';
 import type { SchemaCache } from '../shard/schemas.ts';
+import type { LogAgent } from './agent-questions.ts';
 import { createGatherer, type Gatherer } from './gatherer.ts';
 import { type ReceivedHeartbeat, openReportSession, type ReportSession } from './report-session.ts';
 import type { Pacing } from './pacing.ts';
@@ -33,6 +34,8 @@ export interface Ingest {
   moveSessions(count: number, address: string): void;
   /** Returns the agents, to ask them for their statecharts. */
   agents(): OtherProcess[];
+  /** Likewise, to search their logs. */
+  logAgents(): LogAgent[];
   readonly sessions: number;
   /** The number of rows acknowledged to agents. */
   readonly ackedRows: number;
@@ -162,14 +165,14 @@ export function createIngest(ports: IngestPorts): Ingest {
       return beats;
     },
     warnOfDuplicates(hosts) {
-      for (const duplicate of hosts)
-        for (const { agent } of duplicate.agents) byAgent.get(agent)?.warnOfDuplicate(duplicate);
+      for (const host of hosts) for (const { agent } of host.agents) byAgent.get(agent)?.warnOfDuplicate(host);
     },
     moveSessions(count, address) {
       // Move the newest sessions: they probably came here while another broker was down.
       for (const session of [...sessions].slice(-count)) session.move(address);
     },
     agents: () => [...sessions].flatMap(({ machines }) => (machines === null ? [] : [machines])),
+    logAgents: () => [...sessions].flatMap((session) => session.logAgent() ?? []),
     get sessions() {
       return sessions.size;
     },

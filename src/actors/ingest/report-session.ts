@@ -25,7 +25,7 @@ import type { OtherProcess } from '../inspector/machine-questions.ts';
 import type { RowQueue } from './row-queue.ts';
 import type { RowProposal } from '../shard/row-proposal.ts';
 import type { SchemaCache } from '../shard/schemas.ts';
-import { createAgentQuestions } from './agent-questions.ts';
+import { createAgentQuestions, type LogAgent } from './agent-questions.ts';
 import { type CheckedBatch, createBatchCheck } from './batch-check.ts';
 import { createArrivals } from './arrivals.ts';
 import type { Gatherer } from './gatherer.ts';
@@ -46,6 +46,8 @@ export interface ReportSession {
   move(address: string): void;
   /** Asks the agent for its statecharts. Null before its Hello, after the end, for a broker's own agent, and if it ignores such questions. */
   readonly machines: OtherProcess | null;
+  /** Asks the agent for lines of its logs. Null before its Hello, and if it has no host of its own. */
+  logAgent(): LogAgent | null;
   /** True if the agent has sent heartbeats, and the next one is overdue. */
   isOverdue(at: Millis): boolean;
   /** True while this broker does not read the stream. */
@@ -98,6 +100,13 @@ const takesTurns = (hello: vedette.v1.IHello | null): boolean => !!hello?.hostId
 const isLarge = ({ bytes, rows }: PendingBatch): boolean =>
   2 * bytes >= limits.agent.batchBytesMax || 2 * rows >= limits.agent.batchRowsMax;
 
+/** Sequence 0 means that no batch is rejected. */
+function duplicateWarning({ host, agents }: HostDuplicate): vedette.v1.IRejection {
+  const addresses = agents.map(({ address }) => address).join(' and ');
+  const reason = `${agents.length} agents report as ${host}, from ${addresses}. Give each host its own --host-id`;
+  return { sequence: 0, hostId: host, code: 'duplicate_host', reason };
+}
+
 export function openReportSession(ports: ReportSessionPorts): ReportSession {
   const { call, clock, router } = ports;
   const pending: PendingBatch[] = [];
@@ -123,7 +132,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
   const arrivals = createArrivals(ports.queue, receiveInTurn);
   let ended = false;
   let toldBrokers = '';
-  const questions = createAgentQuestions(clock, (question) => answer({ machines: question }));
+  const questions = createAgentQuestions(clock, answer);
   const requests = new Subscription();
   const checkHost = hostCheck(ports.context.hosts ?? []);
   const batchCheck = createBatchCheck({ ...ports, checkHost });
@@ -147,6 +156,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
     machine.send({ type, at: clock.monotonic() });
 
   const isPaused = (): boolean => machine.snapshot.matches({ streaming: 'congested' });
+  const isOverdue = (at: Millis): boolean => at - heartbeatAt > heartbeatMs + limits.overload.stallMs;
 
   function answer(extra: vedette.v1.IReportResponse): void {
     heartbeatMs = ports.config()['agents.heartbeatMs'];
@@ -181,12 +191,12 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
     ports.ended();
   }
 
-  function receive({ hello: greeting, batch, heartbeat, machines }: vedette.v1.ReportRequest): void {
+  function receive({ hello: greeting, batch, heartbeat, machines, logs }: vedette.v1.ReportRequest): void {
     if (greeting !== null && greeting !== undefined) return receiveHello(greeting);
     if (hello === null) throw invalidArgument('hello', 'the first request must be a Hello');
     if (batch !== null && batch !== undefined) return receiveBatch(batch, hello);
     if (heartbeat !== null && heartbeat !== undefined) return receiveHeartbeat(heartbeat, hello);
-    if (machines !== null && machines !== undefined) return questions.take(machines);
+    if (machines ?? logs) return questions.take({ machines: machines ?? null, logs: logs ?? null });
     throw invalidArgument('body', 'a request must have a hello, a batch or a heartbeat');
   }
 
@@ -349,16 +359,14 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
       if (isOwnHost(hello.hostId ?? '')) return null;
       return { name: `agent/${hello.hostId ?? ''}`, ask: questions.ask };
     },
-    warnOfDuplicate({ host, agents }) {
-      const addresses = agents.map(({ address }) => address).join(' and ');
-      const reason = `${agents.length} agents report as ${host}, from ${addresses}. Give each host its own --host-id`;
-      // Sequence 0 means that no batch is rejected.
-      if (!ended) answer({ rejections: [{ sequence: 0, hostId: host, code: 'duplicate_host', reason }] });
+    logAgent: () => questions.logAgent(hello, isOverdue(clock.monotonic())),
+    warnOfDuplicate(duplicate) {
+      if (!ended) answer({ rejections: [duplicateWarning(duplicate)] });
     },
     move(address) {
       if (!ended && hello !== null) answer({ moveTo: address });
     },
-    isOverdue: (at) => at - heartbeatAt > heartbeatMs + limits.overload.stallMs,
+    isOverdue,
     isPaused,
     close: finish,
   };

@@ -1,5 +1,6 @@
-// Runs `journalctl`, for agent/last-words.ts and agent/units/watch-errors.ts.
+// Runs `journalctl`, for agent/last-words.ts, agent/units/watch-errors.ts and agent/logs.
 import { execFile, spawn } from 'node:child_process';
+import { setPriority } from 'node:os';
 import { createInterface } from 'node:readline';
 import { describeError, unavailable } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
@@ -11,7 +12,7 @@ type Journalctl = (args: readonly string[], signal: AbortSignal) => Promise<stri
 const ALL_NAMESPACES = '--namespace=*';
 
 function problemOf(code: unknown, said: string): string | null {
-  if (code === 'ENOENT') return 'there is no journalctl on PATH. Install systemd, or leave out --journal';
+  if (code === 'ENOENT') return 'there is no journalctl on PATH. Install systemd, or leave out --journal and --logs';
   if (/insufficient permissions|permission denied/i.test(said))
     return 'this user may not read the journal. Add it to the group systemd-journal and restart the agent, or run "vedette install agent --journal"';
   if (/no journal files were found/i.test(said))
@@ -115,5 +116,63 @@ export function createJournalFollower() {
     });
     child.stdout?.destroy();
     if (!signal.aborted) throw unavailable(problemOf(code, said) ?? 'journalctl has ended');
+  };
+}
+
+/** A search must not take the processor from the agent. */
+const SEARCH_NICENESS = 10;
+/** Processes that wait for a broken disk cannot be killed. More would pile up. */
+const STREAMS_MAX = 2 * (limits.logSearch.atOnce + 1);
+
+function lowerPriority(pid: number): void {
+  try {
+    setPriority(pid, SEARCH_NICENESS);
+  } catch {
+    // It has ended, or is nicer already.
+  }
+}
+
+/** Returns a function that gives the output of `journalctl` in pieces, for all boots and from all journals of the host. */
+export function createJournalStream() {
+  const env = environment();
+  let namespaces = [ALL_NAMESPACES];
+  let running = 0;
+  return async function* stream(args: readonly string[], signal: AbortSignal): AsyncIterable<Uint8Array> {
+    signal.throwIfAborted();
+    if (running >= STREAMS_MAX) throw unavailable('an earlier journalctl still hangs. Check the disk of the journal');
+    const child = spawn('journalctl', ['--no-pager', ...namespaces, ...args], {
+      env,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
+    running++;
+    const ended = new Promise((resolve) => {
+      child.on('error', (error: NodeJS.ErrnoException) => resolve(error.code));
+      child.once('close', (status, killedBy) => resolve(status ?? killedBy));
+    }).finally(() => running--);
+    // Without a free file, the child has no pipes.
+    if (child.pid === undefined) throw unavailable(problemOf(await ended, '') ?? 'journalctl has ended');
+    lowerPriority(child.pid);
+    let said = '';
+    child.stderr.on(
+      'data',
+      (piece: Buffer) => (said = (said + piece.toString()).slice(-limits.logLines.lineLengthMax)),
+    );
+    const release = whenAborted(signal, (reason) => child.stdout.destroy(reason as Error));
+    try {
+      yield* child.stdout;
+      const code = await ended;
+      if (said.includes(`unrecognized option '${ALL_NAMESPACES}'`)) {
+        namespaces = [];
+        return yield* stream(args, signal);
+      }
+      // A user outside the group gets only a hint, and the own lines. `--grep` ends with 1 if no line matches.
+      const isBlind = said.includes('not seeing messages from');
+      const problem = problemOf(code === 1 && said === '' ? 0 : code, isBlind ? 'permission denied' : said);
+      if (problem !== null) throw unavailable(problem.replace('agent --journal', 'agent --logs PATTERN'));
+    } finally {
+      release();
+      child.kill('SIGKILL');
+      child.stderr.destroy();
+    }
   };
 }

@@ -1,7 +1,8 @@
 // Sends requests to the HTTP address of any broker that answers and accepts them.
 import { fillPath } from '../../actors/api/http-path.ts';
 import type { Answer, CallArguments, Json, RouteAt } from '../../actors/api/table/json.ts';
-import { splitKey } from '../../actors/api/table/routes.ts';
+import { entryOf, splitKey } from '../../actors/api/table/routes.ts';
+import { isRefusal } from '../../actors/dashboard/cluster-routes.ts';
 import { unknownOutcome } from '../../actors/dashboard/unknown-outcome.ts';
 import type { Credentials } from '../../actors/transports/credentials.ts';
 import { createMonitorClients } from '../../actors/transports/grpc/grpc-client.ts';
@@ -13,7 +14,6 @@ import { createFetchJson } from './fetch-json.ts';
 import type { Values } from './flags.ts';
 
 const LIST_BROKERS_DEADLINE_MS = 2_000;
-const FORBIDDEN = 403;
 
 export type AskBrokers = <Key extends RouteAt<'broker'>>(key: Key, ...call: CallArguments<Key>) => Promise<Answer<Key>>;
 
@@ -59,11 +59,11 @@ export async function findBrokers(values: Values): Promise<AskBrokers> {
     let problem: unknown = null;
     for (const address of addresses) {
       try {
-        const { status, body } = await fetchJson(address, path, change);
+        const { status, body } = await fetchJson(address, path, change, entryOf(key).waitMs);
         if (status < 400) return body as Answer<Key>;
         problem = errorIn(body);
         // Without tokens, a broker accepts changes only from its own host, so try the next one after a 403.
-        if (status !== FORBIDDEN) break;
+        if (!isRefusal(key, status)) break;
       } catch (error) {
         const unknown = unknownOutcome(key, error);
         if (unknown !== null) throw unknown;

@@ -1,5 +1,6 @@
 // The plan of `vedette install`: the files to write and the command to run. With --print, it is only printed.
 import { invalidArgument } from '../../core/errors.ts';
+import { parseNames } from '../../core/log-search/scope.ts';
 import { isPlainWord } from '../common/yaml.ts';
 import { relayFiles } from './relays.ts';
 import { type Role, ROLES } from './roles.ts';
@@ -74,7 +75,12 @@ export function planInstall(role: Role, settings: ReadonlyMap<string, string>, p
   if (dataDirectory !== null) checkDataDirectory(role, dataDirectory);
   const user = serviceUser(role);
   const listens = LISTEN_FLAGS.flatMap((flag) => config.get(flag) ?? []);
-  const readsJournal = /^(?:true|1|yes|on)$/i.test(config.get('journal') ?? '');
+  const logs = parseNames(config.get('logs') ?? '', 'logs');
+  const lineFlags = [
+    ...(/^(?:true|1|yes|on)$/i.test(config.get('journal') ?? '') ? ['--journal'] : []),
+    ...logs.map((pattern) => `--logs=${pattern}`),
+  ];
+  const readsJournal = lineFlags.length > 0;
   const groups = readsJournal ? `--groups=${JOURNAL_GROUP}` : '--clear-groups';
   const hasRelays = role === 'agent' && !/^(?:off|false)$/i.test(config.get('containers') ?? '');
   return {
@@ -83,7 +89,7 @@ export function planInstall(role: Role, settings: ReadonlyMap<string, string>, p
     files: [
       { path: configFile(role), text: yamlOf(config), secret: true },
       { path: unitFile(role), text: unitText({ role, command, dataDirectory, listens, readsJournal }), secret: false },
-      ...(hasRelays ? relayFiles(`${home}/bin/vedette`, readsJournal, CONFIG_DIRECTORY) : []),
+      ...(hasRelays ? relayFiles(`${home}/bin/vedette`, lineFlags, CONFIG_DIRECTORY) : []),
     ],
     hasRelays,
     dataDirectory,

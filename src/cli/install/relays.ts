@@ -66,10 +66,10 @@ ${SANDBOX}
 `;
 }
 
-/** @param program the path of `vedette`. */
-export const relayFiles = (program: string, hasLines: boolean, configDirectory: string) =>
+/** @param program the path of `vedette`. @param flags say which log lines the relays pass on. */
+export const relayFiles = (program: string, flags: readonly string[], configDirectory: string) =>
   RUNTIMES.flatMap((runtime) => {
-    const command = [program, 'engine-relay', runtime, ...(hasLines ? ['--journal'] : [])];
+    const command = [program, 'engine-relay', runtime, ...flags];
     const base = `${UNIT_DIRECTORY}/vedette-${runtime}`;
     return [
       { path: `${base}.path`, text: pathText(runtime), secret: false },

@@ -33,7 +33,15 @@ const COMMANDS: Readonly<Record<Role, () => Promise<Command>>> = {
 };
 
 /** Flags with paths. They are made absolute, because services run in another directory. */
-const PATHS = new Set(['data', 'certs', 'token-file', 'textfile', 'scrape-config', 'remote-write-filter']);
+const PATHS = new Set([
+  'data',
+  'certs',
+  'token-file',
+  'textfile',
+  'scrape-config',
+  'log-patterns',
+  'remote-write-filter',
+]);
 
 export async function openService(role: Role): Promise<Service> {
   const command = await COMMANDS[role]();

@@ -33,6 +33,7 @@ import { parquetFlag, passParquet } from '../common/parquet-flag.ts';
 import { passScrapeConfig, scrapeConfigFlags } from '../common/scrape-config.ts';
 import { passServices, serviceFlags } from '../common/services.ts';
 import { journalFlag, programsFlag, reportsPrograms, scrapeFlag, scrapeTargets } from '../agent.ts';
+import { allowedLogs, logsFlag } from '../common/logs.ts';
 import { announce, fail, hint, randomName, stopSignal } from '../common/process.ts';
 import { passRemoteWrite, remoteWriteFlags } from '../common/remote-write.ts';
 import { ask, watchTrouble } from './up-figures.ts';
@@ -65,6 +66,7 @@ export const upCommand: Command = {
     ...scrapeConfigFlags,
     programs: programsFlag,
     journal: journalFlag,
+    logs: logsFlag,
     dashboard: { value: 'ADDR', default: '127.0.0.1:8080', help: 'address of the dashboard' },
     'public-host': publicHostFlag,
     'base-path': basePathFlag,
@@ -181,6 +183,7 @@ function planOf(values: Values, data: string, disk: Disk): Plan {
           join(data, 'agent'),
           '--run-checks',
           ...(values.switch('journal') ? ['--journal'] : []),
+          ...allowedLogs(values).map((pattern) => `--logs=${pattern}`),
           ...(agentHttp === null ? [] : ['--http', agentHttp]),
         ],
       },

@@ -1,4 +1,4 @@
-// The newest changes, logins and acknowledgements, as the cluster agreed on them. They are counted apart, so only a change pushes out a change.
+// The newest changes, logins, acknowledgements and searches, as the cluster agreed on them. They are counted apart, so only a change pushes out a change.
 import type { LogIndex, Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import type { vedette } from '../proto.ts';
@@ -25,9 +25,14 @@ const TEXT_MAX = 500;
 
 /** How the text of an acknowledgement begins. Replicas count stored records by it, so it must never change. */
 export const ACKNOWLEDGED = 'acknowledged the alert ';
+/** Likewise for a search in logs. A broker of 0.3.0 counts it as a change, so all do until the format `release-0.4` is on. */
+export const SEARCHED = 'searched the logs ';
 
-const kindOf = ({ isLogin, what }: AuditRecord): keyof typeof limits.access.audit =>
-  isLogin ? 'logins' : what.startsWith(ACKNOWLEDGED) ? 'acknowledgements' : 'changes';
+function kindOf({ isLogin, what }: AuditRecord, features: ReadonlySet<string>): keyof typeof limits.access.audit {
+  if (isLogin) return 'logins';
+  if (what.startsWith(ACKNOWLEDGED)) return 'acknowledgements';
+  return what.startsWith(SEARCHED) && features.has('release-0.4') ? 'searches' : 'changes';
+}
 
 export function createAuditLog(saved: readonly vedette.v1.IAuditRecord[] = []): AuditLog {
   let all = saved.map(({ index, atMs, who, what, isLogin }): AuditRecord => {
@@ -45,9 +50,9 @@ export function createAuditLog(saved: readonly vedette.v1.IAuditRecord[] = []): 
         what: (what ?? '').slice(0, TEXT_MAX),
         ...(isLogin && { isLogin }),
       };
-      const kind = kindOf(record);
+      const kind = kindOf(record, features);
       const kept = features.has('people') ? limits.access.audit[kind] : FORMER_KEPT;
-      const alike = features.has('people') ? all.filter((other) => kindOf(other) === kind) : all;
+      const alike = features.has('people') ? all.filter((other) => kindOf(other, features) === kind) : all;
       const dropped = alike.length >= kept ? alike[0] : null;
       all = [...all.filter((other) => other !== dropped), record];
     },

@@ -26,7 +26,7 @@ export function journalArguments(unit: string): string[] {
 }
 
 /** A field is a list of bytes if it is not plain UTF-8, a list of values if it occurs twice, and null if it is too long. */
-function textOf(field: unknown): string {
+export function textOf(field: unknown): string {
   if (typeof field === 'string') return field;
   if (!Array.isArray(field)) return field === null ? '(a line that is too long)' : '';
   const isBytes = field.every((item) => typeof item === 'number');

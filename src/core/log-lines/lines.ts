@@ -26,13 +26,13 @@ const SEQUENCES = /\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b]*(?:\x07|\x1b\\)|\([0
 /** Control characters, halves of characters, and marks that turn the direction of what follows. */
 const UNPRINTABLE = /[\p{Cc}\p{Cs}\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu;
 
-export function plainText(written: string): string {
+export function plainText(written: string, lengthMax: number = lineLengthMax): string {
   const text = written
-    .slice(0, 10 * lineLengthMax)
+    .slice(0, 10 * lengthMax)
     .replace(SEQUENCES, '')
     .replace(/[\t\r\n\u2028\u2029]+/g, ' ')
     .trimEnd();
-  return (text.length > lineLengthMax ? `${text.slice(0, lineLengthMax - 1)}…` : text).replace(UNPRINTABLE, '\ufffd');
+  return (text.length > lengthMax ? `${text.slice(0, lengthMax - 1)}…` : text).replace(UNPRINTABLE, '\ufffd');
 }
 
 interface SentLine {

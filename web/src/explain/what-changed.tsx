@@ -1,10 +1,12 @@
-// The button "What changed?" and its answer, for any page with a `TimeView`. It appears when the charts are held or zoomed, and stays at the
-// lower edge of the window, so it is in reach from every chart. The address has the range (time-view.ts), and `explain=1` while it is open.
+// The buttons "What changed?", with its answer, and "Logs", for any page with a `TimeView`. They appear when the charts are held or zoomed,
+// at the lower edge of the window, in reach from every chart. The address has the range (time-view.ts), and `explain=1` while it is open.
 import { createEffect, createMemo, createResource, createSignal, For, Show } from 'solid-js';
+import { logSearch } from '../../../src/core/limits/log-search.ts';
 import type { TimeView } from '../charts/time-view.ts';
-import { query, setQuery } from '../frame/address.ts';
+import { go, query, setQuery } from '../frame/address.ts';
 import { type Json, messageOf, request } from '../parts/api.ts';
 import { count, dayAndTime, day, timeOfDay } from '../parts/format.ts';
+import { may } from '../store/session.ts';
 import { ChangeList } from './change-list.tsx';
 import { RecentChanges } from './recent-changes.tsx';
 import './explain.css';
@@ -29,6 +31,12 @@ export function WhatChanged(props: {
 }) {
   const isOpen = () => query('explain') !== null;
   const range = () => props.view.range().map((seconds) => Math.round(seconds * 1000)) as [number, number];
+  function showLogs(): void {
+    const [from, to] = range();
+    const host =
+      props.hosts.length === 0 || props.hosts.length > logSearch.namesMax ? {} : { host: props.hosts.join() };
+    go(`/logs?${new URLSearchParams({ ...host, from: String(from), to: String(to) })}`);
+  }
   createEffect(() => {
     if (props.view.isLive()) setQuery({ explain: null }, 'replace');
   });
@@ -46,6 +54,11 @@ export function WhatChanged(props: {
             >
               What changed?
             </button>
+            <Show when={may('operator')}>
+              <button type="button" title={`Show the log lines from ${rangeText(...range())}`} onClick={showLogs}>
+                Logs
+              </button>
+            </Show>
           </div>
         }
       >

@@ -15,7 +15,8 @@ import { isAsleep, StatusCorner } from './status-corner.tsx';
 import { ThemeButton } from './theme-button.tsx';
 import { may } from '../store/session.ts';
 
-const shownSections = () => sections.filter(({ label }) => label !== 'Settings' || may('operator'));
+const shownSections = () =>
+  sections.filter(({ label }) => (label !== 'Settings' && label !== 'Logs') || may('operator'));
 
 export function Frame(props: {
   section: Section | null;

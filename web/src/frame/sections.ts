@@ -4,6 +4,7 @@ export const sections = [
   { label: 'Targets', href: '/targets', key: 's' },
   { label: 'Top', href: '/top', key: 't' },
   { label: 'Explore', href: '/explore', key: 'e' },
+  { label: 'Logs', href: '/logs', key: 'l' },
   { label: 'Checks', href: '/checks', key: 'k' },
   { label: 'Dashboards', href: '/dashboards', key: 'd' },
   { label: 'Alerts', href: '/alerts', key: 'a' },

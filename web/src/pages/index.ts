@@ -7,6 +7,7 @@ import { dashboardListPage, dashboardPage } from './dashboards/dashboards-page.t
 import { hostPage } from './host/host-page.tsx';
 import { hostsPage } from './hosts/hosts-page.tsx';
 import { inspectorPage } from './inspector/inspector-page.ts';
+import { logsPage } from './logs/logs-page.ts';
 import type { Page } from './page.ts';
 import { settingsPage } from './settings/settings-page.ts';
 import { targetsPage } from './targets/targets-page.tsx';
@@ -19,6 +20,7 @@ export const pages: readonly Page[] = [
   comparePage,
   topPage,
   explorePage,
+  logsPage,
   alertsPage,
   checksPage,
   dashboardListPage,

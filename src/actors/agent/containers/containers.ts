@@ -1,13 +1,13 @@
 // Watches the containers of Docker and Podman. Little else is loaded until the host has an engine.
 import { type Container, type Runtime, RUNTIMES } from '../../../core/containers/container.ts';
-import { describeError } from '../../../core/errors.ts';
+import { describeError, unavailable } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
 import type { Clock } from '../../../streams/clock.ts';
 import { repeat } from '../../../streams/repeat.ts';
 import type { CounterFile } from '../host/counter-file.ts';
 import { createProblemLog, LASTING_MS } from '../problem-log.ts';
 import type { Watcher } from '../watcher.ts';
-import { type Engine, type EngineStart, FILE_FORMAT } from './engine.ts';
+import { type ContainerLog, type Engine, type EngineStart, FILE_FORMAT } from './engine.ts';
 import { lateEngine } from './late-engine.ts';
 import type { EngineWatcher } from './watch-engine.ts';
 
@@ -24,6 +24,8 @@ export interface ContainerPorts {
 
 export interface ContainerWatcher extends Required<Watcher> {
   readonly listContainers: () => Promise<readonly Container[]>;
+  /** Rejects if the agent may ask none of the engines that the host has. */
+  readonly logs: () => Promise<readonly ContainerLog[]>;
 }
 
 export function watchEngines(ports: ContainerPorts): ContainerWatcher {
@@ -32,8 +34,10 @@ export function watchEngines(ports: ContainerPorts): ContainerWatcher {
   const missing = new Map(RUNTIMES.map((one) => [one, createProblemLog(`looking for ${one}`, ports, LASTING_MS)]));
   const known = RUNTIMES.filter((runtime) => ports.fileOf(runtime).load(FILE_FORMAT) !== '');
   let isStopped = false;
+  let refusal = '';
 
   async function lookForEngines(): Promise<void> {
+    refusal = '';
     for (const [runtime, report] of missing) {
       try {
         const find = () => ports.findEngine(runtime);
@@ -44,7 +48,8 @@ export function watchEngines(ports: ContainerPorts): ContainerWatcher {
         if (!isStopped) watchers.push(watchEngine({ ...ports, runtime, engine, file: ports.fileOf(runtime) }));
         missing.delete(runtime);
       } catch (error) {
-        report(describeError(error));
+        refusal = describeError(error);
+        report(refusal);
       }
     }
   }
@@ -59,6 +64,13 @@ export function watchEngines(ports: ContainerPorts): ContainerWatcher {
     async listContainers() {
       await looking;
       return (await Promise.all(watchers.map((watcher) => watcher.containers()))).flat();
+    },
+    async logs() {
+      await looking;
+      if (watchers.length === 0 && refusal !== '') throw unavailable(refusal);
+      return (
+        await Promise.all(watchers.map(async (watcher) => (await watcher.containers()).map(watcher.logOf)))
+      ).flat();
     },
     stop() {
       isStopped = true;

@@ -9,6 +9,20 @@ export type EngineStart = 'at boot' | 'on demand' | 'never';
 /** It stands in the place of the boot's id, because the file of an engine outlives a reboot. */
 export const FILE_FORMAT = 'containers 1';
 
+/** A part of a container's log. */
+export interface LogPart {
+  readonly fromMs: Millis;
+  /** 0 for no end. */
+  readonly toMs: Millis;
+  /** Only lines among so many last ones; 0 for all. */
+  readonly tail: number;
+}
+
+export interface ContainerLog {
+  readonly container: Container;
+  readonly open: (part: LogPart, signal: AbortSignal) => Promise<AsyncIterable<Uint8Array>>;
+}
+
 /** Each question rejects if the engine does not answer it. */
 export interface Engine {
   /** `stopped` also stands for an engine on its way down or up. Ask nothing else unless it is `running`. */
@@ -18,6 +32,8 @@ export interface Engine {
   /** Resolves to null if the container does not exist. */
   inspect(id: string, signal: AbortSignal): Promise<Container | null>;
   lastLines(id: string, signal: AbortSignal): Promise<Line[]>;
+  /** The bytes for core/log-search/container-log.ts, on a connection of their own. They may have lines just outside the part. */
+  openLog(id: string, part: LogPart, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
   /** Passes on the events from this time on, as far as the engine still has them. Settles when the connection ends. */
   follow(sinceMs: Millis, hear: (event: ContainerEvent) => void, signal: AbortSignal): Promise<void>;
 }

@@ -13,7 +13,7 @@ import type { CounterFile } from '../host/counter-file.ts';
 import { createProblemLog } from '../problem-log.ts';
 import type { SampleBuilder } from '../sample-builder.ts';
 import type { FailingThing, Watcher } from '../watcher.ts';
-import { type Engine, type EngineStart, FILE_FORMAT } from './engine.ts';
+import { type ContainerLog, type Engine, type EngineStart, FILE_FORMAT } from './engine.ts';
 import { type EngineStatus, followEngine } from './follow-engine.ts';
 
 export interface EnginePorts {
@@ -29,6 +29,7 @@ export interface EnginePorts {
 
 export interface EngineWatcher extends Required<Watcher> {
   containers(): Promise<readonly Container[]>;
+  logOf(container: Container): ContainerLog;
 }
 
 type Labels = Readonly<Record<string, string>>;
@@ -141,6 +142,7 @@ export function watchEngine(ports: EnginePorts): EngineWatcher {
     },
     failingThings: () => things,
     containers: () => following.settled().then(tracker.containers),
+    logOf: (container) => ({ container, open: (part, signal) => engine.openLog(container.id, part, signal) }),
     stop() {
       following.stop();
       file.save(FILE_FORMAT, tracker.save());

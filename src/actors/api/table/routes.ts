@@ -14,6 +14,7 @@ import { dashboards } from './dashboards.ts';
 import type { Entry, Server } from './entry.ts';
 import { faults } from './faults.ts';
 import { hosts } from './hosts.ts';
+import { logs } from './logs.ts';
 import { machines } from './machines.ts';
 import { processes } from './processes.ts';
 import { protocols } from './protocols.ts';
@@ -26,6 +27,7 @@ export const features = {
   cluster,
   alerts,
   checks,
+  logs,
   statusPages,
   dashboards,
   access,
@@ -41,6 +43,7 @@ const table = {
   ...cluster,
   ...alerts,
   ...checks,
+  ...logs,
   ...statusPages,
   ...dashboards,
   ...access,

@@ -7,6 +7,7 @@ import { Failure } from './common-schemas.ts';
 import { dashboardSchemas } from './dashboards-schemas.ts';
 import { faultSchemas } from './faults-schemas.ts';
 import { hostSchemas } from './hosts-schemas.ts';
+import { logSchemas } from './logs-schemas.ts';
 import { machineSchemas } from './machines-schemas.ts';
 import { processSchemas } from './processes-schemas.ts';
 import { protocolSchemas } from './protocols-schemas.ts';
@@ -19,6 +20,7 @@ export const schemas = {
   ...clusterSchemas,
   ...alertSchemas,
   ...checkSchemas,
+  ...logSchemas,
   ...statusPageSchemas,
   ...accessSchemas,
   ...signOnSchemas,

@@ -3,10 +3,12 @@
 // Invariant: the agent does not start a Docker that somebody has stopped. systemd would do that for any new connection, also for one that is
 // made while Docker shuts down. So the questions share one connection, and no new one is made while Docker is leaving or gone.
 import { existsSync, lstatSync, statSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
+import { Readable } from 'node:stream';
 import { EVENT_FILTERS, parseContainer, parseEvent, parseList } from '../../../core/containers/docker-api.ts';
 import { unavailable } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
-import type { Engine } from '../../agent/containers/engine.ts';
+import type { Engine, LogPart } from '../../agent/containers/engine.ts';
 import { readWord } from '../../agent/host/files.ts';
 import { ENGINE_SOCKETS } from './find-engine.ts';
 import { jsonOf, socketHttp } from './socket-http.ts';
@@ -18,6 +20,23 @@ const isOnDemand = (root: string): boolean =>
   existsSync(`${root}/run/systemd/system`) &&
   existsSync(`${root}/lib/systemd/system/docker.socket`) &&
   lstatSync(`${root}/run/systemd/units/invocation:docker.service`, { throwIfNoEntry: false }) === undefined;
+
+const NOT_IMPLEMENTED = 501;
+
+/** Podman reads only whole seconds reliably. */
+function logPath(id: string, { fromMs, toMs, tail }: LogPart): string {
+  const until = toMs === 0 ? '' : `&until=${Math.floor(toMs / 1000) + 1}`;
+  return `/containers/${id}/logs?stdout=1&stderr=1&timestamps=1&since=${Math.floor(fromMs / 1000)}${until}&tail=${tail || 'all'}`;
+}
+
+async function bodyOfLog(answer: IncomingMessage): Promise<AsyncIterable<Uint8Array>> {
+  if (answer.statusCode === 200) return answer;
+  answer.destroy();
+  // The container has been removed, with its log.
+  if (answer.statusCode === 404) return Readable.from([]);
+  if (answer.statusCode === NOT_IMPLEMENTED) throw unavailable('its logging driver keeps no log that can be read');
+  throw unavailable(`the answer has the status ${answer.statusCode}`);
+}
 
 /** @param root the directory with /run and /proc. */
 export function askEngine(socket: string, root: string): Engine {
@@ -36,7 +55,7 @@ export function askEngine(socket: string, root: string): Engine {
   /** The present run of the engine. */
   let run = runOf('', '', 0);
   let isPodman = socket.endsWith('/podman.sock');
-  const { get, follow } = socketHttp(socket, () => {
+  const { get, open, follow } = socketHttp(socket, () => {
     run.hungUpAt = performance.now();
   });
 
@@ -95,6 +114,10 @@ export function askEngine(socket: string, root: string): Engine {
       const { lastLinesOf } = await import('../../../core/containers/last-lines.ts');
       // Some drivers keep no log that can be read.
       return lastLinesOf(json, log.status === 200 ? log.body : new Uint8Array());
+    },
+    async openLog(id, part, signal) {
+      if (statusByFiles() !== null) throw unavailable('its engine does not run');
+      return bodyOfLog(await open(logPath(id, part), signal));
     },
     follow: (sinceMs, hear, signal) =>
       follow(

@@ -1,27 +1,38 @@
 // The relay stands between an installed agent and the socket of an engine, which gives root to whoever can use it.
 //
-//   agent ── five questions ──▶ relay ── GET ──▶ Docker or Podman
+//   agent ── six questions  ──▶ relay ── GET ──▶ Docker or Podman
 //
 // Invariants
-//   1. No text of a request reaches the engine, but a number, and the id of a container that the engine has named to the relay.
-//   2. An answer has only the fields of core/containers/container.ts. It has log lines only if they are allowed.
+//   1. No text of a request reaches the engine, but numbers, and the id of a container that the engine has named to the relay.
+//   2. An answer has only the fields of core/containers/container.ts. It has log lines only if the relay's own flags allow them.
 import { existsSync, rmSync, statSync } from 'node:fs';
 import type { Server, ServerResponse } from 'node:http';
-import type { Container, ContainerEvent, Listed } from '../../../core/containers/container.ts';
+import { text } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import { type Container, type ContainerEvent, lastingName, type Listed } from '../../../core/containers/container.ts';
 import { describeError, unavailable } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
 import type { Line } from '../../../core/log-lines/lines.ts';
+import { matchesAny } from '../../../core/log-search/scope.ts';
 import type { Engine } from '../../agent/containers/engine.ts';
 import { http } from '../node-http.ts';
 import { jsonOf, socketHttp } from './socket-http.ts';
 
-const QUESTION = /^\/(?:status|list|(?:inspect|lines)\/[0-9a-f]{64}|events\/\d{1,15})$/;
-const CONNECTIONS_MAX = 16;
+const QUESTION =
+  /^\/(?:status|list|(?:inspect|lines)\/[0-9a-f]{64}|log\/[0-9a-f]{64}(?:\/\d{1,15}){3}|events\/\d{1,15})$/;
+const CONNECTIONS_MAX = 32;
 /** An agent that does not read its events is cut off. */
 const UNSENT_BYTES_MAX = limits.containers.eventBytesMax;
 const FAILED = 502;
 
-export async function serveRelay(engine: Engine, socket: string, hasLines: boolean): Promise<Server> {
+/** @param logs globs for the containers whose whole logs it passes on. */
+export async function serveRelay(
+  engine: Engine,
+  socket: string,
+  hasLines: boolean,
+  logs: readonly string[] = [],
+): Promise<Server> {
+  const isAllowed = matchesAny(logs);
   let listed = new Set<string>();
   /** The containers of the last events, oldest first. */
   const heard = new Set<string>();
@@ -34,8 +45,16 @@ export async function serveRelay(engine: Engine, socket: string, hasLines: boole
     else response.write(`${JSON.stringify(event)}\n`);
   }
 
+  async function passOnLog(id: string, numbers: readonly string[], response: ServerResponse, signal: AbortSignal) {
+    const container = await engine.inspect(id, signal);
+    if (container === null) return;
+    if (!isAllowed(lastingName(container.name))) throw unavailable('the --logs of its relay does not allow it');
+    const [fromMs = 0, toMs = 0, tail = 0] = numbers.map(Number);
+    await pipeline(await engine.openLog(id, { fromMs, toMs, tail }, signal), response);
+  }
+
   async function answer(path: string, response: ServerResponse, signal: AbortSignal): Promise<unknown> {
-    const [, question, word = ''] = path.split('/');
+    const [, question, word = '', ...numbers] = path.split('/');
     if (question === 'status') return engine.status(signal);
     if (question === 'events') return engine.follow(Number(word), (event) => passOn(event, response), signal);
     if (question === 'list') {
@@ -47,6 +66,7 @@ export async function serveRelay(engine: Engine, socket: string, hasLines: boole
     if (listed.size === 0) await answer('/list', response, signal);
     const isKnown = listed.has(word) || heard.has(word);
     if (question === 'inspect') return isKnown ? engine.inspect(word, signal) : null;
+    if (question === 'log') return isKnown ? passOnLog(word, numbers, response, signal) : undefined;
     return isKnown && hasLines ? engine.lastLines(word, signal) : [];
   }
 
@@ -55,9 +75,11 @@ export async function serveRelay(engine: Engine, socket: string, hasLines: boole
     const leaving = new AbortController();
     response.on('close', () => response.writableEnded || leaving.abort());
     answer(url, response, leaving.signal).then(
-      (json) => response.end(JSON.stringify(json)),
+      (json) => response.writableEnded || response.end(JSON.stringify(json)),
       (error: unknown) =>
-        url.startsWith('/events') ? response.end() : response.writeHead(FAILED).end(describeError(error)),
+        url.startsWith('/events') || response.headersSent
+          ? response.end()
+          : response.writeHead(FAILED).end(describeError(error)),
     );
   });
   server.maxConnections = CONNECTIONS_MAX;
@@ -77,7 +99,7 @@ function mayExist(path: string): boolean {
 }
 
 export function askRelay(socket: string, engineSocket: string): Engine {
-  const { get, follow } = socketHttp(socket);
+  const { get, open, follow } = socketHttp(socket);
 
   async function ask<T>(path: string, signal: AbortSignal): Promise<T> {
     const answer = await get(path, signal);
@@ -95,6 +117,11 @@ export function askRelay(socket: string, engineSocket: string): Engine {
     list: (signal) => ask<Listed[]>('/list', signal),
     inspect: (id, signal) => ask<Container | null>(`/inspect/${id}`, signal),
     lastLines: (id, signal) => ask<Line[]>(`/lines/${id}`, signal),
+    async openLog(id, { fromMs, toMs, tail }, signal) {
+      const answer = await open(`/log/${id}/${Math.floor(fromMs)}/${Math.floor(toMs)}/${tail}`, signal);
+      if (answer.statusCode === 200) return answer;
+      throw unavailable((await text(answer)) || 'its relay is of an older release. Run "vedette install agent" again');
+    },
     follow: (sinceMs, hear, signal) =>
       follow(`/events/${Math.floor(sinceMs)}`, (json) => hear(json as ContainerEvent), signal),
   };

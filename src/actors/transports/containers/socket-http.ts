@@ -13,6 +13,8 @@ export interface Answer {
 
 export interface SocketHttp {
   get(path: string, signal: AbortSignal): Promise<Answer>;
+  /** Resolves when the answer begins, on a connection of its own. */
+  open(path: string, signal: AbortSignal): Promise<IncomingMessage>;
   /** Passes on each line of JSON, on a connection of its own. Settles when that ends. */
   follow(path: string, hear: (json: unknown) => void, signal: AbortSignal): Promise<void>;
 }
@@ -62,6 +64,10 @@ export function socketHttp(socketPath: string, hungUp: () => void = () => {}): S
       });
       return { status: statusCode, headers, body: Buffer.concat(chunks) };
     },
+    open: (path, signal) =>
+      new Promise((resolve, reject) =>
+        http.get({ socketPath, path, agent: false, signal }, resolve).on('error', reject),
+      ),
     async follow(path, hear, signal) {
       let rest = '';
       await request(path, false, signal, (chunk) => {

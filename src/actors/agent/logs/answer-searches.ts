@@ -1,0 +1,63 @@
+// With --logs: answers the searches that brokers send over the agent's session. It trusts no field of a question.
+import { describeError } from '../../../core/errors.ts';
+import type { Millis } from '../../../core/ids.ts';
+import { limits } from '../../../core/limits.ts';
+import { forbiddenIn, parseNames, scopeOf } from '../../../core/log-search/scope.ts';
+import type { vedette } from '../../../core/proto.ts';
+import { type LogPorts, readLogs } from './read-logs.ts';
+
+/** It never rejects. */
+export type SearchLogs = (question: vedette.v1.ILogQuestion) => Promise<vedette.v1.ILogAnswer>;
+
+const { atOnce, waitingMax, searchMs, settleMs, linesMax, hostBytesMax, readBytesMax, textLengthMax } =
+  limits.logSearch;
+const BUSY = 'its agent is busy with other searches. Try again';
+
+async function search(ports: LogPorts, question: vedette.v1.ILogQuestion, timeoutMs: Millis) {
+  const sources = {
+    units: parseNames((question.units ?? []).join(), 'unit'),
+    containers: parseNames((question.containers ?? []).join(), 'container'),
+  };
+  const forbidden = forbiddenIn(ports.allowed, sources);
+  const problems = forbidden.length === 0 ? [] : [`the --logs of its agent does not allow ${forbidden.join(', ')}`];
+  if (problems.length > 0 && forbidden.length === sources.units.length + sources.containers.length)
+    return { refusal: problems.join() };
+  const fromMs = Math.max(0, question.fromMs ?? 0);
+  const toMs = question.follows ? ports.clock.now() - settleMs : question.toMs || Number.POSITIVE_INFINITY;
+  const end = question.follows ? { toMs } : {};
+  if (toMs < fromMs) return { problems, ...end };
+  const wanted = {
+    fromMs,
+    toMs,
+    scope: scopeOf(ports.allowed, sources),
+    text: (question.text ?? '').slice(0, textLengthMax),
+    priority: question.priority ?? 0,
+    limit: Math.min(question.limit || 1, linesMax),
+    bytesMax: hostBytesMax,
+    readBytesMax,
+  };
+  const found = await readLogs(ports, wanted, timeoutMs);
+  return { lines: [...found.lines], hasMore: found.hasMore, problems: [...problems, ...found.problems], ...end };
+}
+
+export function answerSearches(ports: LogPorts): SearchLogs {
+  const { clock } = ports;
+  const waiting: (() => void)[] = [];
+  let running = 0;
+  return async (question) => {
+    const deadline = clock.monotonic() + searchMs;
+    if (waiting.length >= waitingMax) return { refusal: BUSY };
+    if (running < atOnce) running++;
+    else await new Promise<void>((resume) => waiting.push(resume));
+    try {
+      const timeoutMs = deadline - clock.monotonic();
+      return timeoutMs < searchMs / 5 ? { refusal: BUSY } : await search(ports, question, timeoutMs);
+    } catch (error) {
+      return { refusal: describeError(error) };
+    } finally {
+      const next = waiting.shift();
+      if (next === undefined) running--;
+      else next();
+    }
+  };
+}

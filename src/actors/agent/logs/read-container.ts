@@ -1,0 +1,64 @@
+// Reads the wanted lines of a container. Engines send the oldest line first, and read a whole file to find a time. Only the end of a log
+// is cheap. So the agent asks for longer and longer ends, and for the whole range last.
+import { lastingName } from '../../../core/containers/container.ts';
+import { describeError } from '../../../core/errors.ts';
+import { createLogParser } from '../../../core/log-search/container-log.ts';
+import { bytesOf, type FoundLine, mergeNewest, type Newest } from '../../../core/log-search/lines.ts';
+import type { ContainerLog } from '../containers/engine.ts';
+import type { Reading } from './reading.ts';
+
+/** 0 stands for all lines. */
+const TAILS = [300, 20_000, 0];
+/** An engine stores a long line in entries of at least this size, and `tail` counts entries. */
+const ENTRY_LENGTH = 2_000;
+
+async function readTail({ container, open }: ContainerLog, reading: Reading, tail: number) {
+  const { wanted } = reading;
+  const parser = createLogParser(lastingName(container.name));
+  let kept: Newest<FoundLine> = { lines: [], hasMore: false };
+  let added: FoundLine[] = [];
+  let addedBytes = 0;
+  let entries = 0;
+
+  function dropOldest(): void {
+    kept = mergeNewest([kept, { lines: added, hasMore: false }], wanted);
+    added = [];
+    addedBytes = 0;
+  }
+
+  async function take(lines: readonly FoundLine[]): Promise<void> {
+    for (const written of lines) {
+      entries += 1 + Math.floor(written.text.length / ENTRY_LENGTH);
+      const line = await reading.pick(written);
+      if (line === null) continue;
+      addedBytes += bytesOf(line);
+      if (added.push(line) > wanted.limit || addedBytes > wanted.bytesMax) dropOldest();
+    }
+  }
+
+  // With an end, a short answer would not show that the tail has reached the start of the range.
+  const toMs = tail === 0 && Number.isFinite(wanted.toMs) ? wanted.toMs : 0;
+  for await (const piece of await open({ fromMs: wanted.fromMs, toMs, tail }, reading.signal)) {
+    reading.count(piece);
+    await take(parser.add(piece));
+  }
+  await take(parser.end());
+  dropOldest();
+  return { found: kept, isEnough: kept.hasMore || entries < tail };
+}
+
+export async function readContainer(log: ContainerLog, reading: Reading): Promise<Newest<FoundLine>> {
+  let best: Newest<FoundLine> = { lines: [], hasMore: false };
+  try {
+    for (const tail of TAILS) {
+      reading.signal.throwIfAborted();
+      const { found, isEnough } = await readTail(log, reading, tail);
+      best = found;
+      if (isEnough) break;
+    }
+  } catch (error) {
+    const { aborted, reason } = reading.signal;
+    reading.problems.add(`container ${lastingName(log.container.name)}: ${describeError(aborted ? reason : error)}`);
+  }
+  return best;
+}

@@ -1,0 +1,93 @@
+// Reads the wanted lines of the journal, newest first, until it has enough.
+import { lastingName } from '../../../core/containers/container.ts';
+import { describeError } from '../../../core/errors.ts';
+import { limits } from '../../../core/limits.ts';
+import { KERNEL } from '../../../core/log-lines/lines.ts';
+import {
+  CONTAINER_FIELD,
+  grepArguments,
+  parseEntry,
+  searchArguments,
+  sourceMatches,
+  UNIT_NAME_FIELDS,
+} from '../../../core/log-search/journal-entries.ts';
+import { bytesOf, type FoundLine, type Newest } from '../../../core/log-search/lines.ts';
+import { createLineSplitter } from '../../../core/log-search/split-lines.ts';
+import { sizeText } from '../../../core/units.ts';
+import type { Reading } from './reading.ts';
+
+/** The output of `journalctl` for all boots. The program is stopped when the loop is left, or the signal is aborted. */
+export type StreamJournal = (args: readonly string[], signal: AbortSignal) => AsyncIterable<Uint8Array>;
+
+/** With more names, `journalctl` is quicker without any. */
+const MATCHES_MAX = 200;
+const WITHOUT_GREP = /pattern matching|pcre|unrecognized option/i;
+
+async function* linesOf(stream: StreamJournal, args: readonly string[], reading: Reading): AsyncIterable<string> {
+  const split = createLineSplitter();
+  for await (const piece of stream(args, reading.signal)) {
+    reading.count(piece);
+    yield* split(piece);
+  }
+}
+
+/** Resolves to null if the journal has nothing in the scope. Matches take no globs, so those are compared with the journal's names. */
+async function matchesOf(stream: StreamJournal, reading: Reading): Promise<string[] | null> {
+  const { scope } = reading.wanted;
+  if (scope.isAll) return [];
+  async function namesIn(fields: readonly string[]): Promise<string[]> {
+    const names = new Set<string>();
+    for (const field of fields)
+      for await (const name of linesOf(stream, [`--field=${field}`], reading)) names.add(name);
+    return [...names];
+  }
+  const units = scope.units ?? [KERNEL, ...(await namesIn(UNIT_NAME_FIELDS))].filter(scope.hasUnit);
+  const containers =
+    scope.containers ?? (await namesIn([CONTAINER_FIELD])).filter((name) => scope.hasContainer(lastingName(name)));
+  if (units.length + containers.length === 0) return null;
+  return units.length + containers.length > MATCHES_MAX ? [] : sourceMatches(units, containers);
+}
+
+/** @param skipped the ids of the containers whose engine is asked for their lines. */
+export async function readJournal(
+  stream: StreamJournal,
+  reading: Reading,
+  skipped: readonly string[],
+): Promise<Newest<FoundLine>> {
+  const { wanted, problems } = reading;
+  const found: FoundLine[] = [];
+  let bytes = 0;
+
+  /** Resolves to true if there are more lines than fit. */
+  async function collect(args: readonly string[]): Promise<boolean> {
+    for await (const json of linesOf(stream, args, reading)) {
+      const entry = parseEntry(json);
+      if (json.length >= limits.logSearch.entryBytesMax && entry === null)
+        problems.add(`the journal: an entry of more than ${sizeText(limits.logSearch.entryBytesMax)} is left out`);
+      if (entry === null || (entry.containerId !== '' && skipped.some((id) => id.startsWith(entry.containerId))))
+        continue;
+      const line = await reading.pick(entry);
+      if (line === null) continue;
+      bytes += bytesOf(line);
+      if (found.length >= wanted.limit || bytes > wanted.bytesMax) return true;
+      found.push(line);
+    }
+    return false;
+  }
+
+  async function search(): Promise<boolean> {
+    const matches = await matchesOf(stream, reading);
+    if (matches === null) return false;
+    const args = [...searchArguments(wanted, wanted.priority), ...matches];
+    return collect([...grepArguments(wanted.text), ...args]).catch((error: unknown) => {
+      if (found.length === 0 && WITHOUT_GREP.test(describeError(error))) return collect(args);
+      throw error;
+    });
+  }
+
+  const hasMore = await search().catch((error: unknown) => {
+    problems.add(`the journal: ${describeError(error)}`);
+    return false;
+  });
+  return { lines: found.reverse(), hasMore };
+}

@@ -1,0 +1,63 @@
+// One pass over the logs of a host. The journal and all containers share its time and its bytes.
+import { unavailable } from '../../../core/errors.ts';
+import { plainText } from '../../../core/log-lines/lines.ts';
+import type { Range } from '../../../core/log-search/journal-entries.ts';
+import { type FoundLine, plainFound, type Room } from '../../../core/log-search/lines.ts';
+import type { Scope } from '../../../core/log-search/scope.ts';
+import { sizeText } from '../../../core/units.ts';
+import type { Clock } from '../../../streams/clock.ts';
+import { createPace } from '../../../streams/run-work.ts';
+
+export interface Wanted extends Range, Room {
+  readonly scope: Scope;
+  /** Plain text, in any case. */
+  readonly text: string;
+  readonly priority: number;
+  readonly readBytesMax: number;
+  /** A further test, with its units of work for each character. */
+  readonly test?: { readonly cost: number; accepts(line: FoundLine): boolean };
+}
+
+export interface Reading {
+  readonly wanted: Wanted;
+  readonly signal: AbortSignal;
+  /** Why lines may be missing. */
+  readonly problems: Set<string>;
+  /** Counts a piece that was read. @throws VedetteError UNAVAILABLE beyond the limit. */
+  count(piece: Uint8Array): void;
+  /** Returns the line as plain text if it is wanted. It pauses now and then, so that samples are not delayed. */
+  pick(written: FoundLine): Promise<FoundLine | null>;
+}
+
+/** The units of work (core/work.ts) for parsing a line. */
+const LINE_UNITS = 1_000;
+
+const folded = (text: string): string => plainText(text, Number.POSITIVE_INFINITY).toLowerCase();
+
+export function beginReading(wanted: Wanted, clock: Clock, signal: AbortSignal): Reading {
+  const { fromMs, toMs, scope, priority, test, readBytesMax } = wanted;
+  const pace = createPace(clock, signal);
+  // A space at the end is part of the text.
+  const text = folded(`${wanted.text}.`).slice(0, -1);
+  let bytes = 0;
+  return {
+    wanted,
+    signal,
+    problems: new Set(),
+    count(piece) {
+      bytes += piece.length;
+      if (bytes > readBytesMax) throw unavailable(`the search has stopped after ${sizeText(readBytesMax)}`);
+    },
+    async pick(written) {
+      await pace(LINE_UNITS + written.text.length);
+      if (!(written.container === '' ? scope.hasUnit(written.unit) : scope.hasContainer(written.container)))
+        return null;
+      if (written.atMs < fromMs || written.atMs > toMs || written.priority > priority) return null;
+      if (text !== '' && !folded(written.text).includes(text)) return null;
+      const line = plainFound(written);
+      if (test === undefined) return line;
+      await pace(test.cost * line.text.length);
+      return test.accepts(line) ? line : null;
+    },
+  };
+}

@@ -1,0 +1,159 @@
+// GET /api/v1/logs (docs/logs.md).
+import { SEARCHED } from '../../core/control/audit-log.ts';
+import { cached } from '../../core/cached.ts';
+import { invalidArgument } from '../../core/errors.ts';
+import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { DEBUG, ERR, PRIORITIES, WARNING } from '../../core/log-search/priorities.ts';
+import { parseNames } from '../../core/log-search/scope.ts';
+import { countText, parseCount } from '../../core/units.ts';
+import type { Clock } from '../../streams/clock.ts';
+import { localCaller } from '../api/caller.ts';
+import type { Route } from '../api/http-route.ts';
+import { timeOf } from '../api/query-parameters.ts';
+import { route } from '../api/route.ts';
+import type { Json } from '../api/table/json.ts';
+import type { Found, Problem, Search, SearchLogs } from './log-search.ts';
+
+export interface LogRoutePorts {
+  readonly search: SearchLogs;
+  /** Writes to the audit log. */
+  readonly record: (who: string, what: string) => void;
+  readonly clock: Clock;
+}
+
+const { rangeMs, lines: LINES, linesMax, textLengthMax, missingMax, auditedMs } = limits.logSearch;
+const OTHER_NAMES: ReadonlyMap<string, number> = new Map([
+  ['error', ERR],
+  ['warn', WARNING],
+]);
+const TIME_MAX: Millis = Date.UTC(9999, 0);
+const FIRST = 'start';
+const NAMED_MAX = 5;
+const REMEMBERED_MAX = 1_000;
+
+function parsePriority(text: string): number {
+  if (text === '') return DEBUG;
+  const name = text.toLowerCase();
+  const priority = OTHER_NAMES.get(name) ?? PRIORITIES.findIndex((one, at) => name === one || name === String(at));
+  if (priority >= 0) return priority;
+  throw invalidArgument(
+    'priority',
+    `priority is ${JSON.stringify(text)}; it must be 0 to 7, or one of ${PRIORITIES.join(', ')}`,
+  );
+}
+
+/** `next` has the time up to which each host has been searched. Hosts' clocks differ, so one time for all would lose or repeat lines. */
+const nextOf = (seen: ReadonlyMap<string, Millis>): string =>
+  Array.from(seen, ([host, ms]) => `${ms}:${host}`).join() || FIRST;
+
+function parseFollow(text: string): Map<string, Millis> {
+  const entries = text === '' || text === FIRST ? [] : text.split(',');
+  return new Map(
+    entries.map((entry) => {
+      const [, ms, host] = /^(\d{1,15}):(.+)$/.exec(entry) ?? [];
+      if (host === undefined)
+        throw invalidArgument('follow', `follow must be "${FIRST}", or "next" of the last answer`);
+      return [host, Number(ms)];
+    }),
+  );
+}
+
+/** @throws VedetteError INVALID_ARGUMENT */
+function parseSearch(query: URLSearchParams, now: Millis): Search {
+  const names = (field: string) => parseNames(query.getAll(field).join(), field);
+  const time = (field: string) => {
+    const ms = timeOf(query, field, now);
+    return ms === null ? null : Math.min(Math.max(ms, 1), TIME_MAX);
+  };
+  const text = query.get('text') ?? '';
+  if (text.length > textLengthMax)
+    throw invalidArgument('text', `text has ${text.length} characters; the limit is ${textLengthMax}`);
+  const follow = query.get('follow') ?? '';
+  const toMs = time('to');
+  const fromMs = time('from') ?? Math.max(0, (toMs ?? now) - rangeMs);
+  if (toMs !== null && follow !== '') throw invalidArgument('to', 'following has no end: leave out to, or follow');
+  if (toMs !== null && toMs < fromMs) throw invalidArgument('to', `to (${toMs}) must not be before from (${fromMs})`);
+  const question = {
+    fromMs,
+    toMs: toMs ?? 0,
+    units: names('unit'),
+    containers: names('container'),
+    text,
+    priority: parsePriority(query.get('priority') ?? ''),
+    limit: parseCount(query.get('limit') || String(LINES), 'limit', 1, linesMax),
+    follows: follow !== '',
+  };
+  return { hosts: names('host'), question, seen: parseFollow(follow) };
+}
+
+/** Following repeats a search every few seconds. So one that a recent entry includes is not written again. */
+function createAudit({ record, clock }: LogRoutePorts): (who: string, search: Search) => void {
+  const recent = new Map<string, { readonly at: Millis; readonly fromMs: Millis }>();
+  const timeText = (ms: Millis) => new Date(ms).toISOString().replace(/\.\d+/, '');
+  return (who, { hosts, question: { fromMs, toMs, units, containers, text, priority } }) => {
+    const filters = [
+      `on ${hosts.join() || 'all hosts'}`,
+      units?.length ? `unit ${units.join()}` : '',
+      containers?.length ? `container ${containers.join()}` : '',
+      priority === DEBUG ? '' : `priority ${PRIORITIES[priority ?? 0]}`,
+      text ? `text ${JSON.stringify(text)}` : '',
+    ].filter(Boolean);
+    const at = clock.monotonic();
+    for (const [old, entry] of recent)
+      if (at - entry.at > auditedMs || recent.size > REMEMBERED_MAX) recent.delete(old);
+    const key = JSON.stringify([who, toMs, filters]);
+    if ((recent.get(key)?.fromMs ?? Number.POSITIVE_INFINITY) <= fromMs) return;
+    recent.set(key, { at, fromMs });
+    record(who, `${SEARCHED}from ${timeText(fromMs)}${toMs ? ` to ${timeText(toMs)}` : ''} ${filters.join(', ')}`);
+  };
+}
+
+/** One sentence for each reason. */
+function sentences(problems: readonly Problem[], what: string): string[] {
+  const byReason = new Map<string, string[]>();
+  for (const { host, reason } of problems) cached(byReason, reason, () => []).push(host);
+  return Array.from(byReason, ([reason, hosts]) => {
+    const more = hosts.length > NAMED_MAX ? ` and ${countText(hosts.length - NAMED_MAX, 'more host')}` : '';
+    return `${what} ${hosts.slice(0, NAMED_MAX).join(', ')}${more} (${reason})`;
+  });
+}
+
+function answerOf(found: Found, follows: boolean): Json<'LogLines'> {
+  const byHost = (one: Problem, other: Problem) => (one.host < other.host ? -1 : 1);
+  const missing = found.missing.toSorted(byHost);
+  const partial = found.partial.toSorted(byHost);
+  const warnings = [
+    ...sentences(missing, 'no answer from'),
+    ...sentences(partial, 'lines may be missing from'),
+    ...(found.unlisted === '' ? [] : [`the list of hosts is incomplete (${found.unlisted})`]),
+  ];
+  const reasons = [
+    ...(found.hasMore ? [`only the newest ${countText(found.lines.length, 'line')} fit`] : []),
+    ...warnings,
+  ];
+  const named = missing.slice(0, missingMax);
+  return {
+    lines: found.lines.map(({ atMs, host, unit, container, priority, text }) => {
+      return { atMs, host, unit, container, priority, text };
+    }),
+    complete: reasons.length === 0,
+    ...(reasons.length > 0 && { incompleteReason: reasons.join('; ') }),
+    hasMore: found.hasMore,
+    missingHosts: named.map(({ host }) => host),
+    problems: [...named, ...partial],
+    warnings,
+    ...(follows && { next: nextOf(found.seen) }),
+  };
+}
+
+export function logRoutes(ports: LogRoutePorts): Route[] {
+  const audit = createAudit(ports);
+  return [
+    route('GET /api/v1/logs', async ({ query, caller = localCaller, signal }) => {
+      const search = parseSearch(query, ports.clock.now());
+      audit(caller.name, search);
+      return answerOf(await ports.search(search, signal), search.question.follows === true);
+    }),
+  ];
+}

@@ -1,0 +1,275 @@
+// Searches in the logs of hosts, and counted patterns: whole brokers and agents on virtual time. The journal in memory ignores the arguments
+// of `journalctl`, so the agent's own tests decide what is found.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../scenarios/engine/world/world.ts';
+import type { ContainerLog } from '../../src/actors/agent/containers/engine.ts';
+import { answerSearches } from '../../src/actors/agent/logs/answer-searches.ts';
+import { countPatterns } from '../../src/actors/agent/logs/count-patterns.ts';
+import type { LogPorts } from '../../src/actors/agent/logs/read-logs.ts';
+import { type Caller, localCaller } from '../../src/actors/api/caller.ts';
+import type { Json } from '../../src/actors/api/table/json.ts';
+import type { BrokerPool } from '../../src/actors/dashboard/broker-pool.ts';
+import { clusterRoutes, type FetchJson } from '../../src/actors/dashboard/cluster-routes.ts';
+import { logRoutes } from '../../src/actors/logs/log-routes.ts';
+import { logAgentHandlers, searchLogs } from '../../src/actors/logs/log-search.ts';
+import { createLocalPool } from '../../src/actors/api/query-client.ts';
+import type { MonitorClient } from '../../src/actors/api/monitor-client.ts';
+import type { Container } from '../../src/core/containers/container.ts';
+import { createAuditLog, SEARCHED } from '../../src/core/control/audit-log.ts';
+import { describeError, VedetteError } from '../../src/core/errors.ts';
+import type { BrokerId } from '../../src/core/ids.ts';
+import { limits } from '../../src/core/limits.ts';
+import { parsePatterns } from '../../src/core/log-search/patterns.ts';
+import { allReady, answerOf, startAgent } from '../support/scenes.ts';
+
+const test = suite('log search');
+const FIRST = 'broker-1' as BrokerId;
+
+async function started(brokers = 1): Promise<World> {
+  const cluster = createWorld({ brokers, shards: 1, replicas: brokers, seed: 1, startMs: 1_700_000_000_000 });
+  for (const id of cluster.ids) cluster.start(id);
+  await cluster.until('all brokers are ready', allReady(cluster));
+  return cluster;
+}
+
+async function* inPieces(bytes: Uint8Array, size: number): AsyncIterable<Uint8Array> {
+  for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
+}
+
+function createLogs({ clock }: World, allowed: readonly string[]) {
+  const entries: Record<string, string>[] = [];
+  const frames: Buffer[] = [];
+  const container = { id: 'c'.repeat(64), name: 'shop', state: 'running', createdMs: 0 } as Container;
+  const shop: ContainerLog = { container, open: async ({ tail }) => inPieces(Buffer.concat(frames.slice(-tail)), 7) };
+  const logs = {
+    hangs: false,
+    log(unit: string, MESSAGE: string, more: Record<string, string> = {}): void {
+      entries.unshift({ MESSAGE, _SYSTEMD_UNIT: unit, __REALTIME_TIMESTAMP: String(clock.now() * 1000), ...more });
+    },
+    print(stream: 1 | 2, line: string): void {
+      const text = Buffer.from(`${new Date(clock.now()).toISOString()} ${line}\n`);
+      frames.push(Buffer.concat([Buffer.from([stream, 0, 0, 0, 0, 0, 0, text.length]), text]));
+    },
+  };
+  const ports: LogPorts = {
+    clock,
+    allowed,
+    containerLogs: async () => [shop],
+    async *streamJournal([first = ''], signal) {
+      const [, field] = /^--field=(.*)/.exec(first) ?? [];
+      const lines = entries.flatMap((entry) => (field === undefined ? JSON.stringify(entry) : (entry[field] ?? [])));
+      yield* inPieces(Buffer.from(lines.map((line) => `${line}\n`).join('')), 1_000);
+      if (logs.hangs) await new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
+    },
+  };
+  return Object.assign(logs, { ports });
+}
+
+function startHost(cluster: World, name: string, allowed = ['*'], broker = 0) {
+  const logs = createLogs(cluster, allowed);
+  const { agent } = startAgent(cluster, name, 1, 1_000, {
+    brokers: [cluster.addresses[broker] ?? ''],
+    searchLogs: allowed.length === 0 ? undefined : answerSearches(logs.ports),
+  });
+  return Object.assign(logs, { agent });
+}
+
+/** Its searches go to the first broker, whose routes last as long as it does. */
+function searcher(cluster: World, search = cluster.broker(FIRST).searchLogs) {
+  const [route] = logRoutes({ search, record: cluster.broker(FIRST).access.record, clock: cluster.clock });
+  return (query: string, caller: Caller = localCaller) => {
+    const answer = route?.handle({ params: {}, query: new URLSearchParams(query), headers: {}, body: undefined, caller });
+    return answerOf(cluster, query, answer as Promise<Json<'LogLines'>>);
+  };
+}
+
+const texts = ({ lines }: Json<'LogLines'>) => lines.map(({ text }) => text);
+const reasons = ({ problems }: Json<'LogLines'>) => problems.map(({ host, reason }) => `${host}: ${reason}`);
+
+test('lines of hosts at several brokers are merged by time, and the hosts without an answer are named', async () => {
+  const cluster = await started(3);
+  const web = startHost(cluster, 'web-1', ['*'], 1);
+  const db = startHost(cluster, 'db-1', ['*'], 2);
+  startHost(cluster, 'private', []).log('app.service', 'a secret');
+  const gone = startHost(cluster, 'gone');
+  await cluster.advance(3_000);
+  gone.agent.stop();
+  await cluster.advance(60_000);
+  for (const write of [
+    () => web.log('nginx.service', 'GET \x1b[31m/Größe\x1b[0m <b>\x07'),
+    () => db.log('mariadb.service', 'Lock wait', { PRIORITY: '4' }),
+    () => web.print(2, 'no größe'),
+    () => db.log('init.scope', 'Stopped', { UNIT: 'mariadb.service', _PID: '1' }),
+  ]) {
+    write();
+    await cluster.advance(10);
+  }
+  const search = searcher(cluster);
+  const all = await search('');
+  assert.equal(
+    all.lines.map(({ atMs: _, ...line }) => Object.values(line)),
+    [
+      ['web-1', 'nginx.service', '', 6, 'GET /Größe <b>\ufffd'],
+      ['db-1', 'mariadb.service', '', 4, 'Lock wait'],
+      ['web-1', '', 'shop', 3, 'no größe'],
+      ['db-1', 'mariadb.service', '', 6, 'Stopped'],
+    ],
+  );
+  assert.equal([all.complete, all.missingHosts], [false, ['gone', 'private']]);
+  assert.equal(reasons(all), ['gone: it is offline', 'private: its agent has no --logs']);
+  assert.ok((await search('host=web-*,db-1')).complete);
+  assert.equal(reasons(await search('host=nobody')), ['nobody: there is no such host']);
+  assert.equal(texts(await search('text=get /GRÖ')), ['GET /Größe <b>\ufffd']);
+  assert.equal(texts(await search('text=.*')), []);
+  assert.equal(texts(await search('unit=mariadb')), ['Lock wait', 'Stopped']);
+  assert.equal(texts(await search('container=sh*')), ['no größe']);
+  assert.equal(texts(await search('priority=warning')), ['Lock wait', 'no größe']);
+  assert.equal(texts(await search(`from=${all.lines[1]?.atMs}&to=${all.lines[2]?.atMs}`)), ['Lock wait', 'no größe']);
+  const cut = await search('host=web-1,db-1&limit=3');
+  assert.equal([texts(cut), cut.complete, cut.hasMore], [texts(all).slice(1), false, true]);
+  for (const wrong of ['priority=loud', 'limit=0', 'from=soon', 'follow=x', 'unit=a%00', 'to=5&from=6'])
+    assert.match(await search(wrong).catch(describeError), wrong.split('=')[0] ?? '');
+});
+
+test('no question widens what --logs allows', async () => {
+  const cluster = await started();
+  const host = createLogs(cluster, ['app', 'docker.service']);
+  host.log('app.service', 'allowed');
+  host.log('ssh.service', 'a secret');
+  host.log('ssh.service', 'a secret', { UNIT: 'app.service', OBJECT_SYSTEMD_UNIT: 'app.service', _UID: '7', _PID: '9' });
+  host.log('docker.service', 'a secret', { CONTAINER_NAME: 'vault', CONTAINER_ID: 'abc' });
+  host.log('', 'a secret', { _TRANSPORT: 'kernel' });
+  host.print(1, 'a secret');
+  const ask = (question: object) =>
+    answerOf(cluster, 'the agent', answerSearches(host.ports)({ priority: 7, limit: 9, ...question }));
+  assert.equal((await ask({})).lines?.map(({ text }) => text), ['allowed']);
+  for (const names of [['*'], ['ssh'], ['app', 'ssh.service', 'shop', 'vault', 'kernel'], ['+'], [''], ['--merge']])
+    assert.not.match(JSON.stringify(await ask({ units: names, containers: names })), 'secret');
+  assert.is((await ask({ units: ['ssh'] })).refusal, 'the --logs of its agent does not allow ssh');
+});
+
+test('following shows each line once, and is one entry of the audit log', async () => {
+  const cluster = await started();
+  const host = startHost(cluster, 'web-1');
+  await cluster.advance(3_000);
+  const search = searcher(cluster);
+  const anna: Caller = { ...localCaller, name: 'Anna' };
+  const shown: string[] = [];
+  let next = 'start';
+  for (const line of ['same', 'same', 'other', null, null]) {
+    if (line !== null) host.log('app.service', line);
+    const answer = await search(`unit=app&follow=${next}`, anna);
+    shown.push(...texts(answer));
+    next = answer.next ?? '';
+    await cluster.advance(700);
+  }
+  assert.equal(shown, ['same', 'same', 'other']);
+  await search('unit=app&from=-1d', anna);
+  await search('host=web-1&text=token', anna);
+  await cluster.advance(1_000);
+  assert.equal(
+    cluster.broker(FIRST).access.audit().map(({ who, what }) => `${who} ${what.replace(/T\S+/, '')}`),
+    [
+      'Anna searched the logs from 2023-11-14 on web-1, text "token"',
+      'Anna searched the logs from 2023-11-13 on all hosts, unit app',
+      'Anna searched the logs from 2023-11-14 on all hosts, unit app',
+    ],
+  );
+});
+
+test('searches push no change out of the audit log', () => {
+  const audit = createAuditLog();
+  const features = new Set(['people', 'release-0.4']);
+  audit.add(1, 0, { what: 'deleted a rule' }, features);
+  for (let index = 2; index < 2_100; index++) audit.add(index, 0, { what: SEARCHED }, features);
+  assert.equal([audit.all[0]?.what, audit.all.length], ['deleted a rule', 1 + limits.access.audit.searches]);
+});
+
+test('a journal that hangs costs the rest of its lines, and no sample', async () => {
+  const cluster = await started();
+  const host = startHost(cluster, 'web-1');
+  await cluster.advance(3_000);
+  host.log('app.service', 'found');
+  host.hangs = true;
+  const answer = await searcher(cluster)('');
+  assert.equal([texts(answer), answer.complete, answer.missingHosts], [['found'], false, []]);
+  assert.match(answer.incompleteReason ?? '', 'the journal: the search has stopped after 5s');
+  assert.ok(host.agent.status.ackedRows >= 7);
+});
+
+test('a search has limits of hosts and bytes, and finds a rare line far from the end of a log', async () => {
+  const cluster = await started();
+  const hosts = Array.from({ length: 21 }, (_, at) => startHost(cluster, `web-${10 + at}`));
+  await cluster.advance(2_000);
+  const search = searcher(cluster);
+  assert.equal(reasons(await search('')), ['web-30: a search asks at most 20 hosts']);
+  hosts[0]?.print(1, 'rare');
+  for (let line = 0; line < 400; line++) hosts[0]?.print(1, 'usual');
+  assert.equal(texts(await search('host=web-10&text=rare')), ['rare']);
+  for (let line = 0; line < 200; line++) hosts[1]?.log('app.service', `${line} ${'x'.repeat(5_000)}`);
+  const large = await search('host=web-11');
+  assert.ok(large.hasMore && large.lines.length < 140);
+  assert.match(texts(large).at(-1) ?? '', /^199 x{3995}…$/);
+});
+
+test('brokers and agents of an older release are named, and a dashboard asks the next broker', async () => {
+  const cluster = await started();
+  startHost(cluster, 'behind-old');
+  await cluster.advance(2_000);
+  const oldAgent = { hostId: 'old', access: 0, isOverdue: false, ask: () => assert.unreachable() as never };
+  const pool = createLocalPool({ ...cluster.broker(FIRST).service, ...logAgentHandlers(() => [oldAgent]) });
+  const oldBroker = { findLogAgents: () => Promise.reject(new VedetteError('UNIMPLEMENTED', '')) };
+  const directory = {
+    self: FIRST,
+    brokers: [FIRST, 'b2' as BrokerId].map((id) => ({ id, state: 'up', grpcAddress: '', httpAddress: '', zone: '' })),
+    client: () => oldBroker as unknown as MonitorClient,
+    slackMs: () => 0,
+  };
+  assert.equal(reasons(await searcher(cluster, (search) => searchLogs({ directory, pool }, search))('')), [
+    'behind-old: it may report to b2, which is of an older release',
+    'old: its agent is of an older release',
+  ]);
+
+  const brokers = ['old', 'http-broker-1:1'].map((httpAddress) => ({ id: httpAddress, httpAddress }));
+  const fetchJson: FetchJson = async (address, ...rest) =>
+    address === 'old' ? { status: 404, body: {} } : cluster.fetchJson(address, ...rest);
+  const routes = clusterRoutes({ brokers } as unknown as BrokerPool, cluster.clock, fetchJson);
+  const route = routes.find(({ path }) => path === '/api/v1/logs');
+  const request = { params: {}, query: new URLSearchParams(), headers: {}, body: undefined };
+  assert.match(JSON.stringify(await answerOf(cluster, 'the dashboard', Promise.resolve(route?.handle(request)))), '"complete":true');
+});
+
+test('patterns count each new line once, from 0', async () => {
+  const cluster = await started();
+  const host = createLogs(cluster, ['app', 'shop']);
+  const file = { timeouts: '(?i)timed? ?out', panics: { pattern: '^panic', container: 'shop' } };
+  const warnings: string[] = [];
+  host.log('app.service', 'an old timeout');
+  const counter = countPatterns({ ...host.ports, warn: (text) => warnings.push(text) }, parsePatterns(file, ['app', 'shop']));
+  async function countsAfter(seconds: number): Promise<number[]> {
+    const values: number[] = [];
+    for (let second = 0; second < seconds; second++) {
+      await cluster.advance(1_000);
+      values.length = 0;
+      counter.addTo({ add: (_metric, _labels, value) => void values.push(value) }, cluster.clock.monotonic());
+    }
+    return values;
+  }
+  assert.equal(await countsAfter(1), [0, 0, 1]);
+  host.log('app.service', 'panic: Timed out');
+  host.log('ssh.service', 'timeout');
+  host.print(2, 'panic: timeout');
+  assert.equal(await countsAfter(35), [2, 1, 1]);
+  host.hangs = true;
+  assert.equal(await countsAfter(20), [2, 1, 0]);
+  assert.match(warnings.join(), 'The counts are too low');
+
+  const refused = (document: unknown) => Promise.resolve().then(() => parsePatterns(document, ['app'])).catch(describeError);
+  assert.match(String(await refused({ a: '(' })), /^"a": .*missing closing \)/);
+  assert.match(String(await refused({ a: { pattern: 'x', unit: 'ssh' } })), 'Add --logs ssh');
+  assert.match(String(await refused({ a: { patern: 'x' } })), 'is not one of pattern');
+});
+
+test.run();

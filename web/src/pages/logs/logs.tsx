@@ -1,0 +1,177 @@
+// The page "Logs". The address has the search, with the parameters of GET /api/v1/logs.
+import { createMemo, createSignal, For, Match, Show, Switch } from 'solid-js';
+import { PRIORITIES } from '../../../../src/core/log-search/priorities.ts';
+import { query, setQuery } from '../../frame/address.ts';
+import { count, dayAndSecond } from '../../parts/format.ts';
+import { Segmented } from '../../parts/segmented.tsx';
+import { may, ownToken } from '../../store/session.ts';
+import { findLines, type Line } from './found-lines.ts';
+import { LineList } from './line-list.tsx';
+import './logs.css';
+
+const FIELDS = [
+  ['text', 'Text'],
+  ['host', 'Host, or web-*'],
+  ['unit', 'Unit'],
+  ['container', 'Container'],
+] as const;
+const RANGES = [
+  ['-15m', '15 min'],
+  ['-1h', '1 h'],
+  ['-1d', '1 day'],
+  ['-7d', '7 days'],
+] as const;
+const PARAMETERS = ['text', 'host', 'unit', 'container', 'priority', 'from', 'to'];
+
+const from = () => query('from') ?? (query('to') === null ? '-1h' : '');
+const isFollowing = () => query('follow') !== null && query('to') === null;
+const momentText = (text: string) => (/^\d{1,15}$/.test(text) ? dayAndSecond(Number(text)) : text);
+
+export function Logs() {
+  return (
+    <Show
+      when={may('operator')}
+      fallback={
+        <Show when={ownToken() !== null}>
+          <div class="card empty">
+            <h2>Only admins and operators search logs</h2>
+            <p class="muted">Log lines may hold secrets.</p>
+          </div>
+        </Show>
+      }
+    >
+      <Search />
+    </Show>
+  );
+}
+
+function Filters(props: { onRepeat: () => void }) {
+  function submit(form: HTMLFormElement): void {
+    const before = location.search;
+    setQuery(Object.fromEntries(new FormData(form)) as Record<string, string>);
+    if (location.search === before) props.onRepeat();
+  }
+  return (
+    <form
+      class="log-filters"
+      onSubmit={(event) => {
+        event.preventDefault();
+        submit(event.currentTarget);
+      }}
+    >
+      <For each={FIELDS}>
+        {([name, placeholder]) => (
+          <input
+            type="search"
+            name={name}
+            aria-label={name}
+            placeholder={placeholder}
+            value={query(name) ?? ''}
+            autocomplete="off"
+            autocapitalize="off"
+            spellcheck={false}
+          />
+        )}
+      </For>
+      <select
+        name="priority"
+        aria-label="priority"
+        onChange={({ currentTarget }) => currentTarget.form?.requestSubmit()}
+      >
+        <option value="">Any priority</option>
+        <For each={PRIORITIES.slice(0, -1)}>
+          {(name, at) => (
+            <option value={name} selected={[name, String(at())].includes(query('priority') ?? '')}>
+              {name} or worse
+            </option>
+          )}
+        </For>
+      </select>
+      <button type="submit" class="primary">
+        Search
+      </button>
+    </form>
+  );
+}
+
+/** The new range ends with the oldest line, so that the other lines of its millisecond are not lost. */
+function showEarlier(lines: readonly Line[]): void {
+  const oldestMs = lines[0]?.atMs ?? 0;
+  const toMs = oldestMs === lines.at(-1)?.atMs ? oldestMs - 1 : oldestMs;
+  setQuery({ from: from(), to: String(toMs), follow: null });
+}
+
+function Search() {
+  const [repeats, setRepeats] = createSignal(0);
+  const found = findLines(
+    createMemo(() => {
+      repeats();
+      const search = Object.fromEntries(PARAMETERS.map((name) => [name, query(name) ?? '']));
+      return { ...search, follow: isFollowing() ? 'start' : '' };
+    }),
+  );
+  const lines = () => found().lines ?? [];
+  const range = () => (query('to') === null ? (RANGES.find(([value]) => value === from())?.[0] ?? null) : null);
+  const rangeText = () => `${from() === '' ? 'the hour' : momentText(from())} to ${momentText(query('to') ?? 'now')}`;
+  return (
+    <>
+      <div class="head">
+        <h1>Logs</h1>
+        <span class="muted" role="status">
+          {[found().lines && count(lines().length, 'line'), range() === null && rangeText()].filter(Boolean).join(', ')}
+        </span>
+        <div class="controls">
+          <Segmented
+            label="Range"
+            choices={RANGES}
+            chosen={range()}
+            onChoose={(value) => setQuery({ from: value, to: null })}
+          />
+          <button
+            type="button"
+            aria-pressed={isFollowing()}
+            onClick={() => setQuery({ follow: isFollowing() ? null : '1', to: null })}
+          >
+            Follow
+          </button>
+        </div>
+      </div>
+      <Filters onRepeat={() => setRepeats(repeats() + 1)} />
+      <Show when={found().problem}>
+        <p class="notice" data-tone="bad" role="alert">
+          {found().problem}
+        </p>
+      </Show>
+      <Show when={found().warnings.length > 0}>
+        <ul class="notice log-warnings" role="status">
+          <For each={found().warnings}>{(warning) => <li>{warning}</li>}</For>
+        </ul>
+      </Show>
+      <Switch>
+        <Match when={lines().length > 0}>
+          <LineList
+            lines={lines()}
+            text={query('text') ?? ''}
+            before={
+              found().hasMore && (
+                <button type="button" onClick={() => showEarlier(lines())}>
+                  Show earlier lines
+                </button>
+              )
+            }
+          />
+        </Match>
+        <Match when={found().lines !== null}>
+          <div class="card empty">
+            <h2>{isFollowing() ? 'Waiting for lines' : 'No lines found'}</h2>
+            <p class="muted">An agent searches only the units and containers that its flag allows. This allows all:</p>
+            <code>sudo vedette install agent --logs '*'</code>
+          </div>
+        </Match>
+        <Match when={found().problem === ''}>
+          <p class="muted">Searching …</p>
+        </Match>
+      </Switch>
+    </>
+  );
+}
