@@ -26,6 +26,9 @@ import { limits } from '../../src/core/limits.ts';
 import { mostPortsInUse, parseTcpTable } from '../../src/core/linux/tcp-table.ts';
 import { changedPackages, parseDpkgStatus, parseRpmList } from '../../src/core/annotations/packages.ts';
 import { parseUnitList, parseUnitStates } from '../../src/core/systemd/unit-state.ts';
+import { createLogParser } from '../../src/core/log-search/container-log.ts';
+import { parseEntry } from '../../src/core/log-search/journal-entries.ts';
+import { parsePatterns } from '../../src/core/log-search/patterns.ts';
 import { parseJournal } from '../../src/core/log-lines/journal.ts';
 import { readConfig as readScrapeConfig } from '../../src/core/scrape-targets/config.ts';
 import { jsonCommentAt } from '../../src/core/json-comments.ts';
@@ -451,6 +454,20 @@ export const diskParsers: readonly Parser[] = [
       '{"MESSAGE":[27,91,49,109,255,10],"__REALTIME_TIMESTAMP":"1000","_SYSTEMD_UNIT":"a.service"}\n{"MESSAGE":[[1],"a"]}',
     ],
     (output) => ['a.service', 'kernel'].map((unit) => parseJournal(unit, output, 0)),
+  ),
+  ofText(
+    'entries of a search in the journal',
+    ['{"MESSAGE":[27,255],"__REALTIME_TIMESTAMP":"2000","UNIT":"a","_PID":"1","PRIORITY":"3","CONTAINER_NAME":["b"]}'],
+    parseEntry,
+  ),
+  ofBytes('logs of containers', [Buffer.from('\x02\0\0\0\0\0\0\x172023-11-14T22:13:20Z a\n')], (bytes) => {
+    const parser = createLogParser('web');
+    return [parser.add(bytes), parser.end()];
+  }),
+  ofValues(
+    'log patterns',
+    [{ a: '(?i)time ?out', b: { pattern: '^panic', unit: ['app'], container: 'web-*' } }],
+    (file) => parsePatterns(file, ['*']),
   ),
   ofText(
     'files of the kernel',

@@ -80,7 +80,13 @@ function startHost(cluster: World, name: string, allowed = ['*'], broker = 0) {
 function searcher(cluster: World, search = cluster.broker(FIRST).searchLogs) {
   const [route] = logRoutes({ search, record: cluster.broker(FIRST).access.record, clock: cluster.clock });
   return (query: string, caller: Caller = localCaller) => {
-    const answer = route?.handle({ params: {}, query: new URLSearchParams(query), headers: {}, body: undefined, caller });
+    const answer = route?.handle({
+      params: {},
+      query: new URLSearchParams(query),
+      headers: {},
+      body: undefined,
+      caller,
+    });
     return answerOf(cluster, query, answer as Promise<Json<'LogLines'>>);
   };
 }
@@ -130,7 +136,7 @@ test('lines of hosts at several brokers are merged by time, and the hosts withou
   const cut = await search('host=web-1,db-1&limit=3');
   assert.equal([texts(cut), cut.complete, cut.hasMore], [texts(all).slice(1), false, true]);
   for (const wrong of ['priority=loud', 'limit=0', 'from=soon', 'follow=x', 'unit=a%00', 'to=5&from=6'])
-    assert.match(await search(wrong).catch(describeError), wrong.split('=')[0] ?? '');
+    assert.match(await search(wrong).then(JSON.stringify, describeError), wrong.split('=')[0] ?? '');
 });
 
 test('no question widens what --logs allows', async () => {
@@ -138,13 +144,21 @@ test('no question widens what --logs allows', async () => {
   const host = createLogs(cluster, ['app', 'docker.service']);
   host.log('app.service', 'allowed');
   host.log('ssh.service', 'a secret');
-  host.log('ssh.service', 'a secret', { UNIT: 'app.service', OBJECT_SYSTEMD_UNIT: 'app.service', _UID: '7', _PID: '9' });
+  host.log('ssh.service', 'a secret', {
+    UNIT: 'app.service',
+    OBJECT_SYSTEMD_UNIT: 'app.service',
+    _UID: '7',
+    _PID: '9',
+  });
   host.log('docker.service', 'a secret', { CONTAINER_NAME: 'vault', CONTAINER_ID: 'abc' });
   host.log('', 'a secret', { _TRANSPORT: 'kernel' });
   host.print(1, 'a secret');
   const ask = (question: object) =>
     answerOf(cluster, 'the agent', answerSearches(host.ports)({ priority: 7, limit: 9, ...question }));
-  assert.equal((await ask({})).lines?.map(({ text }) => text), ['allowed']);
+  assert.equal(
+    (await ask({})).lines?.map(({ text }) => text),
+    ['allowed'],
+  );
   for (const names of [['*'], ['ssh'], ['app', 'ssh.service', 'shop', 'vault', 'kernel'], ['+'], [''], ['--merge']])
     assert.not.match(JSON.stringify(await ask({ units: names, containers: names })), 'secret');
   assert.is((await ask({ units: ['ssh'] })).refusal, 'the --logs of its agent does not allow ssh');
@@ -170,7 +184,10 @@ test('following shows each line once, and is one entry of the audit log', async 
   await search('host=web-1&text=token', anna);
   await cluster.advance(1_000);
   assert.equal(
-    cluster.broker(FIRST).access.audit().map(({ who, what }) => `${who} ${what.replace(/T\S+/, '')}`),
+    cluster
+      .broker(FIRST)
+      .access.audit()
+      .map(({ who, what }) => `${who} ${what.replace(/T\S+/, '')}`),
     [
       'Anna searched the logs from 2023-11-14 on web-1, text "token"',
       'Anna searched the logs from 2023-11-13 on all hosts, unit app',
@@ -238,7 +255,10 @@ test('brokers and agents of an older release are named, and a dashboard asks the
   const routes = clusterRoutes({ brokers } as unknown as BrokerPool, cluster.clock, fetchJson);
   const route = routes.find(({ path }) => path === '/api/v1/logs');
   const request = { params: {}, query: new URLSearchParams(), headers: {}, body: undefined };
-  assert.match(JSON.stringify(await answerOf(cluster, 'the dashboard', Promise.resolve(route?.handle(request)))), '"complete":true');
+  assert.match(
+    JSON.stringify(await answerOf(cluster, 'the dashboard', Promise.resolve(route?.handle(request)))),
+    '"complete":true',
+  );
 });
 
 test('patterns count each new line once, from 0', async () => {
@@ -247,7 +267,10 @@ test('patterns count each new line once, from 0', async () => {
   const file = { timeouts: '(?i)timed? ?out', panics: { pattern: '^panic', container: 'shop' } };
   const warnings: string[] = [];
   host.log('app.service', 'an old timeout');
-  const counter = countPatterns({ ...host.ports, warn: (text) => warnings.push(text) }, parsePatterns(file, ['app', 'shop']));
+  const counter = countPatterns(
+    { ...host.ports, warn: (text) => warnings.push(text) },
+    parsePatterns(file, ['app', 'shop']),
+  );
   async function countsAfter(seconds: number): Promise<number[]> {
     const values: number[] = [];
     for (let second = 0; second < seconds; second++) {
@@ -266,7 +289,10 @@ test('patterns count each new line once, from 0', async () => {
   assert.equal(await countsAfter(20), [2, 1, 0]);
   assert.match(warnings.join(), 'The counts are too low');
 
-  const refused = (document: unknown) => Promise.resolve().then(() => parsePatterns(document, ['app'])).catch(describeError);
+  const refused = (document: unknown) =>
+    Promise.resolve()
+      .then(() => parsePatterns(document, ['app']))
+      .catch(describeError);
   assert.match(String(await refused({ a: '(' })), /^"a": .*missing closing \)/);
   assert.match(String(await refused({ a: { pattern: 'x', unit: 'ssh' } })), 'Add --logs ssh');
   assert.match(String(await refused({ a: { patern: 'x' } })), 'is not one of pattern');

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
+import { text as textOf } from 'node:stream/consumers';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { askEngine } from '../../src/actors/transports/containers/docker-engine.ts';
@@ -41,9 +42,9 @@ async function startEngine() {
   return { root, socket, asked, server };
 }
 
-async function startRelay(hasLines: boolean) {
+async function startRelay(hasLines: boolean, logs: readonly string[] = []) {
   const { root, socket, asked } = await startEngine();
-  servers.push(await serveRelay(askEngine(socket, root), `${root}/relay.sock`, hasLines));
+  servers.push(await serveRelay(askEngine(socket, root), `${root}/relay.sock`, hasLines, logs));
   return { relay: askRelay(`${root}/relay.sock`, socket), http: socketHttp(`${root}/relay.sock`), asked };
 }
 
@@ -145,6 +146,17 @@ test('the files of systemd tell whether an engine is enabled, disabled, masked o
   symlinkSync('/dev/null', `${etc}/docker.service`);
   rmSync(`${lib}/docker.socket`);
   assert.is(start(), 'never');
+});
+
+test('the relay passes on the log of a container only if its own --logs allows that', async () => {
+  async function logOf(id: string, logs: readonly string[]): Promise<string> {
+    const { relay } = await startRelay(true, logs);
+    return relay.openLog(id, { fromMs: 0, toMs: 0, tail: 9 }, signal).then(textOf, String);
+  }
+  assert.match(await logOf(WEB, ['w*']), 'größer');
+  assert.match(await logOf(WEB, ['db']), 'does not allow it');
+  assert.match(await logOf(WEB, []), 'does not allow it');
+  assert.is(await logOf(UNLISTED, ['*']), '');
 });
 
 test.run();

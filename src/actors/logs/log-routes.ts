@@ -128,10 +128,7 @@ function answerOf(found: Found, follows: boolean): Json<'LogLines'> {
     ...sentences(partial, 'lines may be missing from'),
     ...(found.unlisted === '' ? [] : [`the list of hosts is incomplete (${found.unlisted})`]),
   ];
-  const reasons = [
-    ...(found.hasMore ? [`only the newest ${countText(found.lines.length, 'line')} fit`] : []),
-    ...warnings,
-  ];
+  const reasons = [...(found.hasMore ? ['earlier lines are left out'] : []), ...warnings];
   const named = missing.slice(0, missingMax);
   return {
     lines: found.lines.map(({ atMs, host, unit, container, priority, text }) => {

@@ -56,6 +56,8 @@ agent:
   - services
   - service
   - journal
+  - logs
+  - log-patterns
   - scrape
   - scrape-ca
   - scrape-proxy

@@ -18,6 +18,9 @@ export interface LogPart {
   readonly tail: number;
 }
 
+/** The message of the error for a container whose output is thrown away. */
+export const NO_LOG = 'its logging driver keeps no log that can be read';
+
 export interface ContainerLog {
   readonly container: Container;
   readonly open: (part: LogPart, signal: AbortSignal) => Promise<AsyncIterable<Uint8Array>>;

@@ -1,6 +1,6 @@
 // With --log-patterns: counts the new lines that match each pattern. A counter is there from the start, so a rule sees its first line.
 //
-// Invariant: the ranges that are read do not overlap, so no line counts twice. While lines are missed, `log.patterns.ok` is 0.
+// Invariant: each range begins where the last one has ended, so no line counts twice unless the clock is set back. While lines are missed, `log.patterns.ok` is 0.
 import { limits } from '../../../core/limits.ts';
 import type { FoundLine } from '../../../core/log-search/lines.ts';
 import type { Pattern } from '../../../core/log-search/patterns.ts';

@@ -4,7 +4,7 @@ import { lastingName } from '../../../core/containers/container.ts';
 import { describeError } from '../../../core/errors.ts';
 import { createLogParser } from '../../../core/log-search/container-log.ts';
 import { bytesOf, type FoundLine, mergeNewest, type Newest } from '../../../core/log-search/lines.ts';
-import type { ContainerLog } from '../containers/engine.ts';
+import { type ContainerLog, NO_LOG } from '../containers/engine.ts';
 import type { Reading } from './reading.ts';
 
 /** 0 stands for all lines. */
@@ -58,7 +58,10 @@ export async function readContainer(log: ContainerLog, reading: Reading): Promis
     }
   } catch (error) {
     const { aborted, reason } = reading.signal;
-    reading.problems.add(`container ${lastingName(log.container.name)}: ${describeError(aborted ? reason : error)}`);
+    const problem = describeError(aborted ? reason : error);
+    // A container without a log has no lines to miss. Only a search that names it is told.
+    if (problem !== NO_LOG || reading.wanted.scope.containers !== null)
+      reading.problems.add(`container ${lastingName(log.container.name)}: ${problem}`);
   }
   return best;
 }

@@ -8,7 +8,7 @@ import { Readable } from 'node:stream';
 import { EVENT_FILTERS, parseContainer, parseEvent, parseList } from '../../../core/containers/docker-api.ts';
 import { unavailable } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
-import type { Engine, LogPart } from '../../agent/containers/engine.ts';
+import { type Engine, type LogPart, NO_LOG } from '../../agent/containers/engine.ts';
 import { readWord } from '../../agent/host/files.ts';
 import { ENGINE_SOCKETS } from './find-engine.ts';
 import { jsonOf, socketHttp } from './socket-http.ts';
@@ -23,7 +23,6 @@ const isOnDemand = (root: string): boolean =>
 
 const NOT_IMPLEMENTED = 501;
 
-/** Podman reads only whole seconds reliably. */
 function logPath(id: string, { fromMs, toMs, tail }: LogPart): string {
   const until = toMs === 0 ? '' : `&until=${Math.floor(toMs / 1000) + 1}`;
   return `/containers/${id}/logs?stdout=1&stderr=1&timestamps=1&since=${Math.floor(fromMs / 1000)}${until}&tail=${tail || 'all'}`;
@@ -34,7 +33,7 @@ async function bodyOfLog(answer: IncomingMessage): Promise<AsyncIterable<Uint8Ar
   answer.destroy();
   // The container has been removed, with its log.
   if (answer.statusCode === 404) return Readable.from([]);
-  if (answer.statusCode === NOT_IMPLEMENTED) throw unavailable('its logging driver keeps no log that can be read');
+  if (answer.statusCode === NOT_IMPLEMENTED) throw unavailable(NO_LOG);
   throw unavailable(`the answer has the status ${answer.statusCode}`);
 }
 

@@ -164,8 +164,10 @@ function Search() {
         <Match when={found().lines !== null}>
           <div class="card empty">
             <h2>{isFollowing() ? 'Waiting for lines' : 'No lines found'}</h2>
-            <p class="muted">An agent searches only the units and containers that its flag allows. This allows all:</p>
-            <code>sudo vedette install agent --logs '*'</code>
+            <p class="muted">An agent searches only the units and containers that its flag --logs allows.</p>
+            <Show when={found().warnings.some((warning) => warning.includes('no --logs'))}>
+              <code>sudo vedette install agent --logs '*'</code>
+            </Show>
           </div>
         </Match>
         <Match when={found().problem === ''}>

@@ -1,0 +1,80 @@
+// level: slow
+// watchdog: 300s
+// needs: dockerd busybox ip debootstrap systemd-nspawn
+// An installed agent searches the journal of a real systemd, and the logs of a real Docker through its relay.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { IMAGE, startDocker } from '../../bench/machines/docker.ts';
+import { bootSystemd } from '../../bench/machines/systemd.ts';
+import type { Json } from '../../src/actors/api/table/json.ts';
+import { until } from '../support/until.ts';
+
+const test = suite('logs');
+const WAIT_MS = 60_000;
+const engine = await startDocker();
+const host = await bootSystemd({ hostname: 'shop', shared: { '/run/docker.sock': engine.socket } });
+const CLUSTER = '--certs /etc/vedette/certs --brokers 127.0.0.1:7411';
+let token = '';
+
+const get = (path: string, as = token) =>
+  host.run(
+    `curl -s --cacert /etc/vedette/certs/ca.crt -H 'Authorization: Bearer ${as}' 'https://127.0.0.1:8080${path}'`,
+  );
+const search = async (query: string) => JSON.parse(await get(`/api/v1/logs?${query}`)) as Json<'LogLines'>;
+const texts = async (query: string) => (await search(query)).lines.map(({ text }) => text);
+/** systemd logs the command line, so the script is in a file. */
+async function runUnit(name: string, script: string): Promise<void> {
+  await host.write(`/srv/${name}.sh`, `${script}; sleep 600`);
+  await host.run(`systemd-run --quiet --unit=${name} sh /srv/${name}.sh`);
+}
+const runContainer = (name: string, script: string, ...flags: string[]) =>
+  engine.docker('run', '--detach', '--name', name, ...flags, IMAGE, 'sh', '-c', `${script}; sleep 600`);
+
+test.before(async () => {
+  await runUnit('app', 'printf "\\033[31mERROR\\033[0m Größe (1+1)\\n<4>slow\\n"');
+  await runUnit('vault', 'echo a secret');
+  await runContainer('app-web', 'echo first; seq 1000; echo "no database" >&2');
+  await runContainer('app-tty', 'echo with a terminal', '--tty');
+  await runContainer('app-quiet', 'echo lost', '--log-driver', 'none');
+  await runContainer('vault', 'echo a secret');
+  await host.write('/etc/patterns.yaml', 'declined: {pattern: "card \\\\d+ declined", unit: app-pay}\n');
+  const install = `install server --address 127.0.0.1 --shards 1 --logs 'app*' --log-patterns /etc/patterns.yaml`;
+  token = /vedette_\S+/.exec(await host.run(`${await host.copyProgram()} ${install}`))?.[0] ?? '';
+  await until('the relay answers', async () => (await get('/api/v1/logs')).includes('with a terminal'), WAIT_MS);
+  await runUnit('app-pay', 'echo card 7 declined; echo card x declined');
+});
+
+test('the journal and the containers are searched', async () => {
+  assert.equal(await texts(`text=${encodeURIComponent('error GRÖßE (1+')}`), ['ERROR Größe (1+1)']);
+  assert.equal(await texts('priority=warning'), ['slow', 'no database']);
+  assert.equal(await texts('container=app-web&text=first'), ['first']);
+  assert.equal(await texts('container=app-tty'), ['with a terminal']);
+  assert.match((await search('container=app-quiet')).incompleteReason ?? '', 'keeps no log');
+  const none = await search('text=nowhere');
+  assert.equal([none.lines, none.complete], [[], true]);
+  const printed = await host.run(`vedette logs shop --unit app --limit 1 --token ${token} ${CLUSTER}`);
+  assert.match(printed, /^\S+ \S+ shop app\.service: \[warning\] slow\n$/);
+});
+
+test('only operators search, and only what --logs allows', async () => {
+  assert.equal(await texts('text=secret&unit=*&container=*'), []);
+  assert.equal((await search('unit=vault')).missingHosts, ['shop']);
+  const id = await engine.docker('inspect', '--format={{.Id}}', 'vault');
+  const relay = await host.run(`curl -s --unix-socket /run/vedette-docker/relay.sock http://relay/log/${id}/0/0/0`);
+  assert.match(relay, 'does not allow it');
+  const viewer = /vedette_\S+/.exec(await host.run(`vedette tokens create --role viewer ${CLUSTER}`))?.[0];
+  assert.match(await get('/api/v1/logs', viewer), 'PERMISSION_DENIED');
+  assert.match(await get('/api/v1/audit'), 'unit vault');
+});
+
+test('a pattern is counted', async () => {
+  const counted = async () => (await get('/prometheus/api/v1/query?query=log_matches_total')).includes(',"1"]');
+  await until('one line has matched', counted, WAIT_MS);
+});
+
+test.after(async () => {
+  await host.stop();
+  await engine.stop();
+});
+
+test.run();
