@@ -82,6 +82,7 @@ const EXCEPTIONS: Record<string, string[]> = {
   ],
   'admin operator': [
     'GET /api/v1/audit',
+    'GET /api/v1/logs',
     'POST /api/v1/alerts/acknowledge',
     'POST /api/v1/silences',
     'PUT /api/v1/silences/{id}',
