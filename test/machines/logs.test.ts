@@ -52,8 +52,8 @@ test('the journal and the containers are searched', async () => {
   assert.match((await search('container=app-quiet')).incompleteReason ?? '', 'keeps no log');
   const none = await search('text=nowhere');
   assert.equal([none.lines, none.complete], [[], true]);
-  const printed = await host.run(`vedette logs shop --unit app --limit 1 --token ${token} ${CLUSTER}`);
-  assert.match(printed, /^\S+ \S+ shop app\.service: \[warning\] slow\n$/);
+  const printed = await host.run(`vedette logs shop --unit app --text slow --token ${token} ${CLUSTER}`);
+  assert.match(printed, /^\S+ \S+ shop app\.service: \[warning\] slow\n$/, printed);
 });
 
 test('only operators search, and only what --logs allows', async () => {
