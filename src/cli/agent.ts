@@ -98,8 +98,7 @@ const TEXTFILE_JOB = 'textfile';
 async function runAgent(values: Values): Promise<number> {
   const hostId = parseHostName(values.text('host-id'), 'host-id');
   const intervalMs = intervalOf(values);
-  const labels = hostLabels(values.optional('label') ?? '');
-  checkHostLabels(labels, '--label');
+  const allLabels = labelsOf(values);
   const [hasPrograms, host] = [reportsPrograms(values), hostPorts(values)];
   const hasContainers = isOn(values, 'containers');
   const startChanges = changesOf(values);
@@ -123,7 +122,6 @@ async function runAgent(values: Values): Promise<number> {
   const checks = values.switch('run-checks') ? await loadChecks() : null;
   const journal = values.switch('journal') ? await loadJournal() : null;
   const startLogs = await logsOf(values);
-  const allLabels = { 'host.name': hostname(), 'os.type': process.platform, 'host.arch': process.arch, ...labels };
   return runReporter(`agent ${hostId}`, values, (ports) => {
     protectData(directory);
     makeDataDirectory(disk, directory);
@@ -196,6 +194,13 @@ async function runAgent(values: Values): Promise<number> {
       schemas: openSchemaTable(ownDisk, directory, warn),
     });
   });
+}
+
+/** @throws VedetteError INVALID_ARGUMENT */
+function labelsOf(values: Values): Readonly<Record<string, string>> {
+  const labels = hostLabels(values.optional('label') ?? '');
+  checkHostLabels(labels, '--label');
+  return { 'host.name': hostname(), 'os.type': process.platform, 'host.arch': process.arch, ...labels };
 }
 
 /** @throws VedetteError INVALID_ARGUMENT */

@@ -172,7 +172,7 @@ test('following shows each line once, and is one entry of the audit log', async 
   const anna: Caller = { ...localCaller, name: 'Anna' };
   const shown: string[] = [];
   let next = 'start';
-  for (const line of ['same', 'same', 'other', null, null]) {
+  for (const line of ['same', 'same', 'other', null, null, null]) {
     if (line !== null) host.log('app.service', line);
     const answer = await search(`unit=app&follow=${next}`, anna);
     shown.push(...texts(answer));

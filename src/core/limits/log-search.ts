@@ -28,9 +28,9 @@ export const logSearch = {
   atOnce: 2,
   waitingMax: 20,
   containersAtOnce: 4,
-  /** Following asks at this interval, for the lines that are at least `settleMs` old. */
+  /** Following asks at this interval, for the lines that are at least `settleMs` old. Podman may give only whole seconds. */
   followMs: 2_000,
-  settleMs: 1_000,
+  settleMs: 1_500,
   /** A search is not written to the audit log again within this time, if its caller has made one that includes it. */
   auditedMs: 10 * 60_000,
   /** The patterns in an agent's file, and the interval at which it counts. Each time it reads so much, and counts so many lines. */
