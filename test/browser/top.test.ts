@@ -420,6 +420,23 @@ test('a chart of a host has the same values in Explore, which also says what cha
   );
 });
 
+test('the range of a chart opens in Logs, where a line stays text', async ({ page, cluster }) => {
+  const to = (Math.floor(Date.now() / 1000) - 20) * 1000;
+  await page.goto(`${cluster.url}/hosts/${HOT}?from=${to - 60_000}&to=${to}`);
+  await page.getByRole('button', { name: 'Logs' }).click();
+  await page.getByText(`No answer from ${HOT}`).waitFor();
+  assert.equal([await query(page, 'host'), await query(page, 'to')], [HOT, String(to)]);
+  const line = { atMs: to, host: HOT, unit: 'app.service', container: '', priority: 3, text: '<b>Down</b> (1+1)' };
+  await page.route('**/api/v1/logs?*', (route) =>
+    route.fulfill({ json: { lines: [line], hasMore: true, warnings: [] } }),
+  );
+  await page.getByPlaceholder('Text').fill('down</b> (1+');
+  await page.keyboard.press('Enter');
+  await page.getByRole('button', { name: 'Show earlier lines' }).waitFor();
+  assert.is(await page.locator('.found-lines mark').innerText(), 'Down</b> (1+');
+  await page.unroute('**/api/v1/logs?*');
+});
+
 test('Explore draws the largest of 5,000 series, and its CSV has all of them', async ({ page, cluster }) => {
   const series = (queue: string, value: number) => ({
     labels: Object.entries({ __name__: 'jobs', instance: 'queues', queue }).map(([name, text]) => ({

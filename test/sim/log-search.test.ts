@@ -216,6 +216,20 @@ test('a journal that hangs costs the rest of its lines, and no sample', async ()
   assert.ok(host.agent.status.ackedRows >= 7);
 });
 
+test('a host without a journal answers a search in its containers completely', async () => {
+  const cluster = await started();
+  const host = createLogs(cluster, ['*']);
+  host.print(1, 'found');
+  const streamJournal = (): never => {
+    throw new Error('this host has no journal');
+  };
+  const ask = (question: object) =>
+    answerOf(cluster, 'the agent', answerSearches({ ...host.ports, streamJournal })({ priority: 7, ...question }));
+  const { lines, problems } = await ask({ containers: ['shop'] });
+  assert.equal([lines?.length, problems], [1, []]);
+  assert.equal((await ask({})).problems, ['the journal: this host has no journal']);
+});
+
 test('a search has limits of hosts and bytes, and finds a rare line far from the end of a log', async () => {
   const cluster = await started();
   const hosts = Array.from({ length: 21 }, (_, at) => startHost(cluster, `web-${10 + at}`));

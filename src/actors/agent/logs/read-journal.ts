@@ -21,6 +21,7 @@ export type StreamJournal = (args: readonly string[], signal: AbortSignal) => As
 
 /** With more names, `journalctl` is quicker without any. */
 const MATCHES_MAX = 200;
+const WITHOUT_JOURNAL = /\bno journal/;
 const WITHOUT_GREP = /pattern matching|pcre|unrecognized option/i;
 
 async function* linesOf(stream: StreamJournal, args: readonly string[], reading: Reading): AsyncIterable<string> {
@@ -86,7 +87,9 @@ export async function readJournal(
   }
 
   const hasMore = await search().catch((error: unknown) => {
-    problems.add(`the journal: ${describeError(error)}`);
+    // Containers need no journal.
+    const isNeedless = wanted.scope.units?.length === 0 && WITHOUT_JOURNAL.test(describeError(error));
+    if (!isNeedless) problems.add(`the journal: ${describeError(error)}`);
     return false;
   });
   return { lines: found.reverse(), hasMore };
