@@ -12,7 +12,7 @@ import { isGlob } from '../names.ts';
 import type { vedette } from '../proto.ts';
 import type { Annotation } from './annotation.ts';
 
-export const CHANGE_KINDS = ['boot', 'packages', 'image', 'restart'] as const;
+const CHANGE_KINDS = ['boot', 'packages', 'image', 'restart'] as const;
 export type ChangeKind = (typeof CHANGE_KINDS)[number];
 
 /** The words for one thing, and for several. */
