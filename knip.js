@@ -46,6 +46,7 @@ export default ({ production = false }) => ({
     'ip',
     'taskset',
     'journalctl',
+    'rpm',
     'micromamba',
     'mkfifo',
     'prometheus',
