@@ -7,7 +7,7 @@ const ACTIVITIES = ['rules', 'queries', 'ingest', 'applying', 'snapshots', 'hist
 export type Activity = (typeof ACTIVITIES)[number];
 
 export const PAUSE_CAUSES = [...ACTIVITIES, 'garbage_collection', 'blocked', 'no_core'] as const;
-export type PauseCause = (typeof PAUSE_CAUSES)[number];
+type PauseCause = (typeof PAUSE_CAUSES)[number];
 
 export interface Pause {
   readonly ms: Millis;
