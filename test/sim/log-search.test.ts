@@ -305,11 +305,11 @@ test('patterns count each new line once, from 0', async () => {
 
   const refused = (document: unknown) =>
     Promise.resolve()
-      .then(() => parsePatterns(document, ['app']))
+      .then(() => JSON.stringify(parsePatterns(document, ['app'])))
       .catch(describeError);
-  assert.match(String(await refused({ a: '(' })), /^"a": .*missing closing \)/);
-  assert.match(String(await refused({ a: { pattern: 'x', unit: 'ssh' } })), 'Add --logs ssh');
-  assert.match(String(await refused({ a: { patern: 'x' } })), 'is not one of pattern');
+  assert.match(await refused({ a: '(' }), /^"a": .*missing closing \)/);
+  assert.match(await refused({ a: { pattern: 'x', unit: 'ssh' } }), 'Add --logs ssh');
+  assert.match(await refused({ a: { patern: 'x' } }), 'is not one of pattern');
 });
 
 test.run();

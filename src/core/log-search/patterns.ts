@@ -29,8 +29,8 @@ function compile(pattern: unknown): RE2JS {
 }
 
 function namesIn(value: unknown, field: string): string[] {
-  const names = [value ?? []].flat();
-  if (names.some((name) => typeof name !== 'string'))
+  const names: readonly unknown[] = [value ?? []].flat();
+  if (!names.every((name) => typeof name === 'string'))
     throw new Error(`${field} must be a name, a glob, or a list of them`);
   return parseNames(names.join(), field);
 }
