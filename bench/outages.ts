@@ -1,11 +1,12 @@
 // Whether vedette tells of outages on real servers with no rule from its user, and stays quiet about harmless events. All cases run at the
-// same time, in namespaces. outages/cases has them.
+// same time, in namespaces. outages/cases has them. With --cases=chain: whether its messages name the right cause.
 //
 //   sudo vedette bench outages [--cases=PATTERN] [--seconds=300] [--json]
 import { spawnSync } from 'node:child_process';
 import { benchFlags } from './flags.ts';
 import type { Host } from './outages/case.ts';
 import { HOSTS } from './outages/cases/all.ts';
+import { chains } from './outages/cases/chains.ts';
 import { runOutages, WATCHED_SECONDS } from './outages/run.ts';
 import { tableOf } from './outages/table.ts';
 import { createReport } from './support/figures.ts';
@@ -18,9 +19,12 @@ const SECONDS_MIN = 100;
 
 function chooseHosts(pattern: string): Host[] {
   const wanted = new RegExp(pattern);
-  const hosts = HOSTS.map((host) => ({ ...host, cases: host.cases.filter(({ name }) => wanted.test(name)) }));
-  if (hosts.some(({ cases }) => cases.length > 0)) return hosts.filter(({ cases }) => cases.length > 0);
-  const names = HOSTS.flatMap(({ cases }) => cases.map(({ name }) => name));
+  // The chains run only when they are asked for. Twenty more databases would delay the other cases.
+  const all = pattern === '' ? HOSTS : [...HOSTS, chains];
+  const hosts = all.map((host) => ({ ...host, cases: host.cases.filter(({ name }) => wanted.test(name)) }));
+  const chosen = hosts.filter(({ cases }) => cases.length > 0);
+  if (chosen.length > 0) return chosen.flatMap((host) => [host, ...(host.others ?? [])]);
+  const names = all.flatMap(({ cases }) => cases.map(({ name }) => name));
   throw new Error(`--cases ${pattern} fits no case; there are ${names.join(', ')}`);
 }
 

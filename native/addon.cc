@@ -13,6 +13,7 @@ NAPI_MODULE_INIT() {
   AddReduce(env, exports);
   AddSnappy(env, exports);
   AddTrimMemory(env, exports);
+  AddSockets(env, exports);
   AddUnpack(env, exports);
   AddWriteDurably(env, exports);
   return exports;

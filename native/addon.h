@@ -11,5 +11,6 @@ void AddReadCached(napi_env env, napi_value exports);
 void AddReduce(napi_env env, napi_value exports);
 void AddSnappy(napi_env env, napi_value exports);
 void AddTrimMemory(napi_env env, napi_value exports);
+void AddSockets(napi_env env, napi_value exports);
 void AddUnpack(napi_env env, napi_value exports);
 void AddWriteDurably(napi_env env, napi_value exports);

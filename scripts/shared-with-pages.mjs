@@ -35,5 +35,6 @@ export const SHARED_WITH_PAGES = [
   'src/core/rounding.ts',
   'src/core/sign-on/roles.ts',
   'src/core/url.ts',
+  'src/core/waits/series.ts',
   'src/core/work.ts',
 ];

@@ -20,6 +20,8 @@ export interface Thing {
   readonly names: Names;
   /** Runs before vedette is installed. */
   readonly setUp: string;
+  /** For a thing on several hosts. They run in this order, when the hosts know each other's names. */
+  readonly parts?: readonly { readonly host: string; readonly setUp: string }[];
   /** Succeeds while the thing does its work. It never asks vedette. */
   readonly works: string;
   /** The work of its users, which is repeated every five seconds during the whole run. */
@@ -40,6 +42,8 @@ export interface Outage extends Event {
   readonly kind: Question;
   /** The proof: `works` fails and prints this, after the cause and again at the end. */
   readonly symptom: RegExp;
+  /** The server that a message must name as the cause. The script of `cause` runs on its host. */
+  readonly culprit?: { readonly host: string; readonly port: number };
 }
 
 /** The proof: `cause` fails unless the event has taken place, and `works` succeeds at the end. */
@@ -56,7 +60,11 @@ export interface Host {
   readonly prepare?: string;
   /** If true, the host has a Docker engine, and the scripts of its cases run beside that. */
   readonly hasDocker?: boolean;
+  /** Further flags of its agent. */
+  readonly flags?: string;
   readonly cases: readonly Case[];
+  /** The hosts that have further parts of its cases. */
+  readonly others?: readonly Host[];
 }
 
 /** Several things that one cause breaks. The first one tells whether they work. */

@@ -8,14 +8,16 @@ export const VEDETTE = `${PROGRAM}/bin/vedette`;
 const FLAGS = '--services auto --journal';
 
 /** Resolves to a function that installs an agent of this server. */
-export async function installServer(server: SystemdMachine): Promise<(machine: SystemdMachine) => Promise<void>> {
+export async function installServer(
+  server: SystemdMachine,
+): Promise<(machine: SystemdMachine, moreFlags?: string) => Promise<void>> {
   await server.run(`${VEDETTE} install server --address ${SERVER} ${FLAGS}`);
   const authority = await server.run('cat /etc/vedette/certs/ca.crt');
   const [token = ''] = /vedette_\S+/.exec(await server.run(`${VEDETTE} tokens create --role agent`)) ?? [];
   const flags = `--brokers ${SERVER}:7411 --certs /root/certs --token-file /root/token ${FLAGS}`;
-  return async (machine) => {
+  return async (machine, moreFlags = '') => {
     await machine.write('/root/certs/ca.crt', authority);
     await machine.write('/root/token', token);
-    await machine.run(`${VEDETTE} install agent ${flags}`);
+    await machine.run(`${VEDETTE} install agent ${flags} ${moreFlags}`);
   };
 }

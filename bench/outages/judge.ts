@@ -1,6 +1,6 @@
 // Decides which outage each message is about. It reads the labels of alerts, and knows no rule.
 import { median } from '../flags.ts';
-import type { Names, Question } from './case.ts';
+import type { Names, Outage, Question } from './case.ts';
 import { EVERYTHING, type Message, type SentAlert } from './messages.ts';
 import type { Trial } from './proof.ts';
 
@@ -18,6 +18,8 @@ export interface OutageVerdict {
   readonly messages: readonly Announcement[];
   /** True if all its alerts had ended while it lasted. */
   readonly isCalledResolved: boolean;
+  /** Only for an outage with a culprit. One wrong cause in any of its messages makes it `wrong`. */
+  readonly cause?: 'right' | 'wrong' | 'none';
 }
 
 export interface StrayAlert extends Pick<SentAlert, 'rule' | 'host' | 'text' | 'labels'> {
@@ -64,6 +66,14 @@ const isNews = ({ state, occasion }: SentAlert): boolean => state === 'firing' &
 const isAbout = (trial: Trial, alert: SentAlert, atMs: number): boolean =>
   atMs >= trial.beganMs && isNamed(trial.case.names, alert);
 
+function judgeCause(trial: Trial, { host, port }: NonNullable<Outage['culprit']>, messages: readonly Message[]) {
+  const named = messages.flatMap(({ atMs, alerts }) =>
+    alerts.flatMap((alert) => (isAbout(trial, alert, atMs) ? (alert.waitsFor?.at(-1) ?? []) : [])),
+  );
+  if (named.length === 0) return 'none';
+  return named.every((cause) => cause.host === host && cause.address.endsWith(`:${port}`)) ? 'right' : 'wrong';
+}
+
 /** The messages to its own receiver count, and those to the common one for alerts that its own never got. */
 function judgeOutage(trial: Trial, kind: Question, all: readonly Message[], watchedMs: number): OutageVerdict {
   const { name } = trial.case;
@@ -83,7 +93,9 @@ function judgeOutage(trial: Trial, kind: Question, all: readonly Message[], watc
     });
   }
   const isCalledResolved = messages.length > 0 && ![...isLastFiring.values()].includes(true);
-  return { name, kind, proof: trial.proof, messages, isCalledResolved };
+  const culprit = trial.case.kind === 'harmless' ? undefined : trial.case.culprit;
+  const cause = culprit && ({ cause: judgeCause(trial, culprit, inTime) } as const);
+  return { name, kind, proof: trial.proof, messages, isCalledResolved, ...cause };
 }
 
 /** The first announcement of each alert that belongs to no outage. */

@@ -38,6 +38,12 @@ const CASES_AT_A_TIME = 3;
 
 const runScript = (shell: Commands, script: string): Promise<string> => shell.run(`cd /tmp; sh -ec ${quoted(script)}`);
 
+export function hostNamed(hosts: readonly RunningHost[], name: string): RunningHost {
+  const host = hosts.find((one) => one.name === name);
+  if (host === undefined) throw new Error(`there is no host ${name}`);
+  return host;
+}
+
 async function inTurns<T>(items: readonly T[], atATime: number, act: (item: T) => Promise<void>): Promise<void> {
   const waiting = [...items];
   const work = async () => {
@@ -49,6 +55,13 @@ async function inTurns<T>(items: readonly T[], atATime: number, act: (item: T) =
 async function setUpCases({ prepare = ':', cases, shell }: RunningHost): Promise<void> {
   await runScript(shell, prepare);
   await inTurns(cases, CASES_AT_A_TIME, async ({ setUp }) => void (await runScript(shell, setUp)));
+}
+
+async function setUpParts(hosts: readonly RunningHost[]): Promise<void> {
+  const cases = hosts.flatMap((host) => host.cases);
+  await inTurns(cases, CASES_AT_A_TIME, async ({ parts = [] }) => {
+    for (const { host, setUp } of parts) await runScript(hostNamed(hosts, host).shell, setUp);
+  });
 }
 
 async function startClients({ cases, shell }: RunningHost): Promise<void> {
@@ -114,7 +127,8 @@ export async function openLab(
     ]);
     progress('installing the agents');
     await Promise.all([server, ...hosts.map(({ machine }) => machine)].map(nameHosts));
-    await inTurns(hosts, HOSTS_AT_A_TIME, ({ machine }) => installAgent(machine));
+    await setUpParts(hosts);
+    await inTurns(hosts, HOSTS_AT_A_TIME, ({ machine, flags }) => installAgent(machine, flags));
     await Promise.all(hosts.map(startClients));
     await addChecks(server, planned);
     return { server, hosts, messages, stop };

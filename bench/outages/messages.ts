@@ -19,6 +19,7 @@ export interface SentAlert {
   readonly labels: Readonly<Record<string, string>>;
   readonly firedMs: number;
   readonly occasion: string | null;
+  readonly waitsFor?: readonly { readonly host: string; readonly address: string }[];
 }
 
 export interface Message {

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Commands, quoted } from '../machines/commands.ts';
 import type { Case } from './case.ts';
-import type { Lab, RunningHost } from './lab.ts';
+import { hostNamed, type Lab, type RunningHost } from './lab.ts';
 
 export interface Trial {
   readonly case: Case;
@@ -50,10 +50,11 @@ export async function runCase(lab: Lab, host: RunningHost, one: Case, seconds: n
   const endMs = beganMs + 1000 * seconds;
   const observer = observerOf(lab, host, one);
   const symptom = one.kind === 'harmless' ? null : one.symptom;
+  const { shell } = one.kind !== 'harmless' && one.culprit ? hostNamed(lab.hosts, one.culprit.host) : host;
   let step = 'the cause';
   try {
     if (typeof one.cause === 'string') {
-      const { isOk, output } = await attempt(host.shell, `LASTS=${Math.round(0.6 * seconds)}\n${one.cause}`);
+      const { isOk, output } = await attempt(shell, `LASTS=${Math.round(0.6 * seconds)}\n${one.cause}`);
       if (!isOk) throw new Error(`it fails with: ${output}`);
     } else await one.cause(host.machine);
     step = 'after the cause';

@@ -21,6 +21,15 @@ function linesOf({ name, messages, proof, isCalledResolved }: OutageVerdict): st
 
 const strayLine = ({ about, rule, text }: StrayAlert): string => `  ${about ?? 'no case'}: ${rule}: ${firstLine(text)}`;
 
+function causeLines(outages: readonly OutageVerdict[]): string[] {
+  const judged = outages.filter(({ cause }) => cause !== undefined);
+  return (judged.length === 0 ? [] : ['right', 'none', 'wrong']).map((verdict) => {
+    const names = judged.flatMap(({ name, cause }) => (cause === verdict ? name : []));
+    const which = verdict === 'right' || names.length === 0 ? '' : ` (${names.join(', ')})`;
+    return `${verdict === 'none' ? 'no' : verdict} cause: ${names.length} of ${judged.length}${which}`;
+  });
+}
+
 export function tableOf(outcome: Outcome): string {
   const { outages, harmless, falseAlarms, aboutMachine, errors, toldShare, medianSeconds, busyShare } = outcome;
   const told = outages.filter(({ messages }) => messages.length > 0);
@@ -34,6 +43,7 @@ export function tableOf(outcome: Outcome): string {
     ...falseAlarms.map(strayLine),
     `told: ${told.length} of ${outages.length}${outages.length > 0 ? ` (${percent(toldShare)})` : ''}`,
     `in one message: ${told.filter(({ messages }) => messages.length === 1).length} of ${told.length}`,
+    ...causeLines(outages),
     ...(told.length > 0 ? [`median: ${medianSeconds} s`] : []),
     `the processors were busy for ${percent(busyShare)} of the time`,
     ...(rules === ''

@@ -14,6 +14,7 @@ import { createNodeDisk } from '../actors/stores/node-disk.ts';
 import { hasRecords } from '../actors/stores/queue-files.ts';
 import { openQueue } from '../actors/stores/queue.ts';
 import { createWaitingDisk } from '../actors/stores/waiting-disk.ts';
+import { listSockets } from '../actors/transports/list-sockets.ts';
 import { isClockSynchronized, systemctl } from '../actors/transports/systemd.ts';
 import { describeError, invalidArgument } from '../core/errors.ts';
 import { checkHostLabels } from '../core/frame-check.ts';
@@ -49,6 +50,10 @@ export const programsFlag: Flag = {
   help: 'report the busiest programs by name, and the disk I/O of units and containers',
 };
 
+export const connectionsFlag: Flag = {
+  help: 'report which programs talk to which addresses, and which of them wait; alerts then name the likely cause',
+};
+
 export const journalFlag: Flag = {
   help: 'add the last log lines to the alerts about units, containers and OOM kills, and count the errors of units; only admins and operators see the lines',
 };
@@ -73,6 +78,7 @@ export const agentCommand: Command = {
     programs: programsFlag,
     containers: containersFlag,
     annotate: annotateFlag,
+    connections: connectionsFlag,
     'host-root': { value: 'DIR', help: 'in a container: measure the host, whose / is mounted at this directory' },
     'kubernetes-node': kubernetesNodeFlag,
     ...serviceFlags,
@@ -220,7 +226,9 @@ function scrapeIntervalOf(values: Values): number {
 /** From a container, systemctl would not reach the host's systemd. @throws VedetteError INVALID_ARGUMENT */
 function hostPorts(values: Values) {
   const directory = values.optional('host-root');
-  return directory === undefined ? { systemctl } : { root: checkHostRoot(directory), isHostRoot: true };
+  const sockets = values.switch('connections') ? listSockets : undefined;
+  if (directory === undefined) return { listSockets: sockets, systemctl };
+  return { listSockets: sockets, root: checkHostRoot(directory), isHostRoot: true };
 }
 
 /** A wrong --data ends the agent. A disk that is full or read-only does not. */

@@ -28,6 +28,7 @@ const BENCHES: Readonly<Record<string, string>> = {
   redis: 'rows into Redis',
   inspector: 'cost of the inspector while nobody uses it',
   programs: 'cost and accuracy of the record of programs, with 500 processes',
+  connections: 'processor time of agent --connections, with 2,000 sockets',
   idle: 'memory and processor time of a small server, and of the command line',
   'small-fleet': 'memory of that server after two days with ten agents',
   culprits: 'whether Explain names real faults, and nothing on a quiet host',
@@ -38,7 +39,11 @@ const BENCHES: Readonly<Record<string, string>> = {
 };
 
 /** The benchmarks that need V8 flags of their own. */
-const V8: Readonly<Record<string, readonly string[]>> = { sim: SIMULATOR_V8 };
+const V8: Readonly<Record<string, readonly string[]>> = {
+  sim: SIMULATOR_V8,
+  // An agent runs without the optimizing compilers.
+  connections: ['--no-opt', '--no-maglev'],
+};
 
 const CLUSTER_FLAGS = {
   hosts: {

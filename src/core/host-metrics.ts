@@ -173,6 +173,17 @@ export const hostMetrics = {
   'process.stuck': flag,
   /** The time for which a connection has waited to be accepted. Only from 10 s on. Labels: `port`, and the program as above if it is known. */
   'system.network.listen.wait': gauge('s', 0),
+  /** With `--connections`: the TCP sockets that the last scan found. */
+  'vedette.agent.sockets': gauge('{socket}', 0),
+  /**
+   * With `--connections`: the connections that a program has opened to a peer. Labels: `network.peer.address`, `network.peer.port`, and one of
+   * `systemd.unit`, `container.name`, `process.executable.name` and `user.name`.
+   */
+  'system.network.peer.connections': gauge('{connection}', 0),
+  /** Those of them that have waited for a second or longer. Further label: `network.wait.reason` (`answer` `greeting` `delivery`). */
+  'system.network.peer.waiting': gauge('{connection}', 0),
+  /** The clients that have waited that long at a port of this host. Labels: `port`, its program, and `network.wait.reason` (`answer` `unread`). */
+  'system.network.port.waiting': gauge('{connection}', 0),
   /** The used share of a limit of the kernel. Only near it. Label: `system.limit.name`, such as `kernel.pid_max`. */
   'system.limit.utilization': gauge('1', 3),
   /**

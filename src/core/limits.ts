@@ -4,6 +4,7 @@ import { assert } from './assert.ts';
 import { alerts } from './limits/alerts.ts';
 import { health, memory, moving, overload, peers, supervisor, transport } from './limits/brokers.ts';
 import { checks } from './limits/checks.ts';
+import { connections } from './limits/connections.ts';
 import { containers } from './limits/containers.ts';
 import { statusPages } from './limits/status-pages.ts';
 import { annotations, dashboards } from './limits/dashboards.ts';
@@ -34,6 +35,7 @@ export const limits = {
   schemas,
   scrape,
   services,
+  connections,
   systemd,
   targets,
   kubernetes,

@@ -29,6 +29,10 @@ test('all documented metrics are reported, with their units, kinds and labels, e
   rare.push(...Object.keys(hostMetrics).filter((name) => AROUND_PROBLEMS.test(name)));
   // These need --log-patterns (log-search.test.ts).
   rare.push('log.matches', 'log.patterns.ok');
+  // These need --connections (connections.test.ts).
+  rare.push(
+    ...Object.keys(hostMetrics).filter((name) => /\.(?:peer|port)\.(?:connections|waiting)$|\.sockets$/.test(name)),
+  );
   // The agent counts its losses itself (losses.ts).
   const notOfHost = ['vedette.agent.dropping'];
   // Only containers with limits have the first two, and an engine gives the others (containers.test.ts).

@@ -20,7 +20,7 @@ const login = (port: number) => `--no-defaults -h 127.0.0.1 -P ${port} -u app -p
 const app = (port: number) => `mariadb ${login(port)} -N shop`;
 const admin = (port: number) => `mariadb --no-defaults -S ${socketOf(port)} -N shop`;
 const asApp = (port: number, sql: string) => `${app(port)} -e ${quoted(sql)}`;
-const asAdmin = (port: number, sql: string) => `${admin(port)} -e ${quoted(sql)}`;
+export const asAdmin = (port: number, sql: string): string => `${admin(port)} -e ${quoted(sql)}`;
 const ORDER = 'INSERT INTO orders VALUES ()';
 /** A session that runs the statements, and then stays idle. */
 const session = (client: string, sql = '') => background(`{ echo ${quoted(sql)}; sleep 1d; } | ${client}`);
@@ -58,6 +58,8 @@ ${startUnit(unitOf(port), [...unit, 'LimitNOFILE=32768', 'TimeoutStartSec=300'])
     client: works,
   };
 }
+
+export { server as mariadbServer };
 
 /** A primary, and a replica on the next port. They work if an order arrives at the replica. */
 function replicated(port: number): Thing {

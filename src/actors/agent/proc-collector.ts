@@ -8,6 +8,7 @@ import { SteadyCounters, WRAP } from '../../core/linux/steady-counters.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { isolatedReads, type IsolatedReads } from '../stores/isolated-reads.ts';
 import type { Collector } from './collector.ts';
+import { type ConnectionPorts, watchConnections } from './connections/watch-connections.ts';
 import {
   addDiskTimes,
   addFilesystemState,
@@ -52,6 +53,8 @@ export interface ProcCollectorPorts extends HealthPorts {
   readonly hostNames?: readonly string[];
   readonly systemctl?: Systemctl;
   readonly journalctl?: Journalctl | undefined;
+  /** Given with --connections. */
+  readonly listSockets?: ConnectionPorts['listSockets'] | undefined;
   /** The things that run on this host. */
   readonly watchers?: readonly Watcher[];
 }
@@ -68,7 +71,7 @@ function watchUptime(): Watcher {
 
 export function createProcCollector(ports: ProcCollectorPorts): Collector {
   const { clock, listContainers = async () => [], warn, counterFile, reads = isolatedReads(), root = '' } = ports;
-  const { isHostRoot = false, hostNames = [], watchers = [] } = ports;
+  const { isHostRoot = false, hostNames = [], watchers = [], listSockets } = ports;
   const path = (name: string) => `${root}/proc/${name}`;
   if (!existsSync(path('stat'))) {
     throw new VedetteError(
@@ -100,7 +103,10 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
   const addKernelActivity = watchKernelActivity(root, counters, builder);
   const addHealth = watchHealth(root, ports, builder);
   const units = ports.systemctl && watchUnits(root, ports.systemctl, ports.journalctl);
-  const all = [units, watchKernelLimits(root), programs?.limits, watchUptime(), ...watchers];
+  const connections =
+    listSockets &&
+    watchConnections({ listSockets, root, names, report: createProblemLog('listing connections', ports) });
+  const all = [units, watchKernelLimits(root), programs?.limits, watchUptime(), ...watchers, connections];
   let cpuBefore: CpuReadings | null = null;
 
   function readStat(): KernelStat | null {

@@ -40,7 +40,7 @@ import { createSilences } from './silences.ts';
 import { createTestMessage } from './test-message.ts';
 import { createSurroundings, type SurroundingsPorts } from './surroundings.ts';
 import { createUnrecordedAlarm, type UnrecordedAlarmPorts, type UnrecordedProblem } from './unrecorded-alarm.ts';
-import { NO_WAITS } from './waits.ts';
+import { createWaits } from './waits.ts';
 
 /** Within this time, a healthy broker always acknowledges some batch. */
 const UNACKED_MS: Millis = 5_000;
@@ -166,7 +166,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     isOn: isLeading,
     hosts: readings.hosts,
     explain: ports.explain,
-    waits: NO_WAITS,
+    waits: createWaits(ports, readings.hosts),
   });
   const evaluator = createEvaluator({
     ...common,

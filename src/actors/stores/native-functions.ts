@@ -17,6 +17,12 @@ export type NativeWriteDurably = (
   done: (errno: number, step: number) => void,
 ) => void;
 
+/** See native/sockets.cc. */
+type NativeListSockets = (
+  countMax: number,
+  done: (errno: number, numbers: Float64Array, addresses: Uint32Array) => void,
+) => void;
+
 /** The addon is used for at least this many bytes. For fewer, the call costs more than it saves. */
 const NATIVE_BYTES_MIN = 128;
 
@@ -39,6 +45,7 @@ interface Addon {
   /** Missing on systems other than Linux. */
   writeDurably?: NativeWriteDurably;
   readCached?: (descriptor: number, into: Uint8Array, position: number) => boolean;
+  listSockets?: NativeListSockets;
   isClockSynchronized?: () => boolean | undefined;
   /** Missing without glibc. */
   trimMemory?: () => void;
@@ -98,6 +105,8 @@ export const nativeWriteDurably: NativeWriteDurably | null = addon?.writeDurably
 
 /** See native/read_cached.cc. Null without the addon; every read then goes through the thread pool. */
 export const nativeReadCached: Required<Addon>['readCached'] | null = addon?.readCached ?? null;
+/** Null without the addon, and on systems other than Linux. Then --connections is off. */
+export const nativeListSockets: NativeListSockets | null = addon?.listSockets ?? null;
 
 /** See native/clock.cc. Undefined without the addon; transports/systemd.ts then asks systemd. */
 export const nativeIsClockSynchronized = (): boolean | undefined => addon?.isClockSynchronized?.();

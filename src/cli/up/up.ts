@@ -32,8 +32,8 @@ import { logFormatFlag } from '../common/log.ts';
 import { parquetFlag, passParquet } from '../common/parquet-flag.ts';
 import { passScrapeConfig, scrapeConfigFlags } from '../common/scrape-config.ts';
 import { passServices, serviceFlags } from '../common/services.ts';
-import { journalFlag, programsFlag, reportsPrograms, scrapeFlag, scrapeTargets } from '../agent.ts';
 import { allowedLogs, logsFlag } from '../common/logs.ts';
+import { connectionsFlag, journalFlag, programsFlag, reportsPrograms, scrapeFlag, scrapeTargets } from '../agent.ts';
 import { announce, fail, hint, randomName, stopSignal } from '../common/process.ts';
 import { passRemoteWrite, remoteWriteFlags } from '../common/remote-write.ts';
 import { ask, watchTrouble } from './up-figures.ts';
@@ -67,6 +67,7 @@ export const upCommand: Command = {
     programs: programsFlag,
     journal: journalFlag,
     logs: logsFlag,
+    connections: connectionsFlag,
     dashboard: { value: 'ADDR', default: '127.0.0.1:8080', help: 'address of the dashboard' },
     'public-host': publicHostFlag,
     'base-path': basePathFlag,
@@ -182,8 +183,8 @@ function planOf(values: Values, data: string, disk: Disk): Plan {
           '--data',
           join(data, 'agent'),
           '--run-checks',
-          ...(values.switch('journal') ? ['--journal'] : []),
           ...allowedLogs(values).map((pattern) => `--logs=${pattern}`),
+          ...['journal', 'connections'].flatMap((flag) => (values.switch(flag) ? `--${flag}` : [])),
           ...(agentHttp === null ? [] : ['--http', agentHttp]),
         ],
       },

@@ -97,6 +97,7 @@ const OWN_LABELS: ReadonlyMap<string, string> = new Map(
     ...['container.problem', 'container.runtime', 'log.pattern'],
     ...['systemd.unit.problem', 'systemd.unit.dependency', 'process.limit.name', 'system.limit.name'],
     ...['k8s.namespace.name', 'k8s.workload.name'],
+    ...['network.peer.address', 'network.peer.port', 'network.wait.reason', 'user.name'],
   ].map((label) => [promqlLabel(label), label]),
 );
 

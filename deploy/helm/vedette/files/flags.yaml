@@ -51,6 +51,7 @@ agent:
   - programs
   - containers
   - annotate
+  - connections
   - host-root
   - kubernetes-node
   - services

@@ -24,7 +24,7 @@ import {
 import { RuleDialog, type RuleDraft } from '../../parts/rule-dialog.tsx';
 import { type Retention, retention } from '../../store/cluster.ts';
 import type { Gap } from '../../store/gaps.ts';
-import { brokerOf, hostName } from '../../store/host.ts';
+import { brokerOf, type Host, hostName } from '../../store/host.ts';
 import { newestMoment } from '../../store/newest-moment.ts';
 import { columnsOf, gauge, withValues } from '../../store/points.ts';
 import { PROGRAM_METRICS } from '../../store/programs.ts';
@@ -47,6 +47,7 @@ import { marksOf } from './alert-marks.ts';
 import { useLeaderless } from './leaderless.ts';
 import { useServices } from './services/use-services.ts';
 
+const Peers = lazy(async () => ({ default: (await import('./peers.tsx')).Peers }));
 const ServiceHints = lazy(async () => ({ default: (await import('./services/service-hints.tsx')).ServiceHints }));
 
 /** Shorter times without a leader are not shown. */
@@ -113,10 +114,7 @@ function HostView(props: { id: string }) {
   });
   /** Only agents report labels of their host. */
   const hasAgent = () => broker !== '' || Object.keys(source.host()?.labels ?? {}).length > 0;
-  const duplicates = () => {
-    const host = source.host();
-    return host === null ? '' : duplicatesText(host);
-  };
+  const duplicates = () => duplicatesOf(source.host());
   const [watching, setWatching] = createSignal<RuleDraft | null>(null);
 
   return (
@@ -258,6 +256,9 @@ function HostView(props: { id: string }) {
           <Show when={broker === ''}>
             <FileSystems hostId={props.id} view={view} onAlert={() => setWatching({ metric: 'disk' })} />
           </Show>
+          <Show when={metrics()?.own.has('vedette.agent.sockets')}>
+            <Peers hostId={props.id} view={view} />
+          </Show>
         </div>
       </Show>
       <Show when={broker === ''}>
@@ -294,6 +295,8 @@ function HostView(props: { id: string }) {
     </>
   );
 }
+
+const duplicatesOf = (host: Host | null): string => (host === null ? '' : duplicatesText(host));
 
 function keptText(retention: Retention | null): string {
   if (retention === null) return '';

@@ -18,6 +18,8 @@ const LIKE_AGENTS = `system.*,systemd.*,hw.*,vedette.agent.*,container.disk.io,p
 /** The metrics that are in a chart with a title, in a table or in the header, or that only repeat those in another form. */
 const SHOWN = new Set([
   'container.engine.ok',
+  'system.network.peer.connections',
+  'vedette.agent.sockets',
   ...[...CHARTED, ...detailCharts.flatMap(({ metrics, limit }) => [...metrics, limit ?? ''])].map(metricIn),
   ...['memory', 'paging', 'network.conntrack', 'file_handle'].map((part) => `system.${part}.utilization`),
   ...['utilization', 'usage', 'limit', 'inodes.usage', 'readonly', 'forced_readonly', 'unreadable'].map(

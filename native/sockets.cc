@@ -1,0 +1,182 @@
+// listSockets(countMax, done): asks netlink for the TCP sockets of this network namespace, in a thread of the pool. It needs no privilege.
+// `done` gets errno, the numbers of all sockets, and their peers' addresses. src/core/waits/socket-list.ts has the order of the numbers.
+#include "addon.h"
+
+#ifdef __linux__
+
+#include <arpa/inet.h>
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+#include <linux/rtnetlink.h>
+#include <linux/sock_diag.h>
+#include <linux/tcp.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <map>
+#include <vector>
+
+namespace {
+
+constexpr size_t kFields = 14;
+// ESTABLISHED, SYN_SENT, CLOSE_WAIT and LISTEN.
+constexpr uint32_t kStates = 1 << 1 | 1 << 2 | 1 << 8 | 1 << 10;
+// INET_DIAG_CGROUP_ID, which the headers before Linux 5.8 lack.
+constexpr int kCgroupId = 21;
+
+// An address of IPv4 is mapped into IPv6, so both kinds of sockets give a peer the same one.
+using Address = std::array<uint32_t, 4>;
+
+struct Task {
+  uint32_t count_max = 0;
+  int error = 0;
+  std::vector<double> numbers;
+  std::map<Address, uint32_t> places;
+  napi_ref done = nullptr;
+  napi_async_work work = nullptr;
+};
+
+void AddSocket(Task* task, nlmsghdr* header) {
+  auto* socket = static_cast<inet_diag_msg*>(NLMSG_DATA(header));
+  tcp_info info = {};
+  uint64_t cgroup = 0;
+  int left = header->nlmsg_len - NLMSG_LENGTH(sizeof *socket);
+  for (auto* part = reinterpret_cast<rtattr*>(socket + 1); RTA_OK(part, left); part = RTA_NEXT(part, left)) {
+    const size_t size = RTA_PAYLOAD(part);
+    if (part->rta_type == INET_DIAG_INFO) memcpy(&info, RTA_DATA(part), std::min(size, sizeof info));
+    if (part->rta_type == kCgroupId) memcpy(&cgroup, RTA_DATA(part), std::min(size, sizeof cgroup));
+  }
+  const uint32_t* peer = socket->id.idiag_dst;
+  const Address address =
+      socket->idiag_family == AF_INET ? Address{0, 0, htonl(0xffff), peer[0]} : Address{peer[0], peer[1], peer[2], peer[3]};
+  const uint64_t fields[kFields] = {
+      socket->idiag_state,
+      ntohs(socket->id.idiag_sport),
+      task->places.try_emplace(address, task->places.size()).first->second,
+      ntohs(socket->id.idiag_dport),
+      cgroup,
+      socket->idiag_uid,
+      socket->idiag_inode,
+      socket->idiag_rqueue,
+      info.tcpi_retransmits,
+      info.tcpi_last_data_sent,
+      info.tcpi_last_data_recv,
+      info.tcpi_last_ack_recv,
+      info.tcpi_data_segs_out,
+      info.tcpi_data_segs_in,
+  };
+  task->numbers.insert(task->numbers.end(), fields, fields + kFields);
+}
+
+// Returns errno.
+int Dump(Task* task, int descriptor, uint8_t family) {
+  struct {
+    nlmsghdr header;
+    inet_diag_req_v2 body;
+  } request = {};
+  request.header.nlmsg_len = sizeof request;
+  request.header.nlmsg_type = SOCK_DIAG_BY_FAMILY;
+  request.header.nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
+  request.body.sdiag_family = family;
+  request.body.sdiag_protocol = IPPROTO_TCP;
+  request.body.idiag_ext = 1 << (INET_DIAG_INFO - 1);
+  request.body.idiag_states = kStates;
+  if (send(descriptor, &request, sizeof request, 0) < 0) return errno;
+  alignas(nlmsghdr) char buffer[32768];
+  for (;;) {
+    int left = recv(descriptor, buffer, sizeof buffer, 0);
+    if (left < 0 && errno == EINTR) continue;
+    if (left <= 0) return left == 0 ? EIO : errno;
+    for (auto* header = reinterpret_cast<nlmsghdr*>(buffer); NLMSG_OK(header, left); header = NLMSG_NEXT(header, left)) {
+      // Both begin with an error code, which is negative or 0.
+      if (header->nlmsg_type == NLMSG_DONE || header->nlmsg_type == NLMSG_ERROR)
+        return header->nlmsg_len < NLMSG_LENGTH(sizeof(int)) ? 0 : -*static_cast<int*>(NLMSG_DATA(header));
+      if (task->numbers.size() / kFields >= task->count_max) return E2BIG;
+      if (header->nlmsg_len >= NLMSG_LENGTH(sizeof(inet_diag_msg))) AddSocket(task, header);
+    }
+  }
+}
+
+void Execute(napi_env, void* data) {
+  Task* task = static_cast<Task*>(data);
+  const int descriptor = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+  task->error = descriptor < 0 ? errno : Dump(task, descriptor, AF_INET);
+  if (task->error == 0) task->error = Dump(task, descriptor, AF_INET6);
+  if (descriptor >= 0) close(descriptor);
+}
+
+void Drop(napi_env env, Task* task) {
+  if (task->done != nullptr) napi_delete_reference(env, task->done);
+  if (task->work != nullptr) napi_delete_async_work(env, task->work);
+  delete task;
+}
+
+// Four words for each address, in the order of their places. Most belong to clients, whose text nobody needs.
+std::vector<uint32_t> WordsOf(const Task& task) {
+  std::vector<uint32_t> words(4 * task.places.size());
+  for (const auto& [address, place] : task.places)
+    for (size_t at = 0; at < 4; at++) words[4 * place + at] = ntohl(address[at]);
+  return words;
+}
+
+template <typename T>
+bool CopyOut(napi_env env, const std::vector<T>& values, napi_typedarray_type type, napi_value* array) {
+  void* bytes = nullptr;
+  napi_value buffer;
+  if (napi_create_arraybuffer(env, values.size() * sizeof(T), &bytes, &buffer) != napi_ok) return false;
+  std::copy(values.begin(), values.end(), static_cast<T*>(bytes));
+  return napi_create_typedarray(env, type, values.size(), buffer, 0, array) == napi_ok;
+}
+
+void Complete(napi_env env, napi_status status, void* data) {
+  Task* task = static_cast<Task*>(data);
+  napi_value done;
+  napi_value receiver;
+  napi_value arguments[3];
+  if (status != napi_ok) task->error = ECANCELED;
+  if (task->error == 0 && !(CopyOut(env, task->numbers, napi_float64_array, &arguments[1]) &&
+                            CopyOut(env, WordsOf(*task), napi_uint32_array, &arguments[2])))
+    task->error = ENOMEM;
+  const size_t count = task->error == 0 ? 3 : 1;
+  napi_get_reference_value(env, task->done, &done);
+  napi_get_undefined(env, &receiver);
+  napi_create_int32(env, task->error, &arguments[0]);
+  Drop(env, task);
+  napi_call_function(env, receiver, done, count, arguments, nullptr);
+}
+
+napi_value Call(napi_env env, napi_callback_info info) {
+  size_t count = 2;
+  napi_value arguments[2];
+  napi_get_cb_info(env, info, &count, arguments, nullptr, nullptr);
+  Task* task = new Task;
+  napi_valuetype last = napi_undefined;
+  if (count == 2) napi_typeof(env, arguments[1], &last);
+  if (last != napi_function || napi_get_value_uint32(env, arguments[0], &task->count_max) != napi_ok) {
+    delete task;
+    napi_throw_type_error(env, nullptr, "listSockets(countMax, done)");
+    return nullptr;
+  }
+  napi_value name;
+  if (napi_create_string_utf8(env, "listSockets", NAPI_AUTO_LENGTH, &name) != napi_ok ||
+      napi_create_reference(env, arguments[1], 1, &task->done) != napi_ok ||
+      napi_create_async_work(env, nullptr, name, Execute, Complete, task, &task->work) != napi_ok ||
+      napi_queue_async_work(env, task->work) != napi_ok) {
+    Drop(env, task);
+    napi_throw_error(env, nullptr, "listSockets: the task could not be started");
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+void AddSockets(napi_env env, napi_value exports) { AddFunction(env, exports, "listSockets", Call); }
+
+#else
+
+void AddSockets(napi_env, napi_value) {}
+
+#endif

@@ -1,0 +1,27 @@
+// Limits of `agent --connections`, and of the explanations that follow its waits.
+
+export const connections = {
+  /** The time between two scans, and the shorter one while waits come and go. */
+  scanEveryMs: 2_000,
+  quickScanEveryMs: 1_000,
+  /** Scans are at least this far apart for each socket. So the cost does not grow with the sockets. */
+  pausePerSocketMs: 2.5,
+  /** With more sockets, the agent reports none, and says so in its log. */
+  socketsMax: 100_000,
+  /** A shorter wait is ordinary work. */
+  waitLeastMs: 1_000,
+  /** The pairs of program and peer that have series, and the ports at which clients wait. Further peers count as `other`. */
+  peersMax: 128,
+  portsMax: 64,
+  /** A pair keeps its series for this time after its last connection. One that has not waited in this time gives way to one that waits. */
+  keptMs: 15 * 60_000,
+  /** The control groups, and the open files of all processes, that one search for the owners of sockets looks at. Others go by their user. */
+  cgroupsMax: 5_000,
+  descriptorsMax: 20_000,
+  /** An explanation follows so many waits between programs, through at most so many programs. With more, it names no cause. */
+  hopsMax: 3,
+  programsMax: 16,
+  /** The time before an outage with which its waits are compared. An agent must have seen the second of it. */
+  beforeMs: 10 * 60_000,
+  beforeLeastMs: 10_000,
+} as const;
