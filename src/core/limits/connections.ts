@@ -5,7 +5,7 @@ export const connections = {
   scanEveryMs: 2_000,
   quickScanEveryMs: 1_000,
   /** Scans are at least this far apart for each socket. So the cost does not grow with the sockets. */
-  pausePerSocketMs: 2.5,
+  pausePerSocketMs: 3,
   /** With more sockets, the agent reports none, and says so in its log. */
   socketsMax: 100_000,
   /** A shorter wait is ordinary work. */
