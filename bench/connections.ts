@@ -1,8 +1,8 @@
 // The processor time that `agent --connections` takes on a host with 2,000 sockets. Half of them are clients, of 20 ports.
 //
 //   vedette bench connections [--seconds=60] [--json]
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { type AddressInfo, connect, createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { watchConnections } from '../src/actors/agent/connections/watch-connections.ts';
 import { createSampleBuilder } from '../src/actors/agent/sample-builder.ts';
@@ -19,16 +19,17 @@ const WARM_SECONDS = 20;
 const flags = benchFlags('connections', { seconds: 60 });
 const report = createReport('connections', flags);
 
-/** One client of each port waits for an answer. */
-async function openPort(): Promise<void> {
+/** Another process holds the sockets, so that their memory is not measured. One client of each port waits for an answer. */
+const HOLDER = `const { connect, createServer } = require('node:net');
+let left = ${PORTS * CLIENTS_EACH};
+for (let port = 0; port < ${PORTS}; port++) {
   const server = createServer((socket) => socket.on('data', (data) => data.length > 1 || socket.write('!')));
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  for (let count = 0; count < CLIENTS_EACH; count++) {
-    const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
-    client.write(count === 0 ? 'never answered' : '?');
-    await once(client, count === 0 ? 'connect' : 'data');
-  }
+  server.listen(0, '127.0.0.1', () => {
+    for (let count = 0; count < ${CLIENTS_EACH}; count++)
+      connect(server.address().port, '127.0.0.1', () => --left || console.log('open')).write(count ? '?' : 'no answer');
+  });
 }
+process.stdin.resume().on('end', () => process.exit());`;
 
 /** Returns the share of a core, with all threads and the kernel. */
 async function shareOf(seconds: number, sample: () => void): Promise<number> {
@@ -48,7 +49,7 @@ function fail(problem: string): void {
   process.exit(1);
 }
 
-await Promise.all(Array.from({ length: PORTS }, openPort));
+await once(spawn(process.execPath, ['-e', HOLDER], { stdio: ['pipe', 'pipe', 'inherit'] }).stdout, 'data');
 const builder = createSampleBuilder(limits.frames.seriesPerHostMax, fail);
 const watcher = watchConnections({
   listSockets,

@@ -15,9 +15,10 @@ import { userName } from '../services/scan-host.ts';
 import { isWaiting, type Labels, type OwnedGroup } from './peer-series.ts';
 
 const { cgroupsMax, descriptorsMax, keptMs } = limits.connections;
-/** Searches save up time, and spend this much of it on each file that they look at. Only those for a wait may spend the second half. */
+/** Searches save up time, and spend this much of it on each file that they look at. Most of it is kept for sockets that wait. */
 const MS_PER_FILE = 50;
 const SAVED_MAX_MS = 60 * 60_000;
+const KEPT_FOR_WAITS_MS = 58 * 60_000;
 /** A call in the background costs as much as so many files. */
 const CALL_FILES = 10;
 const LINKS_AT_ONCE = 200;
@@ -79,7 +80,7 @@ export function createSocketOwners(
   let spentUntil = Number.NEGATIVE_INFINITY;
 
   const maySearch = (wanted: readonly SocketGroup[], now: Millis): boolean =>
-    wanted.length > 0 && now - spentUntil >= (wanted.some(isWaiting) ? 0 : SAVED_MAX_MS / 2);
+    wanted.length > 0 && now - spentUntil >= (wanted.some(isWaiting) ? 0 : KEPT_FOR_WAITS_MS);
 
   function spend(files: number, now: Millis): void {
     spentUntil = Math.max(spentUntil, now - SAVED_MAX_MS) + MS_PER_FILE * files;
