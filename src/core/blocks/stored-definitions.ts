@@ -41,10 +41,16 @@ export class StoredDefinition implements RunDefinition {
 const METRIC_BYTES = 400;
 const DEFINITION_BYTES = 700;
 
+/** Pages with more packed labels than this seldom come twice. */
+const SHARED_BYTES_MAX = 2048;
+
+type PageDefinitions = (StoredDefinition | undefined)[];
+
 const createKnown = () => ({
   metrics: new Map<string, StoredMetric>(),
   definitions: new Map<string, Map<string, StoredDefinition>>(),
-  ofPages: new WeakMap<Page, (StoredDefinition | undefined)[]>(),
+  ofPages: new WeakMap<Page, PageDefinitions>(),
+  ofContents: new Map<string, PageDefinitions>(),
   bytes: 0,
 });
 
@@ -75,9 +81,21 @@ export class StoredDefinitions {
     return added;
   }
 
-  /** A place for each definition of a page, which the caller fills. */
-  ofPage(page: Page): (StoredDefinition | undefined)[] {
+  /** A place for each definition of a page, which the caller fills. Pages with the same definitions share them. @param metrics those of its block. */
+  ofPage(page: Page, metrics: readonly StoredMetric[]): PageDefinitions {
     if (this.#known.bytes > this.#bytesMax()) this.#known = createKnown();
-    return cached(this.#known.ofPages, page, () => new Array(page.metrics.length).fill(undefined));
+    return cached(this.#known.ofPages, page, () => {
+      const create = (): PageDefinitions => new Array(page.metrics.length).fill(undefined);
+      if (page.packedLabels.length > SHARED_BYTES_MAX) return create();
+      return cached(this.#known.ofContents, contentsOf(page, metrics), (key) => {
+        this.#known.bytes += 2 * key.length + 8 * page.metrics.length;
+        return create();
+      });
+    });
   }
+}
+
+function contentsOf(page: Page, metrics: readonly StoredMetric[]): string {
+  const keys = Array.from(page.metrics, (metric, at) => (metric === page.metrics[at - 1] ? '' : metrics[metric]?.key));
+  return JSON.stringify(keys) + String.fromCharCode(...page.packedLabels);
 }

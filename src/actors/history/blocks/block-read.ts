@@ -251,7 +251,7 @@ interface Scan {
 
 function* scanPage(cache: BlockCache, page: Page, { directory, filter, sinces, wanted, visit }: Scan): Work<void> {
   const { needles = [], endMs } = filter;
-  const definitions = cache.definitions.ofPage(page);
+  const definitions = cache.definitions.ofPage(page, directory.metrics);
   const hasNeedles = (text: string) => needles.every((needle) => text.includes(needle));
   /** For each definition: 0 until it is tested, then 1 if it is wanted, and otherwise 2. */
   const answers = new Uint8Array(definitions.length);

@@ -1,12 +1,13 @@
 // Lists the series in blocks, or the names or values of their labels. It reads only indexes.
 import type { SeriesDefinition } from '../../../core/frame.ts';
 import type { FoundSeries, TooMany } from '../../../core/history/found-series.ts';
-import type { HostId } from '../../../core/ids.ts';
+import type { HostId, Millis } from '../../../core/ids.ts';
 import { labelsOf, labelTexts } from '../../../core/prometheus/selector.ts';
 import { instanceOf } from '../../../core/prometheus/series.ts';
 import { each, mapped } from '../../../core/work.ts';
 import { runPaced } from '../../../streams/run-work.ts';
 import type { HistorySeries } from '../history-store.ts';
+import { EVERYTHING } from './all-series.ts';
 import { type BlockRead, type SeriesFilter, SeriesTable } from './block-read.ts';
 import { addRecent, filterOf, promqlTests } from './filters.ts';
 import { latest, type ShardBlocks, type TimedBlock } from './shard-blocks.ts';
@@ -86,19 +87,33 @@ async function addTexts({ read, filter }: Listing, block: TimedBlock, texts: Tex
   return scan({ ...filter, sinceOf: (host) => (isOpen(host) ? filter.sinceOf(host) : undefined) });
 }
 
-/** Adds the blocks of which all times and hosts are wanted, and returns the others. The texts of such blocks are kept. */
+/**
+ * Adds the blocks of which all times and hosts are wanted. Their texts are kept.
+ * @returns the other blocks, as far as they may add something.
+ */
 async function addWholeBlocks(listing: Listing, blocks: readonly TimedBlock[], texts: Texts): Promise<TimedBlock[]> {
   const { read, filter } = listing;
   const whole: TimedBlock[] = [];
+  const cut: TimedBlock[] = [];
   const rest: TimedBlock[] = [];
   for (const block of blocks) {
     const hosts = (await read.directory(block))?.hosts;
     const isWithin = block.fromMs >= filter.startMs && block.toMs <= filter.endMs;
-    const isWhole = isWithin && hosts?.every((host) => (filter.sinceOf(host) ?? block.toMs + 1) <= block.fromMs);
-    (isWhole === true ? whole : rest).push(block);
+    const hasAllSince = (ms: Millis) => hosts?.every((host) => (filter.sinceOf(host) ?? ms + 1) <= ms) === true;
+    if (isWithin && hasAllSince(block.fromMs)) whole.push(block);
+    else (hasAllSince(block.toMs) ? cut : rest).push(block);
     await read.pace(20 + 5 * (hosts?.length ?? 0));
   }
   await addKept(listing, whole, texts);
+  if (whole.length === 0) return [...cut, ...rest];
+  const { sinceOf, startMs, endMs } = EVERYTHING;
+  const allTimes = { ...listing, filter: { ...filter, sinceOf, startMs, endMs } };
+  for (const block of cut) {
+    const all = new Texts(texts.label);
+    await addKept(allTimes, [block], all);
+    const isKnown = all.found.size <= texts.found.size && [...all.found].every((text) => texts.found.has(text));
+    if (!isKnown) rest.push(block);
+  }
   return rest;
 }
 
