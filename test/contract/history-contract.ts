@@ -206,6 +206,31 @@ function checkRollups(check: (what: string, run: (tested: HistoryUnderTest) => P
   );
 }
 
+async function listsEachValueOnce({ store }: { store: HistoryStore }) {
+  const records = HOSTS.flatMap((host) => ['x', 'y'].map((job) => recordOf(host, series('up', { job }), [0, 1])));
+  await store.store(0, { first: 1, last: 1 }, oneChunk(records));
+  const found = await store.series({ ...selecting({ seriesMax: 2 }), label: 'job' }, AT_ONCE);
+  assert.equal(found.kind === 'found' && found.texts?.toSorted(), ['x', 'y']);
+}
+
+async function listsOnlyItsRange({ store }: { store: HistoryStore }) {
+  const parts = [
+    [recordOf('a', series('up', { job: 'early' }), [10, 1]), recordOf('a', UP, [100, 1])],
+    [recordOf('a', UP, [200, 1]), recordOf('b', series('up', { job: 'of-b' }), [200, 1])],
+    [recordOf('a', series('up', { job: 'late' }), [300, 1]), recordOf('a', UP, [400, 1])],
+  ];
+  for (const [at, part] of parts.entries()) await store.store(0, { first: at + 1, last: at + 1 }, oneChunk(part));
+  async function jobs(query: Asked) {
+    const found = await store.series({ ...selecting(query), label: 'job' }, AT_ONCE);
+    return found.kind === 'found' && found.texts?.toSorted().join();
+  }
+  for (let round = 0; round < 2; round++) {
+    assert.is(await jobs({}), 'early,late,node,of-b');
+    assert.is(await jobs({ startMs: START + 50_000, endMs: START + 350_000 }), 'late,node,of-b');
+    assert.is(await jobs({ hosts: [{ host: 'a' as HostId, sinceMs: 0 }] }), 'early,late,node');
+  }
+}
+
 /** Creates the suite; call `.run()` on it. */
 export function historyContract(name: string, open: () => Promise<HistoryUnderTest>): Test {
   const test = suite(`HistoryStore: ${name}`);
@@ -566,30 +591,8 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
     }
   });
 
-  check('a list of label values counts each value once, however many series have it', async ({ store }) => {
-    const records = HOSTS.flatMap((host) => ['x', 'y'].map((job) => recordOf(host, series('up', { job }), [0, 1])));
-    await store.store(0, { first: 1, last: 1 }, oneChunk(records));
-    const found = await store.series({ ...selecting({ seriesMax: 2 }), label: 'job' }, AT_ONCE);
-    assert.equal(found.kind === 'found' && found.texts?.toSorted(), ['x', 'y']);
-  });
-
-  check('a list has only the values of its range and its hosts, whatever was listed before', async ({ store }) => {
-    const parts = [
-      [recordOf('a', series('up', { job: 'early' }), [10, 1]), recordOf('a', UP, [100, 1])],
-      [recordOf('a', UP, [200, 1]), recordOf('b', series('up', { job: 'of-b' }), [200, 1])],
-      [recordOf('a', series('up', { job: 'late' }), [300, 1]), recordOf('a', UP, [400, 1])],
-    ];
-    for (const [at, part] of parts.entries()) await store.store(0, { first: at + 1, last: at + 1 }, oneChunk(part));
-    async function jobs(query: Asked) {
-      const found = await store.series({ ...selecting(query), label: 'job' }, AT_ONCE);
-      return found.kind === 'found' && found.texts?.toSorted().join();
-    }
-    for (let round = 0; round < 2; round++) {
-      assert.is(await jobs({}), 'early,late,node,of-b');
-      assert.is(await jobs({ startMs: START + 50_000, endMs: START + 350_000 }), 'late,node,of-b');
-      assert.is(await jobs({ hosts: [{ host: 'a' as HostId, sinceMs: 0 }] }), 'early,late,node');
-    }
-  });
+  check('a list of label values counts each value once, however many series have it', listsEachValueOnce);
+  check('a list has only the values of its range and its hosts, whatever was listed before', listsOnlyItsRange);
 
   check("the series of other hosts do not count toward the size of a host's result", async ({ store }) => {
     const jobs = Array.from({ length: 300 }, (_, at) => series('cpu', { job: `${at}` }));

@@ -285,7 +285,15 @@ test('a sentence names only a change that is tied to the alert, or may be', () =
     said('redis-down', redis, [restart('r@6380.service'), upgrade('nano')]),
     '`r@6380.service` was restarted on db-1',
   );
-  assert.is(said('redis-down', redis, [upgrade('libssl3 nano')]), '`libssl3` and `nano` were upgraded on db-1');
+  assert.is(said('redis-down', redis, [upgrade('libssl3 nano')]), '`libssl3` was upgraded on db-1');
+  assert.is(said('redis-down', redis, [upgrade('rabbitmq-server redis-tools redis-exporter')]), '');
+  assert.is(said('redis-down', redis, [upgrade('libssl3', -40_000)]), '');
+  for (const rule of ['clock-skew', 'clock-not-synchronized', 'duplicate-host', 'rows-rejected', 'job-silent'])
+    assert.is(said(rule, {}, [restart('cups.service'), upgrade('nano')]), '', rule);
+  assert.is(said('check-down', { ...check, ties: { ...check.ties, needs: ['db-1 port 9000'] } }, neighbours), '');
+  const unit = { labels: { 'systemd.unit.name': 'prometheus.service' } };
+  assert.is(said('unit-failed', unit, [upgrade('prometheus-node-exporter')]), '');
+  assert.is(said('unit-failed', unit, [upgrade('nano prometheus')]), '`prometheus` was upgraded on db-1');
   assert.is(said('container-failed', web, [change('image', 'replaced', 'web')]), '`web` got a new image on db-1');
   assert.is(said('cpu-high', {}, [{ ...restart('x'), kind: 'boot', things: [] }]), 'db-1 booted');
   assert.is(said('cpu-high', {}, []), "`deployed '1.4'` was noted for db-1");

@@ -108,6 +108,7 @@ async function started(usual: (second: number) => Sockets = () => ({}), readsFor
   await call('checks/shop', { url: 'http://lb/' });
   await cluster.advance(120_000);
   return {
+    cluster,
     call,
     sent,
     /** The hosts on which the application is stopped by a signal. */
@@ -182,6 +183,10 @@ test('a wait for an address outside the fleet is named by that address', async (
 const chainOf = (...ofApp: OwnedGroup[]): Sockets => ({ lb: NGINX_WAITS, 'web-1': [APP_IS_ASKED, ...ofApp] });
 const IN_DOUBT: Readonly<Record<string, Sockets>> = {
   'the application waits for two servers': chainOf(APP_WAITS, LONG_POLL),
+  'the application waits for two servers outside the fleet': chainOf(
+    sockets('app', '192.0.2.1', 443, { answer: 1 }),
+    sockets('app', '198.51.100.7', 443, { answer: 1 }),
+  ),
   'the waits go round': chainOf(sockets('app', '10.0.0.1', 80, { answer: 1 })),
   'a program without a name waits beside it': chainOf({ ...APP_WAITS, owner: { 'user.name': 'www-data' } }),
   'nginx waits for something that has no TCP socket': { lb: NGINX_WAITS.slice(0, 1) },
@@ -215,6 +220,20 @@ test('an alert about a program gets its waits, and one about the whole host does
   const causesOf = (name: string) => sent.flatMap(({ rule, waitsFor }) => (rule === name ? [waitsFor] : []));
   assert.equal(causesOf('slow'), [[{ host: 'db-1', program: 'mariadb.service', address: '10.0.0.3:3306' }]]);
   assert.equal(causesOf('busy'), [undefined]);
+});
+
+test('an alert about a program does not get a wait that has ended', async () => {
+  let slowUntil = 0;
+  const { call, sent, cluster } = await started((second) => ({
+    'web-1': second < slowUntil ? [APP_IS_ASKED, APP_WAITS] : slowUntil > 0 ? [APP_IS_ASKED] : [],
+  }));
+  await call('alerts/rules/slow', { promql: 'system_network_port_waiting{port="8000"} > 0', for: '30s' });
+  slowUntil = cluster.clock.now() / 1_000 + 5;
+  await cluster.advance(60_000);
+  assert.equal(
+    sent.flatMap(({ rule, waitsFor }) => (rule === 'slow' ? [waitsFor] : [])),
+    [undefined],
+  );
 });
 
 test('nothing is recorded while a broker of release 0.3.0 could not read it', async () => {

@@ -41,8 +41,9 @@ interface WaitsPorts extends Pick<SurroundingsPorts, 'checks'> {
 type Chain = readonly Hop[] | null;
 
 const { beforeMs, quickScanEveryMs: stepMs, waitLeastMs } = limits.connections;
-/** An outage may begin this long before its rule can see it, and is searched no further back than the second. */
+/** An outage may begin this long before its rule can see it. */
 const LAG_MS = 30_000;
+/** Its beginning is searched no further back than this. */
 const SEARCH_MAX_MS = 30 * 60_000;
 const LOOKBACK_MS = 5_000;
 const NAMING_LABELS = ['systemd.unit.name', UNIT_NAME, CONTAINER_NAME, PROGRAM_NAME];

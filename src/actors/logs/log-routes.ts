@@ -30,6 +30,7 @@ const OTHER_NAMES: ReadonlyMap<string, number> = new Map([
 const TIME_MAX: Millis = Date.UTC(9999, 0);
 const FIRST = 'start';
 const NAMED_MAX = 5;
+const LIST_LENGTH_MAX = 80;
 const REMEMBERED_MAX = 1_000;
 
 function parsePriority(text: string): number {
@@ -87,22 +88,28 @@ function parseSearch(query: URLSearchParams, now: Millis): Search {
   return { hosts: names('host'), question, seen: parseFollow(follow) };
 }
 
+/** An entry of the audit log is short, and must have room for the text. */
+function shortList(names: readonly string[]): string {
+  const all = names.join();
+  return all.length <= LIST_LENGTH_MAX ? all : `${all.slice(0, LIST_LENGTH_MAX)}… (${countText(names.length, 'name')})`;
+}
+
 /** Following repeats a search every few seconds. So one that a recent entry includes is not written again. */
 function createAudit({ record, clock }: LogRoutePorts): (who: string, search: Search) => void {
   const recent = new Map<string, { readonly at: Millis; readonly fromMs: Millis }>();
   const timeText = (ms: Millis) => new Date(ms).toISOString().replace(/\.\d+/, '');
   return (who, { hosts, question: { fromMs, toMs, units, containers, text, priority } }) => {
     const filters = [
-      `on ${hosts.join() || 'all hosts'}`,
-      units?.length ? `unit ${units.join()}` : '',
-      containers?.length ? `container ${containers.join()}` : '',
+      `on ${shortList(hosts) || 'all hosts'}`,
+      units?.length ? `unit ${shortList(units)}` : '',
+      containers?.length ? `container ${shortList(containers)}` : '',
       priority === DEBUG ? '' : `priority ${PRIORITIES[priority ?? 0]}`,
       text ? `text ${JSON.stringify(text)}` : '',
     ].filter(Boolean);
     const at = clock.monotonic();
     for (const [old, entry] of recent)
       if (at - entry.at > auditedMs || recent.size > REMEMBERED_MAX) recent.delete(old);
-    const key = JSON.stringify([who, toMs, filters]);
+    const key = JSON.stringify([who, toMs, hosts, units, containers, priority, text]);
     if ((recent.get(key)?.fromMs ?? Number.POSITIVE_INFINITY) <= fromMs) return;
     recent.set(key, { at, fromMs });
     record(who, `${SEARCHED}from ${timeText(fromMs)}${toMs ? ` to ${timeText(toMs)}` : ''} ${filters.join(', ')}`);

@@ -21,6 +21,7 @@ import { checkFree } from '../common/check-free.ts';
 import {
   basePathFlag,
   type Command,
+  isOn,
   parseQuicPort,
   publicHostFlag,
   quicFlag,
@@ -32,6 +33,7 @@ import { logFormatFlag } from '../common/log.ts';
 import { parquetFlag, passParquet } from '../common/parquet-flag.ts';
 import { passScrapeConfig, scrapeConfigFlags } from '../common/scrape-config.ts';
 import { passServices, serviceFlags } from '../common/services.ts';
+import { annotateFlag } from '../common/host-changes.ts';
 import { allowedLogs, logsFlag } from '../common/logs.ts';
 import { connectionsFlag, journalFlag, programsFlag, reportsPrograms, scrapeFlag, scrapeTargets } from '../agent.ts';
 import { announce, fail, hint, randomName, stopSignal } from '../common/process.ts';
@@ -67,6 +69,7 @@ export const upCommand: Command = {
     programs: programsFlag,
     journal: journalFlag,
     logs: logsFlag,
+    annotate: annotateFlag,
     connections: connectionsFlag,
     dashboard: { value: 'ADDR', default: '127.0.0.1:8080', help: 'address of the dashboard' },
     'public-host': publicHostFlag,
@@ -115,6 +118,13 @@ function passOtherSystems(values: Values): void {
   passHttpFlags(values);
   passServices(values);
 }
+
+/** The flags that say what the agent watches besides its metrics. */
+const passWatching = (values: Values): string[] => [
+  ...(isOn(values, 'annotate') ? [] : ['--annotate=off']),
+  ...allowedLogs(values).map((pattern) => `--logs=${pattern}`),
+  ...['journal', 'connections'].flatMap((flag) => (values.switch(flag) ? `--${flag}` : [])),
+];
 
 /** @throws VedetteError INVALID_ARGUMENT that names the flag. */
 function planOf(values: Values, data: string, disk: Disk): Plan {
@@ -183,8 +193,7 @@ function planOf(values: Values, data: string, disk: Disk): Plan {
           '--data',
           join(data, 'agent'),
           '--run-checks',
-          ...allowedLogs(values).map((pattern) => `--logs=${pattern}`),
-          ...['journal', 'connections'].flatMap((flag) => (values.switch(flag) ? `--${flag}` : [])),
+          ...passWatching(values),
           ...(agentHttp === null ? [] : ['--http', agentHttp]),
         ],
       },

@@ -1,10 +1,11 @@
 // Names what was changed shortly before an alert, on its host or on one that it waits for.
 //
 //   the alert is about                the sentence may name, besides a boot and people's annotations
-//   a unit, a server or a program     its own restart; packages, except those of other servers
+//   a unit, a server or a program     its own restart and packages; those of the kernel, libc and OpenSSL
 //   a container                       its own new image; the engine's packages and restart
 //   a mount point or a device         packages, if they are stored there
-//   anything else                     any change; those of the programs that the explanation names come first
+//   a whole host, or a proxy          any change; those of the programs that the explanation names come first
+//   anything else                     nothing more
 import { type Annotation, annotationKind, idStartOf, isAbout } from '../annotations/annotation.ts';
 import { type ChangedThing, changesOfHost, changeText, type StoredChange } from '../annotations/host-change.ts';
 import type { Documents } from '../control/documents.ts';
@@ -13,10 +14,11 @@ import type { Millis } from '../ids.ts';
 import { instanceName } from '../instances.ts';
 import { limits } from '../limits.ts';
 import { placeName } from '../programs/program.ts';
-import { familyOf, isServerFamily } from '../services/families.ts';
+import { BASE_PACKAGE, familyOf, isPackageOf } from '../services/families.ts';
 import type { Waited } from '../waits/waited.ts';
 import type { Alert, Explanation } from './alert-log.ts';
 import { type HostParts, objectLabels, serverOf } from './alert-object.ts';
+import { isExplainable } from './explanation.ts';
 import { meansDown } from './inhibitions/ties.ts';
 import type { Rule } from './rule.ts';
 import { asServiceRule } from './service-rules.ts';
@@ -32,9 +34,10 @@ interface Place {
   readonly host: string;
   /** Units and containers. */
   readonly names: readonly string[];
-  readonly families: readonly string[];
+  /** Units, servers and programs, whose packages are tied to it. */
+  readonly programs: readonly string[];
   /** Which changes without a tie may still be named. */
-  readonly untied: 'all' | 'packages' | 'none';
+  readonly untied: 'all' | 'packages' | 'base' | 'none';
 }
 
 interface Candidate {
@@ -49,6 +52,7 @@ const NOTES_MAX = 200;
 const SYSTEM_MOUNT = /^\/(?:|boot|boot\/efi|usr|var|opt)$/;
 /** Any program of the host may be behind these. */
 const PROXIES = ['nginx', 'apache', 'caddy', 'haproxy', 'traefik', 'docker'];
+const WEB_PORTS = ['80', '443'];
 
 /** The id of an annotation begins with its time, so only those in the range are parsed. */
 export const changeSourcesOf = (documents: Pick<Documents, 'all'>, hostOf: ChangeSources['hostOf']): ChangeSources => ({
@@ -75,9 +79,8 @@ function placeOf(
   others: readonly string[],
 ): Place {
   if (containers.length > 0)
-    return { host, names: [...containers, 'docker.service'], families: ['docker', 'podman'], untied: 'none' };
-  const families = [...units, ...others].map(familyOf);
-  return { host, names: units, families, untied: families.length === 0 ? 'all' : 'packages' };
+    return { host, names: [...containers, 'docker.service'], programs: ['docker', 'podman'], untied: 'none' };
+  return { host, names: units, programs: [...units, ...others], untied: 'base' };
 }
 
 function placeOfPort(host: string, port: string, { services, portUnits }: HostParts, program = ''): Place {
@@ -86,7 +89,8 @@ function placeOfPort(host: string, port: string, { services, portUnits }: HostPa
   const units = listed(server?.unit ?? portUnits?.[port]);
   const place = placeOf(host, units, listed(server?.container), listed(server?.name, program));
   const isProxy = [server?.name ?? '', ...units].some((name) => PROXIES.includes(familyOf(name)));
-  return isProxy ? { ...place, untied: 'all' } : place;
+  const isUnknownWeb = place.programs.length === 0 && WEB_PORTS.includes(port);
+  return isProxy || isUnknownWeb ? { ...place, untied: 'all' } : place;
 }
 
 function placeOfAlert(alert: Alert, rule: Rule, found: Explanation | null, parts: HostParts): Place {
@@ -96,29 +100,32 @@ function placeOfAlert(alert: Alert, rule: Rule, found: Explanation | null, parts
   const own = objectLabels(rule, alert);
   if (own.has('mountpoint') || own.has('device') || own.has('hw_id')) {
     const hasPackages = own.get('mountpoint')?.some((path) => SYSTEM_MOUNT.test(path)) === true;
-    return { host, names: [], families: [], untied: hasPackages ? 'packages' : 'none' };
+    return { host, names: [], programs: [], untied: hasPackages ? 'packages' : 'none' };
   }
   const server = serverOf(rule, own, parts);
   const values = (name: string, more?: string) => [...(own.get(name) ?? []), ...(more ? [more] : [])];
   const kind = server?.name ?? (asServiceRule(rule) ? rule.name : own.has('port') ? own.get('job')?.[0] : undefined);
   const others = [...values('program', kind), ...values('container_runtime')];
   const place = placeOf(host, values('unit', server?.unit), values('container', server?.container), others);
-  if (place.untied !== 'all') return place;
+  if (place.programs.length > 0) return place;
   const names = [...values('job'), ...(found?.changes.map(({ labels }) => placeName(labels)) ?? [])].filter(Boolean);
-  return { host, names, families: names.map(familyOf), untied: 'all' };
+  const ofHost = isExplainable(alert, rule) && !rule.name.startsWith('clock-') ? 'all' : 'none';
+  return { host, names, programs: names, untied: own.has('job') ? 'base' : ofHost };
 }
 
-function candidateOf(change: StoredChange, place: Place, isInTime: (thing: ChangedThing) => boolean): Candidate[] {
+type IsInTime = (thing: ChangedThing, isTied: boolean) => boolean;
+
+function candidateOf(change: StoredChange, { programs, names, untied }: Place, isInTime: IsInTime): Candidate[] {
   const { kind } = change;
   const isTied = ({ name }: ChangedThing) =>
-    kind === 'packages' ? place.families.includes(familyOf(name)) : place.names.includes(name);
-  const isOfOtherServer = ({ name }: ChangedThing) => place.untied !== 'all' && isServerFamily(familyOf(name));
-  const inTime = change.things.filter(isInTime);
-  const tied = inTime.find(isTied);
-  const isOpen = place.untied === 'all' || place.untied === kind;
-  const things = tied ? [tied] : inTime.filter((thing) => isOpen && !isOfOtherServer(thing));
+    kind === 'packages' ? programs.some((program) => isPackageOf(name, program)) : names.includes(name);
+  const isOpen = untied === 'all' || untied === kind;
+  const mayMatter = ({ name }: ChangedThing) =>
+    isOpen || (untied === 'base' && kind === 'packages' && BASE_PACKAGE.test(name));
+  const tied = change.things.find((thing) => isTied(thing) && isInTime(thing, true));
+  const things = tied ? [tied] : change.things.filter((thing) => mayMatter(thing) && isInTime(thing, false));
   if (things[0] === undefined) return [];
-  const count = tied ? 1 : things.length + change.count - change.things.length;
+  const count = things.length + (isOpen && !tied ? change.count - change.things.length : 0);
   const text = (where: string) => `${changeText({ kind, things, count }, quoted)} ${where}`;
   return [{ isTied: tied !== undefined, atMs: things[0].atMs, text }];
 }
@@ -129,10 +136,10 @@ function candidatesOf(alert: Alert, rule: Rule, place: Place, sources: ChangeSou
   const beganMs = alert.beganMs + skewMs;
   const isBefore = (atMs: Millis, graceMs = 0) => atMs >= beganMs - beforeMs && atMs <= beganMs + graceMs;
   // An upgrade stops its server before it records the new version. A restart in a loop is the alert itself.
-  const isInTime = ({ verb, atMs }: ChangedThing) =>
+  const isInTime: IsInTime = ({ verb, atMs }, isTied) =>
     verb === 'restarted' || verb === 'looping'
       ? verb === 'restarted' && isBefore(atMs) && !alert.rule.endsWith('-restarting')
-      : isBefore(atMs, verb !== 'replaced' && meansDown(rule) ? lateMs : 0);
+      : isBefore(atMs, isTied && verb !== 'replaced' && meansDown(rule) ? lateMs : 0);
   const changes = sources.changesOf(place.host).toReversed();
   const ofKind = (kind: string) => changes.filter((change) => change.kind === kind);
   const ofThings = (kind: string) => ofKind(kind).flatMap((change) => candidateOf(change, place, isInTime));

@@ -3,7 +3,7 @@
 // The databases are read, and not the logs: these are rotated, have no time zone, and rpm has none.
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
-import { familyOf } from '../services/families.ts';
+import { BASE_PACKAGE, familyOf, MINOR_PACKAGE } from '../services/families.ts';
 import type { ChangedThing, HostChange } from './host-change.ts';
 
 /** The version of each package. Of several, such as kernels, the highest counts. */
@@ -100,14 +100,11 @@ export function runsOf(last: readonly ChangedThing[], changed: readonly ChangedT
   return runs.filter((run, at) => run.length > (at === 0 ? last.length : 0));
 }
 
-const KERNEL = /^(?:linux-image|kernel(?:-core)?$|libc6$|glibc$|libssl|openssl)/;
-const MINOR = /^(?:lib|python3?-|perl-|fonts-)|-(?:common|data|doc|dev|devel|libs?|client|tools|utils|plugin)\b/;
-
 /** The packages of what runs on the host come first, so they are kept however long the run is. @param running names of units. */
 export function changeOfRun(run: readonly ChangedThing[], running: readonly string[]): HostChange {
   const families = new Set(running.map(familyOf));
   const rank = ({ name }: ChangedThing): number =>
-    (families.has(familyOf(name)) ? 0 : KERNEL.test(name) ? 2 : 4) + Number(MINOR.test(name));
+    (families.has(familyOf(name)) ? 0 : BASE_PACKAGE.test(name) ? 2 : 4) + Number(MINOR_PACKAGE.test(name));
   const things = run.toSorted((a, b) => rank(a) - rank(b) || a.name.length - b.name.length).slice(0, thingsMax);
   const { name, detail, atMs = 0 } = run[0] ?? {};
   return { kind: 'packages', key: `${atMs} ${name} ${detail}`, atMs, things, count: run.length };

@@ -21,7 +21,7 @@ export const connections = {
   /** An explanation follows so many waits between programs, through at most so many programs. With more, it names no cause. */
   hopsMax: 3,
   programsMax: 16,
-  /** The time before an outage with which its waits are compared. An agent must have seen the second of it. */
+  /** The time before an outage with which its waits are compared. An agent must have reported for `beforeLeastMs` of it. */
   beforeMs: 10 * 60_000,
   beforeLeastMs: 10_000,
 } as const;

@@ -54,6 +54,8 @@ interface Walk extends Fleet {
 const { hopsMax, programsMax } = limits.connections;
 /** Two hosts scan at different times, and their clocks are known only roughly. */
 const SLACK_MS = 6_000;
+/** A wait that only one scan has seen may be a single slow answer. */
+const LASTING_MS = 3_000;
 const DATABASES = ['mysql', 'postgresql', 'redis'];
 const UNKNOWN: Program = { name: '', isSure: false };
 
@@ -75,16 +77,19 @@ function hostOf({ hosts, findHost }: Fleet, from: string, address: string): stri
   return isLoopback(address) || hosts.get(from)?.addresses?.includes(address) ? from : findHost(address);
 }
 
-const isSameEnd = (a: Server, b: Server): boolean => a.host === b.host && a.port === b.port;
+const isSameEnd = (a: Server, b: Server): boolean =>
+  a.host === b.host && a.port === b.port && (a.host !== '' || a.address === b.address);
 
-/** A wait explains another only if it was there at the same time, up to the end of the other. */
-const explains = (wait: Wait, hop: Hop | undefined): boolean =>
-  hop === undefined || (wait.sinceMs <= hop.untilMs && wait.untilMs >= hop.untilMs - SLACK_MS);
+/** A wait explains another only if it was there at the same time, up to the end of the other. To explain an alert, it must have lasted until now. */
+function explains({ sinceMs, untilMs }: Wait, hop: Hop | undefined, { knownUntilMs }: HostWaits): boolean {
+  if (hop === undefined) return untilMs >= knownUntilMs - SLACK_MS && untilMs - sinceMs >= LASTING_MS;
+  return sinceMs <= hop.untilMs && untilMs >= hop.untilMs - SLACK_MS;
+}
 
 /** Follows all new waits of a program. The result is empty if it has none. */
 function* fromProgram(walk: Walk, from: Side, seen: HostWaits, path: readonly Hop[]): Following<Chain> {
   const { host, program } = from;
-  const current = seen.waits.filter((wait) => wait.address !== '' && explains(wait, path.at(-1)));
+  const current = seen.waits.filter((wait) => wait.address !== '' && explains(wait, path.at(-1), seen));
   if (current.some(({ address }) => address === OTHER_PEERS)) return null;
   const isOnPath = ({ address, port }: Wait) =>
     path.some(({ to }) => to.port === port && to.host === hostOf(walk, host, address));
@@ -133,7 +138,7 @@ function* beyond(walk: Walk, hop: Hop, seen: HostWaits, path: readonly Hop[]): F
   const rest = yield* fromProgram(walk, to, seen, [...path, hop]);
   if (rest === null) return null;
   if (rest.length > 0 || isHeldUp) return [hop, ...rest];
-  // A proxy that has read a request waits for something, such as a Unix socket. And that a check waits, its alert says already.
+  // A proxy that has read a request waits for something, such as a Unix socket. A check's alert already says that it waits.
   if (from === null || to.service?.name === 'nginx' || to.service?.name === 'haproxy') return null;
   // A host that sees no client wait has scanned at other times, or forwards the port to a container. Either way, it may miss further waits.
   return atPort(seen, to.port).length > 0 || isDatabase(to) ? [hop] : null;
