@@ -190,6 +190,10 @@ const IN_DOUBT: Readonly<Record<string, Sockets>> = {
   'the waits go round': chainOf(sockets('app', '10.0.0.1', 80, { answer: 1 })),
   'a program without a name waits beside it': chainOf({ ...APP_WAITS, owner: { 'user.name': 'www-data' } }),
   'nginx waits for something that has no TCP socket': { lb: NGINX_WAITS.slice(0, 1) },
+  'more clients wait for nginx than it waits for over TCP': {
+    ...chainOf(APP_WAITS),
+    lb: [sockets('nginx', '', 80, { answer: 2 }), ...NGINX_WAITS.slice(1)],
+  },
   'the host of the application sees no client, as with a container': { lb: NGINX_WAITS },
 };
 for (const [why, during] of Object.entries(IN_DOUBT))
@@ -201,6 +205,14 @@ test('no cause is named if the idle connections of a pool often look as if they 
   const pool = (count: number) => sockets('app', '10.0.0.3', 3306, count === 0 ? {} : { answer: count });
   const { fail } = await started((second) => ({ 'web-1': [pool(Math.floor(second / 4) % 3)] }));
   assert.is((await fail(chainOf(pool(10)))).waitsFor, undefined);
+});
+
+test('the waits of an earlier outage are not taken for usual ones', async () => {
+  let from = Number.POSITIVE_INFINITY;
+  const { fail, cluster } = await started((second) => (second > from && second < from + 50 ? chainOf(APP_WAITS) : {}));
+  from = cluster.clock.now() / 1_000;
+  await cluster.advance(150_000);
+  assert.is((await fail(chainOf(APP_WAITS))).waitsFor?.at(-1)?.program, 'mariadb.service');
 });
 
 test('a check that fails at once does not get the waits of other sites', async () => {

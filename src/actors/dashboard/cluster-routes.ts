@@ -59,7 +59,7 @@ export function createAskBrokers(pool: BrokerPool, clock: Clock, fetchJson: Fetc
         throw unknown ?? error;
       });
       if (!isRefusal(key, answer.status)) return answer;
-      if (refusal?.status !== FORBIDDEN) refusal = answer;
+      if (answer.status === FORBIDDEN || refusal?.status !== FORBIDDEN) refusal = answer;
       throw new VedetteError('PERMISSION_DENIED', 'refused');
     }
     const isAlive = ({ httpAddress }: { readonly httpAddress: string }) =>

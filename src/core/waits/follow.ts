@@ -62,6 +62,8 @@ const UNKNOWN: Program = { name: '', isSure: false };
 const atPort = (seen: HostWaits | null, port: number): Wait[] =>
   seen?.waits.filter((wait) => wait.address === '' && wait.port === port) ?? [];
 const isDatabase = ({ service }: Server): boolean => DATABASES.includes(service?.name ?? '');
+const isProxy = ({ service }: Server): boolean => service?.name === 'nginx' || service?.name === 'haproxy';
+const countOf = (waits: readonly Wait[]): number => waits.reduce((sum, { count }) => sum + count, 0);
 const isUnread = ({ reason }: Wait): boolean => reason === 'unread';
 
 export function serverAt(fleet: Fleet, host: string, address: string, port: number, seen: HostWaits | null): Server {
@@ -131,15 +133,23 @@ function* alongWait(walk: Walk, from: Side, wait: Wait, path: readonly Hop[]): F
   return yield* beyond(walk, hop, seen, path);
 }
 
+/** A proxy has a connection onward for each request. If more clients wait than it does, the others wait for something such as a Unix socket. */
+function hasUnseenWaits(server: Server, seen: HostWaits): boolean {
+  const clients = atPort(seen, server.port).filter((wait) => !isUnread(wait));
+  const onward = seen.waits.filter(({ address, program }) => address !== '' && program.name === server.program.name);
+  return isProxy(server) && countOf(clients) > countOf(onward);
+}
+
 function* beyond(walk: Walk, hop: Hop, seen: HostWaits, path: readonly Hop[]): Following<Chain> {
   const { to, from } = hop;
   const isHeldUp = atPort(seen, to.port).some(isUnread);
   if (isHeldUp && seen.stopped.includes(to.program.name)) return [hop];
   const rest = yield* fromProgram(walk, to, seen, [...path, hop]);
   if (rest === null) return null;
+  if (rest.length > 0 && hasUnseenWaits(to, seen)) return null;
   if (rest.length > 0 || isHeldUp) return [hop, ...rest];
   // A proxy that has read a request waits for something, such as a Unix socket. A check's alert already says that it waits.
-  if (from === null || to.service?.name === 'nginx' || to.service?.name === 'haproxy') return null;
+  if (from === null || isProxy(to)) return null;
   // A host that sees no client wait has scanned at other times, or forwards the port to a container. Either way, it may miss further waits.
   return atPort(seen, to.port).length > 0 || isDatabase(to) ? [hop] : null;
 }

@@ -24,6 +24,8 @@ export interface Wait {
   /** The first and the last time at which there were more such waits than usual. */
   readonly sinceMs: Millis;
   readonly untilMs: Millis;
+  /** The most connections that waited at once, beyond the usual number. */
+  readonly count: number;
   /** False if the rise may be chance, because such waits come and go. */
   readonly isClear: boolean;
 }
@@ -46,6 +48,8 @@ const STALE_MS = 15_000;
 const HABIT_SHARE = 0.05;
 /** Waits that had lasted this long when all still worked are no cause, however new they were. */
 const HARMLESS_MS = 4_000;
+/** Waits that are closer than this belong to one spell. */
+const SPELL_GAP_MS = 60_000;
 
 const SOCKETS_NAME = promqlLabel(SOCKETS);
 const WAIT_NAMES = [PEER_WAITING, PORT_WAITING].map(promqlLabel);
@@ -64,12 +68,20 @@ function programOf(labels: Labels): Program {
   return { name, isSure: place !== undefined };
 }
 
+/** True if the waits came in one spell that is over, as those of an earlier outage do. */
+function isPastSpell(counts: readonly number[], stepMs: Millis): boolean {
+  const busy = counts.flatMap((count, at) => (count > 0 ? at : []));
+  const gaps = busy.map((at, place) => ((busy[place + 1] ?? counts.length) - at) * stepMs >= SPELL_GAP_MS);
+  return (busy[0] ?? 0) > 0 && gaps.indexOf(true) === gaps.length - 1;
+}
+
 function waitOf(series: StepSeries, steps: Steps, before: readonly number[], during: readonly number[]): Wait | null {
   const { labels, has, values } = series;
   const countAt = (step: number) => (has[step] === 1 ? (values[step] ?? 0) : 0);
   const earlier = before.map(countAt);
   const isHabit =
-    earlier.filter((count) => count > 0).length > HABIT_SHARE * earlier.length ||
+    (earlier.filter((count) => count > 0).length > HABIT_SHARE * earlier.length &&
+      !isPastSpell(earlier, steps.stepMs)) ||
     earlier.slice(-Math.ceil(HARMLESS_MS / steps.stepMs)).every((count) => count > 0);
   const most = isHabit ? Math.max(...earlier) : 0;
   const firstAt = earlier.findIndex((count) => count > 0);
@@ -86,6 +98,7 @@ function waitOf(series: StepSeries, steps: Steps, before: readonly number[], dur
     reason: labelOf(labels, WAIT_REASON) ?? '',
     sinceMs: timeOf(steps, first),
     untilMs: timeOf(steps, later.at(-1) ?? first),
+    count: during.reduce((peak, step) => Math.max(peak, countAt(step)), 0) - (hasPiledUp ? 0 : most),
     // The idle connections of some pools look as if they waited, and all become idle when their program hangs.
     isClear: !isHabit || isSteady,
   };

@@ -12,7 +12,10 @@ export interface Measure {
 const AGENTS = [
   [/\.io$/, '_bytes_total'],
   [/[._]time$/, '_seconds_total'],
-  [/(?:oom_kills|operations|faults|packet\.\w+|errors|segments|retransmits|created|unit\.restarts)$/, '_total'],
+  [
+    /(?:oom_kills|operations|faults|packet\.\w+|errors|segments|retransmits|created|unit\.restarts|log\.matches)$/,
+    '_total',
+  ],
   [/(?:utilization|progress|load_average\.\w+)$/, '_ratio'],
   [/(?:memory|paging|filesystem)\.(?:usage|limit|linux\.available|zfs\.arc)$/, '_bytes'],
   [/(?:uptime|duration|remaining|listen\.wait)$/, '_seconds'],
@@ -23,9 +26,13 @@ const AGENTS = [
 const OF_CONTAINERS = /^container\.(?:(?:memory|pids)\.utilization|info|restarts|exit_code|problem|engine\.ok)$/;
 const OF_PROCESSES =
   /^(?:(?:container|process)\.(?:cpu\.usage|memory\.usage|disk\.io)|process\.(?:limit\.utilization|stuck))$/;
+const OF_LOGS = /^log\.(?:matches|patterns\.ok)$/;
 
 export const isAgents = (metric: string): boolean =>
-  /^(?:systemd?|hw|check|vedette\.agent)\./.test(metric) || OF_CONTAINERS.test(metric) || OF_PROCESSES.test(metric);
+  /^(?:systemd?|hw|check|vedette\.agent)\./.test(metric) ||
+  OF_LOGS.test(metric) ||
+  OF_CONTAINERS.test(metric) ||
+  OF_PROCESSES.test(metric);
 
 /** Null if the name depends on a unit that is not given. */
 export function promqlName(metric: string, measure?: Measure): string | null {
