@@ -4,7 +4,6 @@
 // Containers crash and are stopped in a real Docker and a real Podman. The stories run at the same time, because they mostly wait.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { debianRoot } from '../../bench/machines/debian-root.ts';
 import { IMAGE, startDocker } from '../../bench/machines/docker.ts';
 import { startPodman } from '../../bench/machines/podman.ts';
 import { bootSystemd } from '../../bench/machines/systemd.ts';
@@ -20,8 +19,6 @@ const WAIT_MS = 90_000;
 /** It ends with 1 when it is stopped, as some programs do, and with 3 when it gets the file. */
 const SERVICE =
   'trap "exit 1" TERM; until [ -e /tmp/crash ]; do sleep 0.5; done; echo "Error: no database" >&2; exit 3';
-// Making the root keeps the disk busy for minutes, and an engine then needs seconds for what the stories take to be a moment.
-await debianRoot([]);
 const machine = await startDocker();
 
 type Client = (...args: string[]) => Promise<string>;

@@ -139,6 +139,18 @@ test('a stopped container that cannot start again is told, although the engine h
   assert.equal(told(), ['web failed it cannot start']);
 });
 
+test('a job is quiet if the first events that the agent gets have its start, but not its client', async () => {
+  const { create, startAgent, pass, told } = createHost();
+  const job = create('job', { attached: true });
+  await pass(1);
+  job.set({ Status: 'running', StartedAt: new Date(1_700_000_001_000).toISOString() });
+  job.emit('start');
+  job.exit(1);
+  await startAgent();
+  await pass(30);
+  assert.equal(told(), []);
+});
+
 test('stops, restarts, replacements and jobs are quiet, and a stopped container stays listed', async () => {
   const { run, pass, told, series } = await watchedHost();
   const stopped = [137, 143, 1].map((code) => ({ code, container: run(`stopped-${code}`, { restart: 'always' }) }));

@@ -60,6 +60,8 @@ const { followedMax, youngMs, removedMs } = limits.containers;
 const { containersMax } = limits.agent;
 /** A container that fails this shortly before a reboot has lost what it needs in the shutdown. */
 const SHUTDOWN_MS: Millis = 30_000;
+/** The time from the attaching of a client to the start of its container. */
+const ATTACH_MS: Millis = 2_000;
 
 const isFollowed = (value: unknown): boolean =>
   isObject(value) &&
@@ -167,7 +169,9 @@ export function createTracker(text: string, boot: string): Tracker {
     hasAnswered: () => firstMs > 0,
     hear(event) {
       const one = follow(event.id);
-      if (one !== undefined) hear(one.history, event);
+      // The client of a job may have attached before the first event that was heard. Without the start, the container's settings decide.
+      const isCut = event.kind === 'started' && (firstMs === 0 || event.atMs < firstMs + ATTACH_MS);
+      if (one !== undefined && !isCut) hear(one.history, event);
     },
     interrupt(how) {
       for (const { container, history } of followed.values())
