@@ -10,7 +10,7 @@ import {
   parseDirectory,
   parsePage,
 } from '../../../core/blocks/block-index.ts';
-import { type BlockFile, type BlockTools, damaged, type Piece } from '../../../core/blocks/format.ts';
+import { type BlockFile, type BlockTools, checkPiece, damaged, type Piece } from '../../../core/blocks/format.ts';
 import { StoredDefinitions, type StoredMetric } from '../../../core/blocks/stored-definitions.ts';
 import { describeError } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
@@ -113,12 +113,23 @@ export class BlockCache {
       mapped(parsed.metrics, 50, (metric) => this.definitions.metric(metric)),
       pace,
     );
-    const pageBytes = parsed.pagesAt >= tailAt ? tail.slice(parsed.pagesAt - tailAt, from) : null;
+    // Damaged bytes must not be kept, because an intact copy will have the same path.
+    const hasPages = parsed.pagesAt >= tailAt && parsed.pages.every((page) => this.#isIntact(tail, tailAt, page));
+    const pageBytes = hasPages ? tail.slice(parsed.pagesAt - tailAt, from) : null;
     const directory = { ...parsed, metrics, pageBytes };
     const hostBytes = parsed.hosts.reduce((sum, { length }) => sum + 32 + length, 0);
     const indexBytes = 8 * metrics.length + 64 * parsed.pages.length + (pageBytes?.length ?? 0);
     this.#directories.set(block.path, directory, hostBytes + indexBytes);
     return directory;
+  }
+
+  #isIntact(bytes: Uint8Array, bytesAt: number, { offset, length }: Piece): boolean {
+    try {
+      checkPiece(bytes, offset - bytesAt, length, this.tools.crc32c);
+      return true;
+    } catch {
+      return false;
+    }
   }
 
   async #readPages(
