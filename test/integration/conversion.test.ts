@@ -148,12 +148,14 @@ async function killAtEachStep(
 ): Promise<void> {
   for (let changes = 0, isAlive = true; isAlive; changes++) {
     const data = copyOf(template);
-    const { disk, death } = mortalDisk(changes);
+    const { disk, death, kill } = mortalDisk(changes);
     const hasEnded = work(open(data, { ...options, disk })).then(
       () => true,
       () => false,
     );
     isAlive = !(await Promise.race([hasEnded, death.then(() => false)]));
+    // Work that has ended may still be removing a file.
+    await kill();
     await check(data);
     assert.ok(changes < 100);
   }

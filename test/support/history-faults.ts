@@ -7,7 +7,7 @@ import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 
 /** A disk for a broker that is killed: after some changes, there are no more, and nothing is answered. Changes that have begun are carried out. */
-export function mortalDisk(changes: number): { readonly disk: Disk; readonly death: Promise<void> } {
+export function mortalDisk(changes: number) {
   const real = createNodeDisk();
   let left = changes;
   let begun = 0;
@@ -43,7 +43,12 @@ export function mortalDisk(changes: number): { readonly disk: Disk; readonly dea
       };
     },
   });
-  return { disk, death };
+  function kill(): Promise<void> {
+    left = -1;
+    if (begun === 0) die();
+    return death;
+  }
+  return { disk, death, kill };
 }
 
 /** Two brokers that hold the same shard, and copy files from each other. */
