@@ -38,6 +38,15 @@ export function selectorOf(rule: Rule): (host: HostAnswer, labels?: Labels) => b
   return (host, own = {}) => isNamed(host.hostId) && (isAny || hasLabels({ ...labelsOfHost(host), ...own }));
 }
 
+/** The state of a host changes with its first good scrape, and that of its jobs up to this much later. */
+const JOBS_LATE_MS: Millis = 6_000;
+
+const isJustBack = ({ stateSince, firstSeen, jobs }: HostAnswer, now: Millis): boolean =>
+  stateSince !== null &&
+  stateSince > firstSeen + JOBS_LATE_MS &&
+  Math.abs(now - stateSince) < JOBS_LATE_MS &&
+  jobs.some(({ isDown }) => isDown);
+
 /** True if a host without an agent has reported only once. Its interval is not known, so it may report again. */
 const awaitsSecondReport = (host: HostAnswer, now: Millis): boolean =>
   !hasAgent(host) &&
@@ -122,8 +131,8 @@ export function createTargetReadings(ports: TargetReadingsPorts, list: HostList)
     const [hosts, isWanted, now] = [list.current(), selectorOf(rule), ports.clock.now()];
     const [values, series] = [new Map<string, number>(), new Map<string, SeriesValue[]>()];
     const labels = new Map<string, Labels>();
-    const isLeftToHost = ({ kind, state }: HostAnswer) =>
-      kind === 'host' && state === 'offline' && isOn(watchesOffline);
+    const isLeftToHost = (host: HostAnswer) =>
+      host.kind === 'host' && (host.state === 'offline' || isJustBack(host, now)) && isOn(watchesOffline);
     // Silence is no recovery, unless the job goes on without this instance, or another sender scrapes it.
     const counts = (job: HostJob, host: HostAnswer) =>
       isReporting(job) ||
