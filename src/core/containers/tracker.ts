@@ -171,7 +171,7 @@ export function createTracker(text: string, boot: string): Tracker {
       const one = follow(event.id);
       // The client of a job may have attached before the first event that was heard. Without the start, the container's settings decide.
       const isCut = event.kind === 'started' && (firstMs === 0 || event.atMs < firstMs + ATTACH_MS);
-      if (one !== undefined && !isCut) hear(one.history, event);
+      if (one !== undefined && !(isCut && one.history.heard.attached === undefined)) hear(one.history, event);
     },
     interrupt(how) {
       for (const { container, history } of followed.values())
@@ -206,7 +206,8 @@ export function createTracker(text: string, boot: string): Tracker {
       const changedMs = Math.max(container.createdMs, container.finishedMs);
       const isOld = container.state === 'paused' ? changedMs < firstMs : hasEnded(container) && changedMs < newsFromMs;
       if (before !== null) noteChange(before, container, one.history);
-      else if (isOld && one.history.heard.died === undefined) one.history.excused = runOf(container);
+      // An engine replays events from a full second on, so also some from before the first watch.
+      else if (isOld && (one.history.heard.died ?? 0) < Math.max(1, firstMs)) one.history.excused = runOf(container);
       if (before?.name !== container.name) takeName(one, container);
     },
     failedToInspect: (id) => void failed.add(id),
