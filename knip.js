@@ -6,6 +6,7 @@ const ships = [
   'src/actors/compute/worker.ts',
   'src/actors/inspector/drawing-worker.ts',
   'src/actors/history/engine/main.ts',
+  'src/actors/transports/grpc/pulse-thread.ts',
   'bench/*.ts',
   'bench/machines/podman.ts',
   'bench/support/*-process.ts',

@@ -31,11 +31,12 @@ import { createMonitorClients } from '../actors/transports/grpc/grpc-client.ts';
 import { createGrpcPeers } from '../actors/transports/grpc/grpc-peers.ts';
 import { startGrpcServer } from '../actors/transports/grpc/grpc-server.ts';
 import { createGrpcSnapshots } from '../actors/transports/grpc/grpc-snapshots.ts';
+import { sendPulses } from '../actors/transports/grpc/pulses.ts';
 import { sendMessage } from '../actors/transports/notifications/send-message.ts';
 import { startHttpServer } from '../actors/transports/http-server.ts';
 import { reduce } from '../core/compute/reduce.ts';
 import { invalidArgument, VedetteError } from '../core/errors.ts';
-import type { ClusterId } from '../core/ids.ts';
+import type { BrokerId, ClusterId } from '../core/ids.ts';
 import { limits } from '../core/limits.ts';
 import { parseStorageUrl } from '../core/storage-url.ts';
 import { localAddress, parseAddress, parseDuration, parseHostNames, parseSize, splitAddress } from '../core/units.ts';
@@ -142,11 +143,7 @@ function raftOptionsOf(values: Values) {
   return raft;
 }
 
-async function runBroker(values: Values): Promise<number> {
-  const directory = values.text('data');
-  const realDisk = createNodeDisk();
-  const stored = storedIdentity(values, realDisk, directory);
-  const id = brokerIdOf(values, stored);
+function addressesOf(values: Values, id: BrokerId) {
   const grpcAddress = parseAddress(values.text('grpc'), 'grpc');
   const httpAddress = parseAddress(values.text('http'), 'http');
   // Behind NAT and in containers, others reach this broker at other addresses than it listens on.
@@ -159,11 +156,20 @@ async function runBroker(values: Values): Promise<number> {
     ...parseHostNames(values.optional('public-host') ?? '', 'public-host'),
   ];
   const self = { id, ...advertised, zone: values.optional('zone') ?? '' };
-  const isKnown = holdsIdentity(realDisk, directory);
-  const cluster = stored?.cluster ?? '';
   if (grpcAddress === httpAddress)
     throw invalidArgument('http', `--grpc and --http both use ${grpcAddress}; change one of them`);
   checkExposure(values, { grpc: grpcAddress, http: httpAddress });
+  return { grpcAddress, httpAddress, publicHosts, self };
+}
+
+async function runBroker(values: Values): Promise<number> {
+  const directory = values.text('data');
+  const realDisk = createNodeDisk();
+  const stored = storedIdentity(values, realDisk, directory);
+  const id = brokerIdOf(values, stored);
+  const { grpcAddress, httpAddress, publicHosts, self } = addressesOf(values, id);
+  const isKnown = holdsIdentity(realDisk, directory);
+  const cluster = stored?.cluster ?? '';
   const credentials = credentialsOf(values, 'broker');
   const { certificates } = credentials;
   const certificateExpiresMs = () => certificates?.expiresMs() ?? null;
@@ -254,7 +260,7 @@ async function runBroker(values: Values): Promise<number> {
     log,
     identity,
     clockFile: openClockFile(disk, directory),
-    peers: { accepted: peers.accepted, dial: withFaults(peers.dial) },
+    peers: { accepted: peers.accepted, pulses: peers.pulses, dial: withFaults(peers.dial) },
     snapshots: {
       store: snapshots,
       transport: { accepted: snapshotStreams.accepted, dial: withFaults(snapshotStreams.dial) },
@@ -338,6 +344,9 @@ async function runBroker(values: Values): Promise<number> {
     queue: openQueue({ disk: ownDisk, directory: ownRowsDirectory, clock, crc32c, warn, limits: limits.agent }),
     schemas: openSchemaTable(ownDisk, ownRowsDirectory, warn),
   });
+  // The faults of links would not stop these.
+  const members = () => (faults === null ? identity.identity.memberList.members : {});
+  const pulses = sendPulses({ self: id, members, certificates, everyMs: 2 * raft.heartbeatMs, clock, warn });
   let announced = false;
   broker.ready.subscribe((ready) => {
     grpc.serving(ready);
@@ -353,6 +362,7 @@ async function runBroker(values: Values): Promise<number> {
   ownRows.stop();
   await new Promise<void>((done) => broker.stop(done));
   await Promise.all([new Promise<void>((done) => grpc.stop(done)), new Promise<void>((done) => http.stop(done))]);
+  pulses.stop();
   clients.close();
   await threads.close();
   return 0;

@@ -88,6 +88,7 @@ export const ADMIN = {
 export const RAFT = {
   Peer: twoWayStream('RaftService/Peer', v1.PeerFrame, v1.PeerFrame, 'broker'),
   InstallSnapshot: twoWayStream('RaftService/InstallSnapshot', v1.SnapshotFrame, v1.SnapshotFrame, 'broker'),
+  SendPulses: twoWayStream('RaftService/SendPulses', v1.Pulse, v1.Pulse, 'broker'),
 };
 
 const { ExportMetricsServiceResponse } = opentelemetry.proto.collector.metrics.v1;

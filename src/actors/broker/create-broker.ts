@@ -75,8 +75,7 @@ const storedIfAlone = ({ identity, history }: BrokerPorts, shard: ShardId): LogI
 
 /** Each part that has something to stop is added to `stops` where it is created. They stop in the reverse order. */
 function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
-  const clock = createCheckedClock(given);
-  stops.add(clock);
+  const clock = stops.add(createCheckedClock(given));
   const ports = { ...given, clock };
   const { id, grpcAddress, httpAddress, zone, random, inspector, log, identity, say, warn } = ports;
   const { founding, memberList } = identity.identity;
@@ -136,6 +135,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     inspector,
     batches: messages.open('raft'),
     heartbeats: messages.open('brokerHeartbeat'),
+    pulses: ports.peers.pulses,
     send: (to, envelope) => peers.sendRaft(to, envelope),
     sendHeartbeat: (to, heartbeat) => peers.send(to, heartbeat),
     isAlone: () => peers.views.length === 0,

@@ -23,9 +23,12 @@
 //   6. If a follower relies on these heartbeats (`LinkState.watched`), it is told once when they end: after half of the minimum election
 //      timeout without a heartbeat, when the stream ends, and when the leader no longer lists the group.
 //   7. The replies measure the round trip to each broker (round-trip.ts). Each heartbeat also says whether the sender's disk is full.
+//   8. While a peer's pulses arrive (transports/grpc/pulses.ts), its heartbeats may be up to `busyMs` late. A process that is killed,
+//      stopped or cut off sends no pulses either, so it is replaced as quickly as without them.
 import { present } from '../../core/assert.ts';
 import { cached } from '../../core/cached.ts';
 import type { BrokerId, GroupId, LogIndex, Millis, Term } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
 import type { LinkState, Confirmation } from '../../machines/raft/events.ts';
 import { arrived, type FailureDetector, newDetector, normalSilenceMs } from '../../machines/raft/failure-detector.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
@@ -41,6 +44,7 @@ export interface BrokerHeartbeats {
   opened(peer: BrokerId): void;
   closed(peer: BrokerId): void;
   receive(from: BrokerId, heartbeat: BrokerHeartbeat): void;
+  readonly notePulse: (from: BrokerId) => void;
   /** The state of the link to a leader. @param heardAt the time of the last message of the group itself. */
   linkState(leader: BrokerId, group: GroupId, term: Term, heardAt: Millis): LinkState;
   /** The longest round trip to another broker; about 0 on a quick network. */
@@ -94,6 +98,7 @@ interface Link {
   heardGroups: readonly LedGroup[];
   heardTerms: ReadonlyMap<GroupId, Term>;
   heardAt: Millis;
+  pulseAt: Millis;
   /** True if the groups were told that the peer is silent. */
   silent: boolean;
   /** The groups in the peer's list that this broker does not confirm. */
@@ -133,9 +138,18 @@ const nothingHeard = () => ({
   heardGroups: [],
   heardTerms: new Map<GroupId, Term>(),
   heardAt: NEVER,
+  pulseAt: NEVER,
   silent: true,
   refusing: [],
 });
+
+function notePulse(link: Link | undefined, at: Millis): void {
+  if (link !== undefined && at - link.heardAt <= limits.peers.busyMs) link.pulseAt = at;
+}
+
+/** With this as the normal silence, a follower's timeout begins at the last pulse. */
+const pulsedSilenceMs = ({ pulseAt, heardAt }: Link, electionMinMs: Millis): Millis =>
+  pulseAt > heardAt ? electionMinMs + pulseAt - heardAt : 0;
 
 export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHeartbeats {
   const { self, groups, clock, heartbeatMs, electionMinMs, electionMaxMs } = ports;
@@ -194,10 +208,8 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
   function normalSilenceOf(peer: BrokerId, at: Millis): Millis {
     const link = links.get(peer);
     if (link === undefined) return 0;
-    return Math.max(
-      normalSilenceMs(link.detector, at) + roundTripTo(peer),
-      link.open ? (ports.patienceMs?.() ?? 0) : 0,
-    );
+    const learnedMs = normalSilenceMs(link.detector, at) + roundTripTo(peer);
+    return link.open ? Math.max(learnedMs, ports.patienceMs?.() ?? 0, pulsedSilenceMs(link, electionMinMs)) : learnedMs;
   }
 
   /** The broker whose timing this one follows; null for none. */
@@ -350,6 +362,7 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
       for (const [group, term] of link.heardTerms) groups.get(group)?.linkSilent(peer, term, until);
     },
     receive,
+    notePulse: (from) => notePulse(links.get(from), clock.monotonic()),
     linkState(leader, group, term, heardAt) {
       const at = clock.monotonic();
       const link = links.get(leader);

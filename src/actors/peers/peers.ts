@@ -77,4 +77,6 @@ export interface PeerTransport {
   dial(address: string): Wire<PeerMessage>;
   /** Streams that other brokers opened. */
   readonly accepted: Observable<AcceptedPeer>;
+  /** Emits a broker whose process lives, although its heartbeats may be held up. Simulated processes have no second thread to say so. */
+  readonly pulses?: Observable<BrokerId>;
 }

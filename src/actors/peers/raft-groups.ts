@@ -42,6 +42,7 @@ export interface RaftGroupsPorts {
   /** Messages with a wrong sender, and those to groups without a member on this broker, are dropped. */
   readonly batches: Observable<FromPeer<'raft'>>;
   readonly heartbeats: Observable<FromPeer<'brokerHeartbeat'>>;
+  readonly pulses?: Observable<BrokerId> | undefined;
   readonly send: (to: BrokerId, envelope: RaftEnvelope) => void;
   readonly sendHeartbeat: (to: BrokerId, heartbeat: BrokerHeartbeat) => void;
   /** True if the cluster has no other broker. */
@@ -117,12 +118,12 @@ export function createRaftGroups(ports: RaftGroupsPorts): RaftGroups {
       envelopes.next(envelope);
     }
   });
-  receiving.add(
-    consume(ports.heartbeats, ({ from, message }) => {
-      showHeartbeat('arrived', from, self, message);
-      heartbeats.receive(from, message);
-    }),
-  );
+  const heard = consume(ports.heartbeats, ({ from, message }) => {
+    showHeartbeat('arrived', from, self, message);
+    heartbeats.receive(from, message);
+  });
+  receiving.add(heard);
+  receiving.add(ports.pulses && consume(ports.pulses, heartbeats.notePulse));
 
   return {
     groups,

@@ -101,6 +101,8 @@ export const overload = {
 
 /** Links between brokers. */
 export const peers = {
+  /** A broker whose process lives keeps its groups while its heartbeats are up to this late. After that, the usual timeout begins. */
+  busyMs: 2_000,
   /** A peer is suspect after this much silence. */
   suspectAfterMs: 3_000,
   /** A peer is down after this much silence, or after this time without a stream. */

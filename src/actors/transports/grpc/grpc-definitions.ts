@@ -54,8 +54,9 @@ export const adminDefinition = definitionOf(ADMIN);
 export const otlpDefinition = definitionOf(OTLP);
 export const healthDefinition = definitionOf(HEALTH);
 
-const { Peer, InstallSnapshot } = definitionOf(RAFT);
+const { Peer, InstallSnapshot, SendPulses } = definitionOf(RAFT);
 export const raftDefinition = {
   Peer: { ...Peer, requestSerialize: encodePeerFrame, responseSerialize: encodePeerFrame },
   InstallSnapshot,
+  SendPulses,
 };

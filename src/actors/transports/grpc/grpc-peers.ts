@@ -4,7 +4,7 @@
 // read cannot use up the memory. The senders retry both.
 import { lookup } from 'node:dns';
 import type { ClientDuplexStream, ServerDuplexStream } from '@grpc/grpc-js';
-import { Subject } from 'rxjs';
+import { type Observable, Subject } from 'rxjs';
 import type { BrokerId } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import type { vedette } from '../../../core/proto.ts';
@@ -21,6 +21,7 @@ import { decodePeerMessage, encodePeerMessage } from './peer-codec.ts';
 type Frame = vedette.v1.IPeerFrame;
 type FullFrame = vedette.v1.PeerFrame;
 export type PeerServerStream = ServerDuplexStream<Frame, Frame>;
+export type PulseStream = ServerDuplexStream<vedette.v1.IPulse, vedette.v1.IPulse>;
 
 const { waitingFramesMax, waitingBytesMax } = limits.peers;
 
@@ -31,10 +32,29 @@ const LOOKUP_AGAIN_MS = 10_000;
 export interface GrpcPeers extends PeerTransport {
   /** Called by the server when a peer opened a stream. */
   accept(stream: PeerServerStream): void;
+  readonly pulses: Observable<BrokerId>;
+  acceptPulses(stream: PulseStream): void;
+  /** The server cannot stop while these streams are open. */
+  endPulses(): void;
   /** True if this broker has dialled another one at this IP address. */
   isBroker(ip: string): boolean;
   /** The number of messages dropped because a peer did not read. */
   readonly dropped: number;
+}
+
+function receivePulses(): Pick<GrpcPeers, 'pulses' | 'acceptPulses' | 'endPulses'> {
+  const pulses = new Subject<BrokerId>();
+  const streams = new Set<PulseStream>();
+  return {
+    pulses,
+    acceptPulses(stream) {
+      streams.add(stream);
+      stream.on('data', ({ brokerId }: vedette.v1.IPulse) => pulses.next(brokerId as BrokerId));
+      stream.on('end', () => stream.end());
+      for (const event of ['close', 'error']) stream.on(event, () => streams.delete(stream));
+    },
+    endPulses: () => streams.forEach((stream) => stream.end()),
+  };
 }
 
 export function createGrpcPeers(self: BrokerId, credentials: Credentials = noCredentials): GrpcPeers {
@@ -104,6 +124,7 @@ export function createGrpcPeers(self: BrokerId, credentials: Credentials = noCre
   }
 
   return {
+    ...receivePulses(),
     accepted,
     get dropped() {
       return dropped;

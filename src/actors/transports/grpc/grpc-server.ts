@@ -44,7 +44,7 @@ import {
   streamDefinition,
 } from './grpc-definitions.ts';
 import { createHealthService } from './grpc-health.ts';
-import type { GrpcPeers, PeerServerStream } from './grpc-peers.ts';
+import type { GrpcPeers, PeerServerStream, PulseStream } from './grpc-peers.ts';
 import { addReflection } from './grpc-reflection.ts';
 import { sizeChecks } from './grpc-sizes.ts';
 import type { GrpcSnapshots, SnapshotServerStream } from './grpc-snapshots.ts';
@@ -110,6 +110,7 @@ export async function startGrpcServer({
   server.addService(adminDefinition, adminHandlers(admin, audit));
   server.addService(raftDefinition, {
     Peer: (stream: PeerServerStream) => peers.accept(stream),
+    SendPulses: (stream: PulseStream) => peers.acceptPulses(stream),
     ...(snapshots === undefined ? {} : { InstallSnapshot: (stream: SnapshotServerStream) => snapshots.accept(stream) }),
   });
   const health = createHealthService(SERVICE_NAMES);
@@ -134,6 +135,7 @@ export async function startGrpcServer({
     stop(done) {
       const force = setTimeout(() => server.forceShutdown(), limits.supervisor.callsMs);
       health.stop();
+      peers.endPulses();
       for (const close of closeLines) close();
       server.tryShutdown(() => {
         clearTimeout(force);
