@@ -32,13 +32,15 @@ function readTestFile(root, path) {
     throw new Error(file + ' needs ' + needs.join(', ') + ', but `npm test` installs nothing; write "// level: slow"');
   const watchdog = mark('watchdog', /^\d+s$/, 'seconds, such as 180s');
   const isNeverRetried = mark('retry', /^never$/, 'never') !== undefined;
+  const runs = mark('runs', /^(?:alone|beside)$/, 'alone or beside');
   return {
     path,
     level,
     needs,
     watchdogSeconds: watchdog === undefined ? WATCHDOG_SECONDS : parseInt(watchdog, 10),
     isCompiled: mark('compile', /^never$/, 'never') === undefined,
-    runsAlone: mark('runs', /^alone$/, 'alone') !== undefined,
+    runsAlone: runs === 'alone',
+    runsBeside: runs === 'beside',
     mayRetry: !isNeverRetried && dependsOnOthers(file, needs),
   };
 }

@@ -17,6 +17,7 @@ import { chooseTests, leftOutTests, optionOf, type TestFile } from '../scripts/t
 import { mapStackToSources } from '../src/actors/stores/source-maps.ts';
 import { describeLeftOut } from './runner/left-out.ts';
 import { longestFirst, saveSeconds } from './runner/seconds.ts';
+import { giveSpareTime } from './runner/spare-time.ts';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const args = process.argv.slice(2);
@@ -27,6 +28,8 @@ const mayCompile = optionOf(args, 'in') === undefined && !hasCoverage;
 const BYTES_PER_JOB = 2 ** 30;
 /** With coverage, everything takes longer. */
 const SLOWDOWN = hasCoverage ? 3 : 1;
+/** A file that gets only spare time may have to wait until all others have ended. */
+const SPARE_SECONDS = 3_000;
 /** The time to print what is open, before the process is killed. */
 const KILL_DELAY_MS = 1_000;
 /** Children of a process may keep its output open after it has exited. The runner does not wait for them. */
@@ -50,7 +53,8 @@ interface End {
 
 const running = new Set<ChildProcess>();
 
-const watchdogOf = (file: TestFile): number => SLOWDOWN * file.watchdogSeconds;
+const watchdogOf = (file: TestFile, isSpare: boolean): number =>
+  SLOWDOWN * file.watchdogSeconds + (isSpare ? SPARE_SECONDS : 0);
 const nameOf = (file: TestFile): string => relative(directory, file.path);
 
 /** Checks the text of a file for suites that never run, and skipped tests. Null if there are none. */
@@ -88,7 +92,7 @@ function nodeArguments(file: TestFile): string[] {
   return ['--import', compiled(openHandles), compiled(file.path)];
 }
 
-function runProcess(file: TestFile): Promise<End> {
+function runProcess(file: TestFile, isSpare: boolean): Promise<End> {
   const child = spawn(process.execPath, nodeArguments(file), {
     cwd: root,
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -96,6 +100,7 @@ function runProcess(file: TestFile): Promise<End> {
     detached: true,
   });
   running.add(child);
+  if (isSpare && child.pid !== undefined) giveSpareTime(child.pid);
   let output = '';
   let hung = false;
   const collect = (chunk: Buffer) => {
@@ -107,7 +112,7 @@ function runProcess(file: TestFile): Promise<End> {
     hung = true;
     child.kill('SIGUSR2');
     setTimeout(() => signalGroup(child, 'SIGKILL'), KILL_DELAY_MS);
-  }, watchdogOf(file) * 1000);
+  }, watchdogOf(file, isSpare) * 1000);
   return new Promise((resolve) => {
     const end = (code: number | null, signal: string | null) => {
       running.delete(child);
@@ -129,12 +134,13 @@ function runProcess(file: TestFile): Promise<End> {
   });
 }
 
-async function runFile(file: TestFile): Promise<Result> {
+async function runFile(file: TestFile, isSpare: boolean): Promise<Result> {
   const began = Date.now();
   const warning = findUnrunTests(file.path);
-  const end: End = warning === null ? await runProcess(file) : { output: '', code: null, signal: null, hung: false };
+  const end: End =
+    warning === null ? await runProcess(file, isSpare) : { output: '', code: null, signal: null, hung: false };
   const { total, passed } = parseSummary(end.output);
-  const problem = warning ?? problemOf(end, total, passed, watchdogOf(file));
+  const problem = warning ?? problemOf(end, total, passed, watchdogOf(file, isSpare));
   return {
     passed,
     failed: total - passed + (problem === null ? 0 : 1),
@@ -186,15 +192,21 @@ const files = longestFirst(chooseTests(root, directory, args));
 const results = new Map<TestFile, Result>();
 const hasFailed = (file: TestFile): boolean => results.get(file)?.failed !== 0;
 
+/** Files with real servers often wait. So one more job takes those that only compute, and runs them in the time that the others leave. */
 async function runAll(queue: TestFile[], atOnce: number): Promise<void> {
-  async function work(): Promise<void> {
-    for (let file = queue.shift(); file !== undefined; file = queue.shift()) {
-      const result = await runFile(file);
+  const take = (isWanted: (file: TestFile) => boolean): TestFile | undefined =>
+    queue.some(isWanted) ? queue.splice(queue.findIndex(isWanted), 1)[0] : undefined;
+  const takeUsual = () => take(({ runsBeside }) => !runsBeside) ?? queue.shift();
+  const takeSpare = () => (queue.length > atOnce ? take(({ runsBeside }) => runsBeside) : undefined);
+  async function work(isSpare: boolean): Promise<void> {
+    const next = isSpare ? takeSpare : takeUsual;
+    for (let file = next(); file !== undefined; file = next()) {
+      const result = await runFile(file, isSpare);
       results.set(file, result);
       report(file, result);
     }
   }
-  await Promise.all(Array.from({ length: atOnce }, work));
+  await Promise.all([...Array.from({ length: atOnce }, () => work(false)), ...(atOnce > 1 ? [work(true)] : [])]);
 }
 
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {

@@ -1,5 +1,6 @@
 // level: slow
 // watchdog: 2400s
+// runs: beside
 // Many seeds of both simulators. They use one core, because another test file runs beside them.
 import { test } from 'uvu';
 import { assertSeedsPass } from '../support/seeds.ts';
