@@ -3,8 +3,10 @@
 #   npm run package                 makes the archive that this unpacks
 #   docker build -t vedette .
 FROM debian:bookworm-slim
+# With the capability only permitted, ping still starts in a container that has dropped it, and uses the sockets that Docker allows to everybody.
 RUN apt-get update \
-  && apt-get install -y --no-install-recommends ca-certificates libatomic1 libstdc++6 \
+  && apt-get install -y --no-install-recommends ca-certificates iputils-ping libatomic1 libstdc++6 \
+  && setcap cap_net_raw=p /usr/bin/ping \
   && rm -rf /var/lib/apt/lists/* \
   && groupadd --system --gid 999 vedette \
   && useradd --system --uid 999 --gid 999 --home-dir /data vedette \

@@ -22,6 +22,7 @@ export default ({ production = false }) => ({
   entry: [
     ...ships.map((path) => `${path}!`),
     'scripts/*.mjs',
+    'scripts/reference/man.ts',
     'test/run.ts',
     'test/compatibility/record-*.ts',
     'test/support/open-handles.ts',
@@ -45,6 +46,7 @@ export default ({ production = false }) => ({
   ignoreBinaries: [
     'cc',
     'ip',
+    'dpkg-deb',
     'taskset',
     'journalctl',
     'rpm',

@@ -171,6 +171,10 @@ export type Step = CommonFields &
         readonly bytes: number;
       }
     | {
+        readonly fault: 'upkeep';
+        readonly kind: 'dashboard' | 'certificate' | 'backup';
+      }
+    | {
         readonly fault: 'snapshot';
       }
     | {

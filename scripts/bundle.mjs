@@ -15,7 +15,7 @@ const dir = join(root, 'dist/bundle');
 
 /** These packages look for files beside themselves, or are large and seldom loaded. */
 const EXTERNAL =
-  /^(?:@duckdb\/|@grpc\/proto-loader|@peculiar\/|bufferutil|elkjs|ioredis|nodemailer|piscina|reflect-metadata|tsx|utf-8-validate|yaml)/;
+  /^(?:@duckdb\/|@grpc\/proto-loader|@peculiar\/|acme-client|bufferutil|elkjs|ioredis|nodemailer|piscina|reflect-metadata|tsx|utf-8-validate|yaml)/;
 
 /** A module finds other files from its own place. In the bundle, that is still its place in dist/src. */
 const ownPlaces = {

@@ -1,12 +1,15 @@
-// `npm run package`: builds an archive that needs nothing else on the machine. It has the program, its dependencies and Node.js.
+// `npm run package`: builds an archive that needs nothing else on the machine, and a Debian package with the same files. They have the
+// program, its dependencies and Node.js. SHA256SUMS has their checksums.
 //
 //   npm run package                  dist/archives/vedette-VERSION-linux-x64.tar.gz, with the Node.js that runs this script
 //   npm run package -- linux-arm64   for another processor
 //   npm run package -- --node FILE   with the Node.js of an official release, such as node-v24.24.0-linux-x64.tar.xz
+//   npm run package -- --out DIR     into another folder
 //
 // The archive contains the files of `npm pack` (see "files" in package.json), and the dependencies for its platform.
 import './setup.mjs';
 import { spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import {
   chmodSync,
   cpSync,
@@ -18,11 +21,14 @@ import {
   renameSync,
   rmSync,
   statSync,
+  writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { buildDeb } from './package-deb.mjs';
+import { writeNotices } from './package-notices.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
@@ -39,10 +45,15 @@ const ARM_COPY = {
   integrity: 'sha512-pxQg6NSyNSbDkc/kp1M+AiVWL5piml+GwA7qVlho/cwdJ/7EHbxWGlyM4rnaDtsSN6opRIRQb3mt0tzoslDotQ==',
 };
 
-const { values, positionals } = parseArgs({ options: { node: { type: 'string' } }, allowPositionals: true });
+const { values, positionals } = parseArgs({
+  options: { node: { type: 'string' }, out: { type: 'string' } },
+  allowPositionals: true,
+});
 const platforms = positionals.length === 0 ? ['linux-x64'] : positionals;
 // npm runs scripts in the root of the repository; INIT_CWD is the directory of the user.
 const officialNode = values.node === undefined ? null : resolve(process.env.INIT_CWD ?? '', values.node);
+const archives =
+  values.out === undefined ? join(root, 'dist/archives') : resolve(process.env.INIT_CWD ?? '', values.out);
 const nodes = new Map(platforms.map((platform) => [platform, chooseNode(platform)]));
 
 const work = mkdtempSync(join(tmpdir(), 'vedette-package-'));
@@ -52,6 +63,7 @@ process.on('SIGINT', () => process.exit(130));
 run('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', work], root);
 const program = join(work, readdirSync(work).find((name) => name.endsWith('.tgz')) ?? '');
 for (const [platform, node] of nodes) build(platform, node);
+writeChecksums();
 
 function build(platform, node) {
   const [os, cpu] = platform.split('-');
@@ -72,6 +84,7 @@ function build(platform, node) {
   ];
   run('npm', ['ci', ...only], home);
   rmSync(join(home, 'package-lock.json'));
+  writeNotices(home);
   prune(join(home, 'node_modules'));
   // The addon was compiled for this machine. Without it, the same code runs in TypeScript.
   if (platform !== THIS_PLATFORM) rmSync(join(home, 'dist/native'), { recursive: true, force: true });
@@ -83,7 +96,6 @@ function build(platform, node) {
   chmodSync(join(home, 'node/node'), 0o755);
 
   say(platform, 'compressing');
-  const archives = join(root, 'dist/archives');
   const archive = join(archives, `vedette-${version}-${platform}.tar.gz`);
   mkdirSync(archives, { recursive: true });
   const owner = ['--owner=0', '--group=0', '--sort=name'];
@@ -93,6 +105,21 @@ function build(platform, node) {
   const unpacked = Number(run('du', ['-sb', home], root).split('\t')[0]);
   const text = `${archive}  ${mebibytes(statSync(archive).size)}, unpacked ${mebibytes(unpacked)}\n`;
   process.stdout.write(text);
+
+  if (spawnSync('dpkg-deb', ['--version']).status !== 0) return say(platform, 'no .deb, because dpkg-deb is missing');
+  say(platform, 'Debian package');
+  const deb = buildDeb({ root, home, archives, version, cpu, run });
+  process.stdout.write(`${deb}  ${mebibytes(statSync(deb).size)}\n`);
+}
+
+/** In the form that `sha256sum --check` reads. */
+function writeChecksums() {
+  const names = readdirSync(archives).filter((name) => /\.(?:tar\.gz|deb)$/.test(name));
+  const hashOf = (name) =>
+    createHash('sha256')
+      .update(readFileSync(join(archives, name)))
+      .digest('hex');
+  writeFileSync(join(archives, 'SHA256SUMS'), names.map((name) => `${hashOf(name)}  ${name}\n`).join(''));
 }
 
 /** Decides which Node.js goes into the archive. It downloads nothing yet, so that bad arguments are reported before any work is done. */
@@ -154,7 +181,7 @@ function prune(directory) {
     const path = join(directory, entry.name);
     const isUseless = entry.isDirectory()
       ? ['@types', '.bin', 'test', 'tests'].includes(entry.name) || /rxjs\/(src|dist\/(esm5|bundles|types))$/.test(path)
-      : /\.(map|ts|mts|cts|flow)$|^(readme|changelog|history)/i.test(entry.name);
+      : /\.(map|ts|mts|cts|flow)$|^(readme|changelog|history|\.eslint|\.npmignore)/i.test(entry.name);
     if (isUseless) rmSync(path, { recursive: true });
     else if (entry.isDirectory()) prune(path);
   }

@@ -8,15 +8,10 @@ import './setup.mjs';
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { buildCommit } from './upgrade-build.mjs';
+import { buildCommit, RELEASES } from './upgrade-build.mjs';
 import { upgradeCluster } from './upgrade-cluster.mjs';
 import { killAll } from './upgrade-processes.mjs';
 
-/** Only a whole hash can be fetched. */
-const RELEASES = new Map([
-  ['0.3.0', '2328feaea5df2eb4e07794488e3723093b2e7282'],
-  ['0.2.0', '1c277794b065d71e7eff833c630a32a6b5a0ca1e'],
-]);
 /** Its brokers cannot be in one cluster with this version, but its agents keep reporting. */
 const FIRST = ['0.1.0', '394a52f3408a3fae983c5a176e1e29e84dc4d7fe'];
 const COMMITS = new Map([...RELEASES, FIRST]);

@@ -49,6 +49,8 @@ const NEEDS = {
     variable: 'VEDETTE_NGINX_EXPORTER',
   },
   journalctl: { programs: ['journalctl'], debian: 'systemd', variable: 'VEDETTE_JOURNALCTL' },
+  pebble: { programs: ['pebble'], debian: 'pebble', variable: 'VEDETTE_PEBBLE' },
+  lintian: { programs: ['lintian'], debian: 'lintian', variable: 'VEDETTE_LINTIAN' },
   debootstrap: { programs: ['debootstrap'], debian: 'debootstrap', variable: 'VEDETTE_DEBOOTSTRAP' },
   'systemd-nspawn': { programs: ['systemd-nspawn'], debian: 'systemd-container', variable: 'VEDETTE_SYSTEMD_NSPAWN' },
   dockerd: { programs: ['dockerd'], debian: 'docker.io', variable: 'VEDETTE_DOCKERD' },

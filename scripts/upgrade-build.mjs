@@ -8,6 +8,12 @@ import { THIS_VERSION } from './upgrade-processes.mjs';
 const git = (...args) => spawnSync('git', args, { cwd: THIS_VERSION, encoding: 'utf8' });
 const run = (command, args, cwd) => promisify(execFile)(command, args, { cwd });
 
+/** Only a whole hash can be fetched. */
+export const RELEASES = new Map([
+  ['0.3.0', '2328feaea5df2eb4e07794488e3723093b2e7282'],
+  ['0.2.0', '1c277794b065d71e7eff833c630a32a6b5a0ca1e'],
+]);
+
 /** Returns the hash. A shallow clone lacks old commits, so they are fetched. */
 function findCommit(name) {
   const hashOf = (commit) => git('rev-parse', '--verify', '--quiet', `${commit}^{commit}`).stdout?.trim();
@@ -36,11 +42,11 @@ function sharePackages(directory) {
 }
 
 /** Builds the program in an empty directory. The test opens no page, so the pages are left out. */
-export async function buildCommit(name, directory) {
+export async function buildCommit(name, directory, steps = ['generate', 'native', 'program']) {
   const commit = findCommit(name);
   console.log(`building ${git('log', '-1', '--format=%h %s', commit).stdout.trim()}`);
   await run('git', ['archive', '--output', `${directory}.tar`, commit], THIS_VERSION);
   await run('tar', ['-xf', `${directory}.tar`], directory);
   sharePackages(directory);
-  await run(process.execPath, ['scripts/setup.mjs', 'generate', 'native', 'program'], directory);
+  await run(process.execPath, ['scripts/setup.mjs', ...steps], directory);
 }

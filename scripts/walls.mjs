@@ -26,7 +26,7 @@ const ACTORS = [
   ...['raft', 'peers', 'shard', 'control', 'access'],
   ...['agent', 'fleet', 'ingest'],
   ...['redis', 'history', 'compute', 'reader', 'queries', 'explain', 'logs', 'subscriptions'],
-  ...['protocols', 'promql', 'targets', 'checks', 'alerts', 'mcp'],
+  ...['protocols', 'promql', 'targets', 'checks', 'upkeep', 'alerts', 'mcp'],
   ...['dashboards', 'annotations', 'status-pages'],
   ...['broker', 'dashboard', 'sign-on', 'transports'],
 ];

@@ -17,6 +17,8 @@ export default defineConfig({
     emptyOutDir: true,
     target: 'es2022',
     assetsInlineLimit: 0,
+    // The licences of the libraries in the pages. `npm run package` adds them to THIRD-PARTY.md.
+    license: { fileName: 'licenses.md' },
     rollupOptions: { input: ['index', 'inspect', 'login', 'login-link'].map((page) => `${root}${page}.html`) },
   },
   server: { proxy: { '/api': { target: 'http://127.0.0.1:8080', ws: true } } },

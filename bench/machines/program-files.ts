@@ -20,7 +20,7 @@ function dependencies(root: string): string[] {
 export function packingArguments(root = THIS_PROGRAM): string[] {
   const { files } = read(root, 'package.json') as { files: string[] };
   const paths = ['package.json', ...files, ...dependencies(root)].filter((path) => existsSync(join(root, path)));
-  return ['--exclude=node_modules/*.map', '--exclude=node_modules/*.ts', '-C', root, ...paths];
+  return ['--dereference', '--exclude=node_modules/*.map', '--exclude=node_modules/*.ts', '-C', root, ...paths];
 }
 
 /** Copies the program and Node.js into a new directory, which several machines can share. */

@@ -48,6 +48,9 @@ import { createRealClock, type RealClock } from '../streams/real-clock.ts';
 import { brokerIdOf, chooseStartMode } from './broker-start.ts';
 import { chooseParquet, parquetFlag } from './common/parquet-flag.ts';
 import { retentionOf } from './common/retention.ts';
+import { noteRetention } from './common/last-retention.ts';
+import { feedWatchdog } from './common/watchdog.ts';
+import { isInstalledAs } from './install/paths.ts';
 import { certsFlag, credentialsOf } from './common/connect.ts';
 import { checkExposure, insecureFlag } from './common/check-exposure.ts';
 import { checkFree } from './common/check-free.ts';
@@ -228,6 +231,7 @@ async function runBroker(values: Values): Promise<number> {
       );
   };
   const { identity, log, ...opened } = openBrokerDirectory(ports, id, start, () => randomName(16), checkIdentity);
+  noteRetention(directory, values, warn);
   const snapshots = openSnapshots({
     disk: opened.disk,
     directory: `${directory}/snapshots`,
@@ -331,7 +335,6 @@ async function runBroker(values: Values): Promise<number> {
     versionRoute(clock),
   ]);
   const http = await startHttpServer({ address: httpAddress, routes, publicHosts, certificates, gate, audit });
-  const ownRowsDirectory = `${directory}/own-rows`;
   const ownDisk = createWaitingDisk({ ...waiting, waitsFor: isSystemError });
   const ownRows = reportOwnRows({
     self: id,
@@ -341,12 +344,12 @@ async function runBroker(values: Values): Promise<number> {
     random: random.fork('own rows'),
     version: programVersion(),
     metrics: () => brokerMetrics(broker, figures()),
-    queue: openQueue({ disk: ownDisk, directory: ownRowsDirectory, clock, crc32c, warn, limits: limits.agent }),
-    schemas: openSchemaTable(ownDisk, ownRowsDirectory, warn),
+    ...openOwnQueue(ownDisk, `${directory}/own-rows`, clock),
   });
   // The faults of links would not stop these.
   const members = () => (faults === null ? identity.identity.memberList.members : {});
   const pulses = sendPulses({ self: id, members, certificates, everyMs: 2 * raft.heartbeatMs, clock, warn });
+  if (isInstalledAs('broker', values)) feedWatchdog();
   let announced = false;
   broker.ready.subscribe((ready) => {
     grpc.serving(ready);
@@ -367,6 +370,11 @@ async function runBroker(values: Values): Promise<number> {
   await threads.close();
   return 0;
 }
+
+const openOwnQueue = (disk: Disk, directory: string, clock: Clock) => ({
+  queue: openQueue({ disk, directory, clock, crc32c, warn, limits: limits.agent }),
+  schemas: openSchemaTable(disk, directory, warn),
+});
 
 /** Returns a function that reads the figures of this process. */
 function watchProcess(clock: RealClock, certificateExpiresMs: () => number | null, diskFreeBytes: () => number) {

@@ -37,6 +37,7 @@ const COMMANDS: Readonly<Record<CommandName, (firstWord?: string) => Promise<Com
   tokens: async () => (await import('./access/tokens.ts')).tokensCommand,
   'sign-on': async () => (await import('./access/sign-on.ts')).signOnCommand,
   audit: async () => (await import('./access/audit.ts')).auditCommand,
+  api: async () => (await import('./api.ts')).apiCommand,
   machines: async () => (await import('./machines.ts')).machinesCommand,
   inspect: async () => (await import('./inspect.ts')).inspectCommand,
   scenario: async () => (await import('./scenario.ts')).scenarioCommand,

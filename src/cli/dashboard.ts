@@ -1,11 +1,13 @@
+import { hostname } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { merge, Subject } from 'rxjs';
 import { createDashboard } from '../actors/dashboard/dashboard.ts';
 import { createBrokerLogins } from '../actors/dashboard/broker-logins.ts';
-import { createAskBrokers } from '../actors/dashboard/cluster-routes.ts';
+import { type AskBrokers, createAskBrokers } from '../actors/dashboard/cluster-routes.ts';
 import { createKnownTokens } from '../actors/dashboard/known-tokens.ts';
 import { loginRoutes } from '../actors/dashboard/login-routes.ts';
 import { createFaults } from '../actors/dashboard/faults.ts';
+import { reportPresence } from '../actors/dashboard/presence.ts';
 import { installRoutes } from '../actors/dashboard/install-routes.ts';
 import { drawInThread } from '../actors/inspector/draw-in-thread.ts';
 import { askOverChannel } from '../actors/inspector/machine-channel.ts';
@@ -20,6 +22,7 @@ import { openProgramArchives } from '../actors/stores/program-archive.ts';
 import { packageRoot } from '../actors/stores/package-root.ts';
 import { createGate } from '../actors/transports/access.ts';
 import { parseBasePath } from '../actors/transports/base-path.ts';
+import { type Certificates, certificateReport } from '../actors/transports/certificates.ts';
 import type { Credentials } from '../actors/transports/credentials.ts';
 import { webTransportRoute } from '../actors/transports/webtransport-route.ts';
 import { createMonitorClients } from '../actors/transports/grpc/grpc-client.ts';
@@ -30,9 +33,12 @@ import { startWebTransport } from '../actors/transports/quic/webtransport-server
 import { startWsServer } from '../actors/transports/ws-server.ts';
 import { invalidArgument } from '../core/errors.ts';
 import { parseAddress, parseAddresses, parseHostNames, splitAddress } from '../core/units.ts';
+import type { DashboardReport } from '../core/upkeep/reports.ts';
+import type { Clock } from '../streams/clock.ts';
 import { createInspector } from '../streams/inspector.ts';
 import { createRandom } from '../streams/random.ts';
 import { createRealClock } from '../streams/real-clock.ts';
+import { type Domain, domainFlags, domainSettingsOf, startDomain } from './access/domain.ts';
 import { loginProxyFlags, loginProxyOf } from './access/login-proxy.ts';
 import { checkExposure, insecureFlag, isLocal } from './common/check-exposure.ts';
 import { isFromOtherAuthority, warnOfMissingNames } from './common/check-names.ts';
@@ -61,6 +67,8 @@ import {
 } from './common/process.ts';
 import { withOpenApi } from '../actors/api/served-routes.ts';
 import { routeKeys, splitKey } from '../actors/api/table/routes.ts';
+import { feedWatchdog } from './common/watchdog.ts';
+import { isInstalledAs } from './install/paths.ts';
 import { SUMMARIES } from './summaries.ts';
 
 export const dashboardCommand: Command = {
@@ -76,6 +84,7 @@ export const dashboardCommand: Command = {
     insecure: insecureFlag,
     listen: { value: 'ADDR', default: '127.0.0.1:8080', help: 'address for browsers' },
     'public-host': publicHostFlag,
+    ...domainFlags,
     'base-path': basePathFlag,
     ...loginProxyFlags,
     quic: quicFlag,
@@ -113,7 +122,8 @@ const isOwnSegment = (segment: string): boolean =>
     (PAGES.some((page) => page.test(`/${segment}`)) ||
       routeKeys.some((key) => splitKey(key)[1].split('/')[1] === segment)));
 
-async function runDashboard(values: Values): Promise<number> {
+/** @throws VedetteError if a flag is wrong, or a file that it names. */
+function settingsOf(values: Values) {
   const seeds = parseAddresses(values.text('brokers'), 'brokers');
   const address = parseAddress(values.text('listen'), 'listen');
   const publicHosts = parseHostNames(values.optional('public-host') ?? '', 'public-host');
@@ -121,10 +131,29 @@ async function runDashboard(values: Values): Promise<number> {
   checkExposure(values, { listen: address });
   const quicPort = parseQuicPort(values.text('quic'));
   const credentials = credentialsOf(values, 'dashboard');
-  const { certificates } = credentials;
   checkIdentity(credentials);
-  const loginProxy = loginProxyOf(values, certificates !== null);
+  const loginProxy = loginProxyOf(values, credentials.certificates !== null);
+  return { seeds, address, publicHosts, basePath, quicPort, credentials, loginProxy, acme: domainSettingsOf(values) };
+}
+
+/** An installed dashboard is watched: by systemd for a hang, and by the brokers for its death and its certificates. */
+function beWatched(ask: AskBrokers, certificates: Certificates | null, domain: Domain | null, clock: Clock) {
+  const version = programVersion();
+  function report(): DashboardReport {
+    const all = [domain?.report(), certificates && certificateReport(certificates, clock.now())];
+    const certificate = all.find((one) => one?.problem) ?? all.find(Boolean);
+    return { version, ...(certificate && { certificate }) };
+  }
+  feedWatchdog();
+  return reportPresence({ name: hostname(), report, ask, clock });
+}
+
+async function runDashboard(values: Values): Promise<number> {
+  const { seeds, address, publicHosts, basePath, quicPort, credentials, loginProxy, acme } = settingsOf(values);
+  const { certificates } = credentials;
   if (values.switch('check')) return 0;
+  if (acme !== null && certificates === null)
+    throw invalidArgument('certs', '--domain needs --certs: a public dashboard must ask for a login');
   await checkFree(address, 'listen');
   const clock = createRealClock();
   sizeHeapByLoad(clock);
@@ -184,6 +213,7 @@ async function runDashboard(values: Values): Promise<number> {
     ...login,
     ...browserRoutes({ brokers, isEncrypted: certificates !== null, basePath, clock, warn }),
   ];
+  const domain = acme && (await startDomain(acme, address, clock));
   const http = await startHttpServer({
     address,
     routes: withOpenApi('dashboard', programVersion(), routes, basePath),
@@ -191,17 +221,19 @@ async function runDashboard(values: Values): Promise<number> {
     files,
     publicHosts,
     certificates,
+    contextFor: domain?.contextFor,
     gate: loginProxy === null ? gate : createProxyGate(loginProxy, { gate, tokens, brokers, clock, warn }),
   });
   const sockets = startWsServer(http, STREAM_PATH, gate);
   const subscription = merge(sockets.connections, sessions.connections).subscribe(connections);
+  const presence = isInstalledAs('dashboard', values) ? beWatched(askBrokers, certificates, domain, clock) : null;
   announce(`dashboard ready at ${certificates === null ? 'http' : 'https'}://${address}${basePath}/`);
 
   say(`the dashboard is stopping: ${await stopSignal()}`);
   // Processes that were paused from the Cluster page would not notice that their supervisor is gone.
   for (const pid of faults.frozen()) resume(pid);
   subscription.unsubscribe();
-  for (const part of [status, tokens, logins, dashboard, sockets, sessions]) part.stop();
+  for (const part of [presence, domain, status, tokens, logins, dashboard, sockets, sessions]) part?.stop();
   await new Promise<void>((done) => http.stop(done));
   clients.close();
   return 0;

@@ -58,7 +58,8 @@ async function listHosts(values: Values): Promise<number> {
 function textOf({ hosts, complete, reason }: HostsAnswer, now: number): string {
   const hasTargets = hosts.some(({ kind }) => kind === 'target');
   const hasServices = hosts.some(({ services }) => services.length > 0);
-  const rows = hosts.map(({ hostId, kind, state, current, lastSeen, shard, owner, services }) => {
+  const hasAgents = hosts.some(({ agentVersion }) => agentVersion !== undefined);
+  const rows = hosts.map(({ hostId, kind, state, current, lastSeen, shard, owner, services, agentVersion }) => {
     const seen = `${ageText(now - lastSeen)} ago`;
     const style = !current ? 'dim' : state === 'online' ? 'green' : state === 'offline' ? 'red' : 'yellow';
     const name = instanceName(hostId);
@@ -69,6 +70,7 @@ function textOf({ hosts, complete, reason }: HostsAnswer, now: number): string {
       cell(shard),
       cell(owner),
       ...(hasTargets ? [cell(kind)] : []),
+      ...(hasAgents ? [cell(agentVersion ?? '–')] : []),
       ...(hasServices ? [cell(servicesText(services))] : []),
     ];
   });
@@ -83,7 +85,7 @@ function textOf({ hosts, complete, reason }: HostsAnswer, now: number): string {
   );
   const note = complete ? '' : paint('yellow', `${sentence(reason)} This is the last known state.\n`);
   if (hosts.length === 0) return complete ? 'No host has reported yet.\n' : `No host is known. ${sentence(reason)}\n`;
-  const more = [...(hasTargets ? ['kind'] : []), ...(hasServices ? ['services'] : [])];
+  const more = [...(hasTargets ? ['kind'] : []), ...(hasAgents ? ['agent'] : []), ...(hasServices ? ['services'] : [])];
   return `${table(['host', 'state', 'seen', 'shard', 'owner', ...more], rows)}${[...rejections, ...clones].join('')}${note}`;
 }
 

@@ -93,6 +93,7 @@ export interface HostRecord {
   readonly services?: readonly HostService[];
   readonly portUnits?: PortUnits;
   readonly addresses?: readonly string[];
+  readonly agentVersion?: string;
   /** True if the host reports by remote write or OTLP, so that a forwarder sends its heartbeats. */
   readonly isForwarded?: boolean;
   /** The time at which the state changed last. Set when the record is applied, like the next field. */

@@ -35,6 +35,7 @@ export function hostFromProto(change: vedette.v1.IHostChange): HostChange {
     ...(change.jobs?.length ? { jobs: jobsFromProto(change.jobs) } : {}),
     ...(services.length > 0 ? { services } : {}),
     ...found,
+    ...(change.agentVersion ? { agentVersion: change.agentVersion } : {}),
     ...(change.duplicates?.length ? { duplicates: agentsFromProto(change.duplicates) } : {}),
     ...(change.rejection ? { rejection: change.rejection } : {}),
     ...(change.isForwarded === true ? { isForwarded: true } : {}),

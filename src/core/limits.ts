@@ -26,6 +26,7 @@ import { signOn } from './limits/sign-on.ts';
 import { systemd } from './limits/systemd.ts';
 import { targets } from './limits/targets.ts';
 import { KIB, MIB } from './limits/units.ts';
+import { upkeep } from './limits/upkeep.ts';
 
 export const limits = {
   raft,
@@ -54,6 +55,7 @@ export const limits = {
   promql,
   stepCache,
   supervisor,
+  upkeep,
   health,
   memory,
   overload,

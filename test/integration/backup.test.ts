@@ -52,7 +52,7 @@ test('running brokers are saved, and one new broker has the shards of all of the
   const [first, second, third] = [base + 1, base + 3, base + 5];
   const peers = ['--peers', `b1=127.0.0.1:${first},b2=127.0.0.1:${second}`, '--shards', '4', '--replicas', '1'];
   const before = [first, second].map((port, number) =>
-    startVedette('broker', ...flagsOf(`b${number + 1}`, port), ...peers),
+    startVedette('broker', ...flagsOf(`b${number + 1}`, port), ...peers, '--retention', '30d'),
   );
   await until('the brokers are ready', () => before.every(({ output }) => output().includes('ready')), 60_000);
   const rule = { metric: 'system.cpu.utilization', when: 'above', threshold: 0.5, recover: 0.4, for: '1m' };
@@ -82,6 +82,14 @@ test('running brokers are saved, and one new broker has the shards of all of the
     assert.is(code, 0, output);
     assert.match(output, new RegExp(`saved ${id} .*\\nThis backup lacks all or part of shard-`));
   }
+  const nightly = ['backup', '--to', at('nightly'), '--keep', '2', '--data', at('b1')];
+  const [oldest, older] = ['2020-01-01T030000Z', '2020-01-02T030000Z'];
+  for (const name of [oldest, older, '2020-01-03T030000Z.part', 'notes'])
+    mkdirSync(at(`nightly/${name}`), { recursive: true });
+  const copied = await run(...nightly, '--after', 'test -e "$BACKUP/backup.json" && echo offline >&2; exit 3');
+  assert.equal([copied.code, /has ended with 3: offline/.test(copied.output)], [1, true], copied.output);
+  assert.match(readdirSync(at('nightly')).sort().join(), new RegExp(`^${older},[^,]+Z,notes$`));
+
   const taken = await run('restore', at('saved-b1'), '--data', at('refused'));
   assert.match(taken.output, `(127.0.0.1:${first}) is in use; choose another with --grpc`);
   for (const { child } of before) child.kill('SIGKILL');
@@ -92,9 +100,11 @@ test('running brokers are saved, and one new broker has the shards of all of the
   const restore = await run('restore', at('saved-b1'), at('saved-b2'), ...restored, '--grpc', `127.0.0.1:${third}`);
   assert.is(restore.code, 0, restore.output);
   assert.not.match(restore.output, 'lacks');
+  assert.match(restore.output, 'The broker had --retention 30d');
   for (const path of kept) assert.ok(existsSync(join(at('restored'), path)), path);
   const after = startVedette('broker', ...flagsOf('b1', third), ...restored);
   await until('the restored broker is ready', () => after.output().includes('ready'), 60_000);
+  assert.match(after.output(), '--retention was 30d, and is 7d now');
   assert.is((await ask(third + 1, '/api/v1/alerts/rules/kept')).status, 200);
   assert.is((await ask(third + 1, '/api/v1/dashboards/kept')).status, 200);
   assert.match(await (await ask(third + 1, '/api/v1/annotations')).text(), '"text":"kept"');
@@ -112,6 +122,12 @@ test('a backup fails if the data is old, or a history file is damaged', async ()
   assert.is(code, 1, output);
   assert.match(output, 'b2 has written nothing since 2026-01-01T00:00:00.000Z');
   assert.match(output, '.block has the wrong checksum');
+
+  const good = readdirSync(at('nightly'));
+  assert.is((await run('backup', '--to', at('nightly'), '--keep', '1', '--data', at('b2'))).code, 1);
+  const added = readdirSync(at('nightly')).filter((name) => !good.includes(name));
+  assert.match(added.join(), /^[^,]+Z\.incomplete$/);
+  assert.is(readdirSync(at('nightly')).length, good.length + 1, 'it pushes no good one out');
 });
 
 test('a damaged backup is refused, and nothing is written', async () => {

@@ -115,6 +115,16 @@ async function manageCluster({ call }: Client): Promise<void> {
   await call('POST /api/v1/cluster/snapshot', { body: { group: 'control' } });
   await call('POST /api/v1/cluster/accept-loss', { body: { broker: 'broker-1' } });
   await call('POST /api/v1/cluster/transfer', { body: { group: 'control', to: 'broker-1' } });
+  const certificate = { name: 'mon.example', expiresMs: null, problem: '' };
+  await broker.call('PUT /api/v1/upkeep/dashboards/{name}', {
+    params: { name: 'web-1' },
+    body: { version: '1', certificate },
+  });
+  const ofBroker = { params: { id: 'broker-1' } };
+  await broker.call('PUT /api/v1/upkeep/backups/{id}', { ...ofBroker, body: { event: 'ended', directory: '/srv' } });
+  await call('GET /api/v1/upkeep');
+  await broker.call('DELETE /api/v1/upkeep/backups/{id}', ofBroker);
+  await broker.call('DELETE /api/v1/upkeep/dashboards');
   const { id } = await call('POST /api/v1/tokens', { body: { role: 'agent', name: 'a', hosts: ['web-*'] } });
   const { path } = await call('POST /api/v1/logins/links', { body: { role: 'operator', name: 'b', expires: '1h' } });
   await call('GET /api/v1/tokens');

@@ -74,7 +74,12 @@ test('if the hosts cannot be listed, the rules about them fail, and the log says
     recordingRules: { all: () => [] },
     ...{ leaderlessShards: () => 0, overloadedBrokers: () => 0, clocks: () => ({ heard: [], doubtedClocks: [] }) },
     ...{ others: () => [], runs: () => [], receivers: () => new Map(), outcomes: () => new Map() },
-    ...{ verdicts: () => new Map(), rules: () => builtInRules, alerts: () => ({ active: new Map(), past: [] }) },
+    ...{
+      verdicts: () => new Map(),
+      upkeep: {} as never,
+      rules: () => builtInRules,
+      alerts: () => ({ active: new Map(), past: [] }),
+    },
   });
   await readings.refresh();
   const offline = present(builtInRules.get('host-offline'), () => 'it is built in');

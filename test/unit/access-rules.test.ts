@@ -107,6 +107,8 @@ const EXCEPTIONS: Record<string, string[]> = {
     'POST /api/v1/login/start',
     'POST /api/v1/login/done',
     'POST /api/v1/login/headers',
+    'PUT /api/v1/upkeep/dashboards/{name}',
+    'DELETE /api/v1/upkeep/dashboards',
   ],
 };
 

@@ -195,6 +195,33 @@ test('a server that is installed again on its data keeps its id and its address'
   assert.equal([id, grpc, advertise, peers], ['mon', '0.0.0.0:17411', 'old.example:17411', undefined]);
 });
 
+test('a new server with a domain has the port of HTTPS, and an installed one keeps its own', () => {
+  const domain = { domain: 'mon.example.com' };
+  assert.equal(
+    [server(domain).url, server(domain).flags.dashboard['listen']],
+    ['https://mon.example.com/', '0.0.0.0:443'],
+  );
+  const kept = { dashboard: flagsOf({ ...domain, listen: '0.0.0.0:8080' }) };
+  assert.is(server({}, { kept }).url, 'https://mon.example.com:8080/');
+});
+
+test('after a restore, a server has its new address, and no flag that the old one lacked', () => {
+  const kept = { broker: flagsOf({ id: 'mon', grpc: '0.0.0.0:7411', http: '0.0.0.0:7600' }), agent: flagsOf({}) };
+  const { broker, agent } = server({}, { kept, identity: identityWith({ mon: '10.0.0.5:7500' }) }).flags;
+  assert.equal(
+    [broker['grpc'], broker['advertise'], broker['advertise-http']],
+    ['0.0.0.0:7500', '10.0.0.5:7500', '10.0.0.5:7600'],
+  );
+  assert.equal([broker['retention-bytes'], agent['run-checks']], [undefined, undefined]);
+});
+
+test('only an agent that runs checks may ping', () => {
+  const unitOf = (...flags: [string, string][]) =>
+    textOf(planInstall('agent', new Map(flags), archive), '/etc/systemd/system/vedette-agent.service');
+  assert.match(unitOf(['run-checks', 'true']), '\nAmbientCapabilities=CAP_NET_RAW\n');
+  assert.not.match(unitOf(), 'CAP_NET_RAW');
+});
+
 test('a server can change its address while it is alone', () => {
   const { peers, shards } = server({ address: '10.0.0.9' }, { identity: identityWith({ mon: '10.0.0.1:7411' }) }).flags
     .broker;

@@ -143,6 +143,7 @@ const shapes = {
     targets,
     bytes: field('bytes', number(0, 1e15), undefined, 'The memory that is left to the process'),
   }),
+  upkeep: record({ ...moment, kind: field('kind', oneOf('kind', ['dashboard', 'certificate', 'backup'] as const)) }),
   snapshot: record(moment),
   suspend: record({
     ...moment,
@@ -177,6 +178,7 @@ export const hits: Readonly<Record<FaultName, readonly Target['type'][]>> = {
   acknowledge: HOSTS,
   service: HOSTS,
   membership: [],
+  upkeep: [],
   snapshot: [],
   suspend: [],
   load: HOSTS,

@@ -16,6 +16,7 @@ import { askStatus, type Effect, type ResolvedFault, type Stage, together } from
 import type { Services } from './services.ts';
 import { starve } from './starve.ts';
 import type { Timeline } from './timeline.ts';
+import { failUpkeep } from './upkeep.ts';
 import { startViewers } from './viewers.ts';
 
 export interface Begun extends Observed {
@@ -75,6 +76,8 @@ export function operationOf(step: Step): string {
       return step.kind === 'queries' ? 'query' : 'sample';
     case 'membership':
       return 'broker';
+    case 'upkeep':
+      return 'report';
     case 'snapshot':
       return 'group';
     default:
@@ -279,10 +282,8 @@ export async function inject(
       // The victims are the brokers on a side without a majority.
       return applied(partition(step), sides.filter((side) => side.length < quorum).flat());
     }
-    case 'isolate': {
-      const names = step.targets.flatMap(endsOf);
-      return applied(cut(between(names, ['*'], step.direction)), brokersOf(step.targets));
-    }
+    case 'isolate':
+      return applied(cut(between(step.targets.flatMap(endsOf), ['*'], step.direction)), brokersOf(step.targets));
     case 'network':
       return applied(network(step), []);
     case 'disk': {
@@ -303,13 +304,12 @@ export async function inject(
     }
     case 'metric':
       return changeMetric(step);
-    case 'acknowledge': {
-      const names = hostsOf(step.targets).map(({ name }) => name);
-      return { victims: names.map((name) => `agent:${name}`), effect: await acknowledge(stage, step.rule, names) };
-    }
+    case 'acknowledge':
     case 'service': {
       const names = hostsOf(step.targets).map(({ name }) => name);
-      return { victims: names.map((name) => `agent:${name}`), effect: services.disturb(step.check, step.kind, names) };
+      const victims = names.map((name) => `agent:${name}`);
+      if (step.fault === 'service') return { victims, effect: services.disturb(step.check, step.kind, names) };
+      return { victims, effect: await acknowledge(stage, step.rule, names) };
     }
     case 'memory': {
       const brokers = brokersOf(step.targets);
@@ -323,6 +323,8 @@ export async function inject(
       return { victims: [], ...startViewers(stage, step) };
     case 'membership':
       return changeMembers(step);
+    case 'upkeep':
+      return { victims: [], effect: await failUpkeep(stage, step.kind) };
     case 'snapshot':
       return takeSnapshots();
     case 'suspend':

@@ -12,12 +12,14 @@ import type { CallOptions, MonitorClient } from '../api/monitor-client.ts';
 import type { RuleRuns } from '../promql/rule-runs.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
+import type { UpkeepState } from '../upkeep/upkeep.ts';
 import { type BlindPorts, createBlindReading } from './blind-rules.ts';
 import { certificateReading, downReading, notRunReading } from './check-readings.ts';
 import type { ClusterTrouble } from './excuses.ts';
 import type { HostList } from './host-list.ts';
 import type { Reading } from './readings.ts';
 import { createTargetReadings, selectorOf, type TargetReadingsPorts } from './target-readings.ts';
+import { backupReading, dashboardCertificateReading, dashboardReading, outageReading } from './upkeep-readings.ts';
 
 export interface BuiltInPorts extends TargetReadingsPorts, BlindPorts {
   readonly clock: Clock;
@@ -37,6 +39,7 @@ export interface BuiltInPorts extends TargetReadingsPorts, BlindPorts {
   readonly runs: () => readonly RuleRuns[];
   /** The verdict about each check. */
   readonly verdicts: () => ReadonlyMap<string, Verdict>;
+  readonly upkeep: UpkeepState;
 }
 
 const ELECTIONS_WITHIN_MS: Millis = 10 * 60 * 1000;
@@ -81,13 +84,43 @@ function ruleReading(kinds: readonly RuleRuns[]): Reading {
   };
 }
 
+/**
+ * Compares the latest rate with the rates of the last hour. Returns its ratio to the highest one if it is higher, or to the lowest one if
+ * it is lower. Returns 1 if it is in between, or if the rates are too low to compare. Returns null if some rates are missing.
+ */
+async function rateChange({ pool, clock }: BuiltInPorts, counter: string): Promise<number | null> {
+  const endMs = Math.floor(clock.now() / USUAL_STEP_MS) * USUAL_STEP_MS;
+  const request = {
+    metric: counter,
+    function: 'rate',
+    hostIds: [OWN_HOSTS],
+    startTime: toTimestamp(endMs - (USUAL_STEPS + 1) * USUAL_STEP_MS),
+    endTime: toTimestamp(endMs - 1),
+    stepMs: USUAL_STEP_MS,
+    consistency: vedette.v1.Consistency.EVENTUAL,
+  };
+  const { series, complete } = await pool.call((client, deadlineMs) => client.aggregate(request, { deadlineMs }));
+  const rates = series[0]?.values ?? [];
+  if (!complete || rates.length <= USUAL_STEPS) return null;
+  const rate = rates.at(-1) ?? 0;
+  const usual = rates.slice(0, -1);
+  const [least, most] = [Math.min(...usual), Math.max(...usual, usualRateMin)];
+  if (rate > most) return rate / most;
+  return rate < least && least >= usualRateMin ? rate / least : 1;
+}
+
+async function changeReading(ports: BuiltInPorts, counter: string): Promise<Reading> {
+  const value = await rateChange(ports, counter);
+  return value === null ? { values: new Map(), isGone: () => false } : clusterReading(value);
+}
+
 /** @param isDeleted false if the host may only be missing from an incomplete list. */
 export function createBuiltInReading(
   ports: BuiltInPorts,
   list: HostList,
   isDeleted: (host: string) => boolean,
 ): (metric: BuiltInMetric, rule: Rule, alerted: ReadonlySet<string>) => Reading | Promise<Reading> {
-  const { pool, clock, state, leaderlessShards } = ports;
+  const { clock, state, leaderlessShards } = ports;
   const [hosts, targets] = [list.current, createTargetReadings(ports, list)];
   const blindReading = createBlindReading({ ...ports, list });
 
@@ -144,36 +177,6 @@ export function createBuiltInReading(
     };
   }
 
-  /**
-   * Compares the latest rate with the rates of the last hour. Returns its ratio to the highest one if it is higher, or to the lowest one if
-   * it is lower. Returns 1 if it is in between, or if the rates are too low to compare. Returns null if some rates are missing.
-   */
-  async function rateChange(counter: string, now: Millis): Promise<number | null> {
-    const endMs = Math.floor(now / USUAL_STEP_MS) * USUAL_STEP_MS;
-    const request = {
-      metric: counter,
-      function: 'rate',
-      hostIds: [OWN_HOSTS],
-      startTime: toTimestamp(endMs - (USUAL_STEPS + 1) * USUAL_STEP_MS),
-      endTime: toTimestamp(endMs - 1),
-      stepMs: USUAL_STEP_MS,
-      consistency: vedette.v1.Consistency.EVENTUAL,
-    };
-    const { series, complete } = await pool.call((client, deadlineMs) => client.aggregate(request, { deadlineMs }));
-    const rates = series[0]?.values ?? [];
-    if (!complete || rates.length <= USUAL_STEPS) return null;
-    const rate = rates.at(-1) ?? 0;
-    const usual = rates.slice(0, -1);
-    const [least, most] = [Math.min(...usual), Math.max(...usual, usualRateMin)];
-    if (rate > most) return rate / most;
-    return rate < least && least >= usualRateMin ? rate / least : 1;
-  }
-
-  const changeReading = async (counter: string): Promise<Reading> => {
-    const value = await rateChange(counter, clock.now());
-    return value === null ? { values: new Map(), isGone: () => false } : clusterReading(value);
-  };
-
   return (metric, rule, alerted) => {
     switch (metric) {
       case 'vedette.host.offline':
@@ -217,9 +220,17 @@ export function createBuiltInReading(
       case 'vedette.cluster.overloaded_brokers':
         return clusterReading(ports.overloadedBrokers());
       case 'vedette.cluster.rows_change':
-        return changeReading('vedette_acked_rows_total');
+        return changeReading(ports, 'vedette_acked_rows_total');
       case 'vedette.cluster.queries_change':
-        return changeReading('vedette_queries_total');
+        return changeReading(ports, 'vedette_queries_total');
+      case 'vedette.cluster.unwatched':
+        return outageReading(ports.upkeep, clock.now());
+      case 'vedette.dashboard.down':
+        return dashboardReading(ports.upkeep, clock.now());
+      case 'vedette.dashboard.certificate_failing':
+        return dashboardCertificateReading(ports.upkeep);
+      case 'vedette.backup.failing':
+        return backupReading(ports.upkeep, clock.now());
     }
   };
 }

@@ -45,7 +45,8 @@ import { createWaits } from './waits.ts';
 /** Within this time, a healthy broker always acknowledges some batch. */
 const UNACKED_MS: Millis = 5_000;
 
-export interface AlertsPorts extends Pick<ReadingsPorts, 'leaderlessShards' | 'others' | 'promql' | 'verdicts'> {
+export interface AlertsPorts
+  extends Pick<ReadingsPorts, 'leaderlessShards' | 'others' | 'promql' | 'verdicts' | 'upkeep'> {
   /** The time for which agents have been sending batches to this broker, but none was acknowledged. */
   readonly unackedForMs: () => Millis;
   readonly slackMs: () => Millis;

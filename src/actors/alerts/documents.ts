@@ -12,6 +12,7 @@ import type { Silence } from '../../core/alerts/silence.ts';
 import { THING_RULES } from '../../core/alerts/things/all.ts';
 import { cached } from '../../core/cached.ts';
 import { type Feature, FEATURES } from '../../core/control/features.ts';
+import { UPKEEP_RULES } from '../../core/upkeep/rules.ts';
 import { type DocumentPorts, openDocuments } from '../control/document-store.ts';
 
 export const openAlertStores = (ports: DocumentPorts) => ({
@@ -56,7 +57,9 @@ const OF_SERVICE_ALERTS = [
 
 /** An older broker that became the leader would end the alerts of a rule that it lacks. So each new built-in rule waits for a format. */
 const FORMAT_OF_RULE: ReadonlyMap<string, Feature> = new Map<string, Feature>([
-  ...[...SERVICE_RULES.keys(), ...THING_RULES.keys()].map((name) => [name, 'release-0.4'] as const),
+  ...[...SERVICE_RULES.keys(), ...THING_RULES.keys(), ...Object.keys(UPKEEP_RULES)].map(
+    (name) => [name, 'release-0.4'] as const,
+  ),
   ...OF_SERVICE_ALERTS.map((name) => [name, 'service-alerts'] as const),
   ['disk-damaged', 'built-in-alerts'],
   ['history-fills-disk', 'built-in-alerts'],

@@ -19,6 +19,8 @@ export interface HttpRequest {
   readonly connection?: string;
   /** The URL by which the caller has reached this server, with the base path. The caller chooses it, so show it to nobody else. */
   readonly serverUrl?: string;
+  /** True if the caller has seen a certificate of the cluster's own authority. */
+  readonly needsAuthority?: () => boolean;
 }
 
 /** A response that needs more than a JSON body with status 200. Create it with `reply`. */

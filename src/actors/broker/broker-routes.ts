@@ -22,6 +22,7 @@ import { hostRoutes } from '../queries/host-routes.ts';
 import { createLocalPool } from '../api/query-client.ts';
 import { queryRoutes } from '../promql/query-routes.ts';
 import { statusPageRoutes } from '../status-pages/status-page-routes.ts';
+import { upkeepRoutes } from '../upkeep/upkeep-routes.ts';
 import { route } from '../api/route.ts';
 
 export function brokerRoutes(broker: Broker, clock: Clock, inspector: Inspector, metricsText: () => string): Route[] {
@@ -50,6 +51,7 @@ export function brokerRoutes(broker: Broker, clock: Clock, inspector: Inspector,
     ...groupRoutes(broker.admin),
     ...alertRoutes(broker.alerts, clock),
     ...checkRoutes(broker.checks),
+    ...upkeepRoutes(broker.upkeep, clock),
     ...statusPageRoutes(broker.documents, broker.checks),
     ...accessRoutes(broker.access, clock),
     ...hostRoutes(pool),

@@ -4,6 +4,7 @@ import type { Feature } from '../../core/control/features.ts';
 import type { VedetteError } from '../../core/errors.ts';
 import type { Histogram } from '../../core/histogram.ts';
 import type { Alerts } from '../alerts/alerts.ts';
+import type { Upkeep } from '../upkeep/upkeep.ts';
 import type { Checks } from '../checks/checks.ts';
 import type { ClusterAccess } from '../access/cluster-access.ts';
 import type { SendMessage } from '../alerts/send-message.ts';
@@ -93,6 +94,7 @@ export interface Broker {
   readonly admin: AdminService;
   readonly alerts: Alerts;
   readonly checks: Checks;
+  readonly upkeep: Upkeep;
   readonly access: ClusterAccess;
   health(): BrokerHealth;
   /** The health, but ready only after the leaders have confirmed that this broker has caught up. */

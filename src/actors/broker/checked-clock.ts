@@ -2,7 +2,7 @@
 // so that a broker that starts with a wrong clock notices it, and tells the operator when the clock is in doubt.
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import { advanceTrusted, rangeBetween, type TimeRange, trustedAt } from '../../core/trusted-time.ts';
+import { advanceTrusted, rangeBetween, type TimeRange, trustedAt, type TrustedTime } from '../../core/trusted-time.ts';
 import { ageText, HOUR_MS } from '../../core/units.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { alignedDelay, repeat } from '../../streams/repeat.ts';
@@ -32,12 +32,13 @@ const { toleranceMs, waitMs } = limits.clock;
 export function createCheckedClock({ clock, clockFile, history, say, warn }: CheckedClockPorts): CheckedClock {
   const known = clockFile.read() ?? fromFiles(history, clock.now());
   let isNew = known === null;
-  let time = known ?? trustedAt(clock.now());
+  let time: TrustedTime = known ?? trustedAt(clock.now());
   let countedAt = clock.monotonic();
   /** The difference between the clock and the count that the operator was last told. */
   let toldMs = 0;
   let isWarning = true;
   const tell = (message: string): void => (isWarning ? warn : say)(message);
+  const save = (): void => clockFile.write({ ...time, clockMs: clock.now() });
 
   function range(): TimeRange {
     const [now, at] = [clock.now(), clock.monotonic()];
@@ -66,7 +67,7 @@ export function createCheckedClock({ clock, clockFile, history, say, warn }: Che
 
   const saving = repeat(clock, limits.clock.saveMs, () => {
     check(false);
-    if (!isNew) clockFile.write(time);
+    if (!isNew) save();
   });
   check(true);
 
@@ -81,7 +82,7 @@ export function createCheckedClock({ clock, clockFile, history, say, warn }: Che
       if (!isNew || clusterMs === 0) return;
       [isNew, time, countedAt] = [false, trustedAt(clusterMs), clock.monotonic()];
       check(true);
-      clockFile.write(time);
+      save();
     },
     hasWarned: () => toldMs !== 0 && isWarning,
     countedMs: () => (isNew ? 0 : time.countedMs + clock.monotonic() - countedAt),

@@ -13,12 +13,14 @@ import { createLocalPool } from '../api/query-client.ts';
 import { createChecks } from '../checks/checks.ts';
 import type { ControlGroup } from '../control/control-group.ts';
 import type { ControlChanges } from '../control/create-admin-service.ts';
+import type { DocumentPorts } from '../control/document-store.ts';
 import { logAgentHandlers, type SearchLogs, searchLogs } from '../logs/log-search.ts';
 import type { Peers } from '../peers/peers.ts';
 import { createRecordingRules } from '../promql/recording-rules.ts';
 import { createRuleErrors, type RunsByKind } from '../promql/rule-errors.ts';
 import { createRemoteWrite } from '../protocols/remote-writers.ts';
 import { createTargets } from '../targets/targets.ts';
+import { createUpkeep } from '../upkeep/upkeep.ts';
 import type { BrokerService, ControlHandlers } from './broker-service.ts';
 import type { Directory } from '../shard/directory.ts';
 
@@ -37,16 +39,21 @@ export interface ControlClientPorts {
 const isBehind = ({ leader, applied, commit }: ControlGroup['raft']['status']): boolean =>
   leader === null || applied < commit;
 
-export function createControlClients({
-  broker,
-  control,
-  admin,
-  parts,
-  directory,
-  peers,
-  stops,
-  ...ports
-}: ControlClientPorts) {
+function startRemoteWrite({ broker, directory, parts }: ControlClientPorts, documents: DocumentPorts) {
+  if (broker.remoteWrite === undefined) return null;
+  return createRemoteWrite({
+    target: broker.remoteWrite,
+    directory,
+    readers: parts.readers,
+    history: parts.history,
+    ...documents,
+    inspector: broker.inspector,
+    random: broker.random.fork('remote-write'),
+  });
+}
+
+export function createControlClients(ports: ControlClientPorts) {
+  const { broker, control, admin, parts, directory, peers, stops } = ports;
   const { id, clock, random, inspector, warn } = broker;
   const { change, caughtUp, reachesLeader } = admin;
   const documents = { state: control.state, change, caughtUp, clock, warn, slackMs: () => directory.slackMs() };
@@ -54,18 +61,7 @@ export function createControlClients({
   const { isLeading } = leader;
   const tokenHosts: TokenHosts = () => access.tokens.all.map(({ hosts }) => hosts);
 
-  const remoteWrite =
-    broker.remoteWrite === undefined
-      ? null
-      : createRemoteWrite({
-          target: broker.remoteWrite,
-          directory,
-          readers: parts.readers,
-          history: parts.history,
-          ...documents,
-          inspector,
-          random: random.fork('remote-write'),
-        });
+  const remoteWrite = startRemoteWrite(ports, documents);
   stops.add(remoteWrite);
   const ruleErrors = createRuleErrors(leader, (): RunsByKind => ({ alerts, recordingRules }));
   const recordingRules = createRecordingRules({
@@ -89,6 +85,14 @@ export function createControlClients({
   const targets = createTargets({ isLeading, tokenHosts, clock });
   const leaderChanges = merge(control.raft.statusChanges, control.changes);
   for (const { noteLeader } of [checks.votes, targets]) stops.add(consume(leaderChanges, noteLeader));
+  const upkeep = createUpkeep({
+    ...documents,
+    self: id,
+    isLeading,
+    hasLeader: () => control.raft.status.leader !== null,
+    ranUntilMs: broker.clockFile.read()?.clockMs,
+  });
+  stops.add(upkeep);
   const alerts = createAlerts({
     self: id,
     control,
@@ -99,6 +103,7 @@ export function createControlClients({
     tokenHosts,
     verdicts: () => checks.verdicts(),
     checks: checks.all,
+    upkeep,
     ruleErrors,
     recordingRules,
     promql: parts.promql,
@@ -134,6 +139,6 @@ export function createControlClients({
   };
 
   const search: SearchLogs = (...call) => searchLogs({ directory, pool: createLocalPool(parts.service) }, ...call);
-  const members = { alerts, checks, access, recordingRules, documents, searchLogs: search };
+  const members = { alerts, checks, upkeep, access, recordingRules, documents, searchLogs: search };
   return { ...members, members, handlers, remoteWrite, targets, tokenHosts };
 }

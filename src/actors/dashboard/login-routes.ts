@@ -63,7 +63,8 @@ export function loginRoutes({ check, logins, isEncrypted, basePath = '' }: Login
       const problem = await logins?.end(tokenIn(headers) ?? '').catch(() => '#not-ended');
       return goTo(`${basePath}/login${problem ?? ''}`, sessionCookie(null, isEncrypted, basePath));
     }),
-    route('GET /api/v1/session', ({ caller = localCaller }) => ({
+    route('GET /api/v1/session', ({ caller = localCaller, needsAuthority }) => ({
+      ...(needsAuthority?.() === true && { needsAuthority: true }),
       token:
         caller.tokenId === null
           ? null

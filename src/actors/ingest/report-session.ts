@@ -107,6 +107,10 @@ function duplicateWarning({ host, agents }: HostDuplicate): vedette.v1.IRejectio
   return { sequence: 0, hostId: host, code: 'duplicate_host', reason };
 }
 
+/** Any program may report, so only a text that looks like a version is kept. */
+const versionIn = ({ version }: vedette.v1.IHello): { readonly agentVersion?: string } =>
+  version && /^[\w.+~-]{1,40}$/.test(version) ? { agentVersion: version } : {};
+
 export function openReportSession(ports: ReportSessionPorts): ReportSession {
   const { call, clock, router } = ports;
   const pending: PendingBatch[] = [];
@@ -228,8 +232,8 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
     const rejection = rejected.get(host);
     rejected.delete(host);
     const rowsEveryMs = Math.max(intervalMs ?? 0, Math.ceil(seat?.heldMs() ?? 0));
-    const services = list && host === hostId ? listFromProto(list) : {};
-    const beat = { host, agent, address, clockSkewMs, intervalMs: heartbeatMs, rowsEveryMs, ...services };
+    const own = host === hostId ? { ...(list && listFromProto(list)), ...versionIn(greeting) } : {};
+    const beat = { host, agent, address, clockSkewMs, intervalMs: heartbeatMs, rowsEveryMs, ...own };
     ports.beat(rejection === undefined ? beat : { ...beat, rejection });
   }
 

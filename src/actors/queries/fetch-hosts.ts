@@ -30,6 +30,7 @@ function hostJson(host: vedette.v1.IHost, current: boolean): HostAnswer {
     rejection: host.rejection ?? '',
     jobs: jobsFromProto(host.jobs ?? []),
     ...listFromProto(host),
+    ...(host.agentVersion ? { agentVersion: host.agentVersion } : {}),
     duplicates: (host.duplicates ?? []).map(({ agentId, address }) => ({
       agentId: agentId ?? '',
       address: address ?? '',

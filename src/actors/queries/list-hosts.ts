@@ -198,7 +198,7 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
   function hostMessage(record: HostRecord, owner: BrokerId | null): vedette.v1.IHost {
     const { host, state, labels, firstSeenMs, lastSeenMs, stateSinceMs, clockSkewMs, duplicates } = record;
     // The copy in Redis has neither jobs nor services.
-    const { jobs = [], ...found } = directory.shards.get(directory.shardOf(host))?.hosts.get(host) ?? {};
+    const own = directory.shards.get(directory.shardOf(host))?.hosts.get(host) ?? {};
     return {
       hostId: host,
       kind: record.kind ?? 'host',
@@ -211,8 +211,7 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
       clockSkewMs,
       duplicates: agentsToProto(duplicates ?? []),
       rejection: record.rejection ?? '',
-      jobs: jobsToProto(jobs),
-      ...listToProto(found),
+      ...reportedOf(own),
       ...(stateSinceMs === undefined ? {} : { stateSince: toTimestamp(stateSinceMs) }),
     };
   }
@@ -258,3 +257,9 @@ export function missingReason(missing: readonly ShardId[]): string {
   const sorted = [...missing].sort((a, b) => a - b);
   return `no leader with a quorum responds for ${sorted.length === 1 ? 'shard' : 'shards'} ${shortList(sorted, NAMED_MAX)}`;
 }
+
+const reportedOf = ({ jobs = [], agentVersion = '', ...found }: Partial<HostRecord>): vedette.v1.IHost => ({
+  jobs: jobsToProto(jobs),
+  ...listToProto(found),
+  agentVersion,
+});

@@ -1,15 +1,21 @@
 // The file `clock.json` in a broker's data directory. It has the time that the broker has counted (core/trusted-time.ts).
 //
 // It is overwritten in place, which also works on a full disk. If a write fails, the older count only makes retention wait.
+import type { Millis } from '../../core/ids.ts';
 import { isObject } from '../../core/is-object.ts';
 import type { TrustedTime } from '../../core/trusted-time.ts';
 import type { Disk } from './disk.ts';
 
+export interface SavedTime extends TrustedTime {
+  /** The wall clock when it was saved, which tells the next process for how long the broker was down. */
+  readonly clockMs?: Millis;
+}
+
 export interface ClockFile {
   /** Null if the file is missing or damaged. */
-  read(): TrustedTime | null;
+  read(): SavedTime | null;
   /** Ignores errors. The log store reports a disk that fails. */
-  write(time: TrustedTime): void;
+  write(time: SavedTime): void;
 }
 
 /** Contents are padded to this length, so that nothing is left of the previous ones. */
@@ -26,9 +32,9 @@ export function openClockFile(disk: Disk, directory: string): ClockFile {
         file.close();
         const saved: unknown = JSON.parse(new TextDecoder().decode(bytes));
         if (!isObject(saved)) return null;
-        const { countedMs, leadMs, waitedMs } = saved;
+        const { countedMs, leadMs, waitedMs, clockMs } = saved;
         const isValid = typeof countedMs === 'number' && typeof leadMs === 'number' && typeof waitedMs === 'number';
-        return isValid ? { countedMs, leadMs, waitedMs } : null;
+        return isValid ? { countedMs, leadMs, waitedMs, ...(typeof clockMs === 'number' && { clockMs }) } : null;
       } catch {
         return null;
       }

@@ -71,6 +71,7 @@ function packAgain(home: string): Promise<string> {
   const content = [
     'LICENSE',
     'README.md',
+    'THIRD-PARTY.md',
     'bin',
     'dist',
     'docs',
@@ -89,7 +90,7 @@ function packAgain(home: string): Promise<string> {
     'gzip -1',
     '-cf',
     path,
-    ...content,
+    ...content.filter((name) => existsSync(join(home, name))),
   ];
   return new Promise((resolve, reject) => {
     const tar = spawn('tar', args, { stdio: ['ignore', 'ignore', 'pipe'] });

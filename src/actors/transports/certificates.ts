@@ -6,6 +6,7 @@ import type { experimental } from '@grpc/grpc-js';
 import { describeError, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import type { CertificateReport } from '../../core/upkeep/reports.ts';
 import { countText, DAY_MS } from '../../core/units.ts';
 import type { CertificateRole } from '../api/caller.ts';
 import { readPemFile } from '../stores/user-file.ts';
@@ -132,6 +133,18 @@ export const renewalAdvice = (certificate: X509Certificate): string =>
   isOwnCertificate(certificate)
     ? 'Run "vedette certs init" again, and copy the new files here'
     : 'Get a new one from its authority, and copy it here with its key';
+
+/** The state of this process's own certificate, for the alert `dashboard-certificate`. */
+export function certificateReport({ role, current: { own } }: Certificates, now: Millis): CertificateReport | null {
+  if (own === null) return null;
+  const { cert, expiresMs } = own;
+  const name = `${role}.crt`;
+  if (expiresMs - now > warnBeforeMs) return { name, expiresMs, problem: '' };
+  const certificate = new X509Certificate(cert);
+  // Another program may renew a certificate that is valid for only some days.
+  const isDue = expiresMs - now < (expiresMs - Date.parse(certificate.validFrom)) / 4;
+  return { name, expiresMs, problem: isDue ? `${expiryText(expiresMs - now)}. ${renewalAdvice(certificate)}` : '' };
+}
 
 /** Describes when a certificate expires. */
 export function expiryText(leftMs: Millis): string {

@@ -1,7 +1,8 @@
 // The HTTP server: admits each request, and passes it to its route, to the files of the web pages, or to the WebSocket server.
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type Duplex, Readable } from 'node:stream';
+import { TLSSocket } from 'node:tls';
 import { assert } from '../../core/assert.ts';
 import { errorJson, invalidArgument, VedetteError } from '../../core/errors.ts';
 import { problemOf } from '../../core/sign-on/roles.ts';
@@ -18,11 +19,11 @@ import { compilePath } from '../api/http-path.ts';
 import { type HttpRequest, isReply, type Route } from '../api/http-route.ts';
 import { type Audit, callOf, checkContentType, createOriginCheck, type Gate, openGate } from './access.ts';
 import { withoutBasePath } from './base-path.ts';
-import type { Certificates } from './certificates.ts';
+import { type Certificates, isOwnCertificate } from './certificates.ts';
 import { cannotListen } from './connection-problem.ts';
 import { checkEscapes, readBody } from './http-body.ts';
 import { refuseSocket, send, sendError, toVedetteError } from './http-response.ts';
-import { createNodeServer } from './node-server.ts';
+import { type ContextFor, createNodeServer } from './node-server.ts';
 import type { StaticFiles } from './static-files.ts';
 import { runTransportWork } from './transport-work.ts';
 
@@ -46,6 +47,7 @@ export interface HttpServerOptions {
   readonly publicHosts?: readonly string[];
   /** With certificates, the server uses HTTPS. */
   readonly certificates?: Certificates | null;
+  readonly contextFor?: ContextFor | undefined;
   /** Checks who may call what (access.ts). By default, callers need no tokens. */
   readonly gate?: Gate;
   /** Called after an operator or an admin changed something. */
@@ -60,6 +62,7 @@ export async function startHttpServer({
   basePath = '',
   publicHosts = [],
   certificates = null,
+  contextFor,
   gate = openGate,
   audit,
 }: HttpServerOptions): Promise<HttpServer> {
@@ -71,9 +74,9 @@ export async function startHttpServer({
   const { host, port } = splitAddress(address);
   const checkOrigin = createOriginCheck(certificates === null ? [host, ...publicHosts] : null);
   const patterns = routes.map((route) => ({ route, match: compilePath(route.path, route.takesRest) }));
-  const server = createNodeServer(certificates, (request, response) => {
-    handle(request, response).catch((error: unknown) => sendError(request, response, error));
-  });
+  const listener: RequestListener = (request, response) =>
+    void handle(request, response).catch((error: unknown) => sendError(request, response, error));
+  const server = createNodeServer(certificates, listener, contextFor);
 
   async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const url = requestUrl(request, basePath);
@@ -139,20 +142,7 @@ export async function startHttpServer({
     const body = await readBody(request, kind);
     // Check again, because a caller can hold back the body until long after its token was revoked.
     if (method !== 'GET') await gate.admit(access, callOf(request));
-    const { headers, socket } = request;
-    const connection = `${socket.remoteAddress}:${socket.remotePort}`;
-    const isHttps = certificates !== null || headers['x-forwarded-proto'] === 'https';
-    const serverUrl = `${isHttps ? 'https' : 'http'}://${headers.host}${basePath}`;
-    const answered = answerTo({
-      params,
-      query: url.searchParams,
-      headers,
-      caller,
-      body,
-      signal,
-      connection,
-      serverUrl,
-    });
+    const answered = answerTo({ params, query: url.searchParams, caller, body, signal, ...wayOf(request, basePath) });
     const answer = await (access === 'viewer' ? unlessRevoked(answered, gate, caller, left) : answered);
     if (isPrivileged(access) && method !== 'GET') {
       const { change = changeText(method, url.pathname, body) } = isReply(answer) ? answer : {};
@@ -211,6 +201,21 @@ export async function startHttpServer({
     stop(done) {
       server.close(() => done());
       server.closeAllConnections();
+    },
+  };
+}
+
+/** Says how a caller has reached this server. */
+function wayOf({ headers, socket }: IncomingMessage, basePath: string) {
+  const isHttps = socket instanceof TLSSocket || headers['x-forwarded-proto'] === 'https';
+  const isProxied = ['forwarded', 'x-forwarded-for', 'x-forwarded-proto'].some((name) => name in headers);
+  return {
+    headers,
+    connection: `${socket.remoteAddress}:${socket.remotePort}`,
+    serverUrl: `${isHttps ? 'https' : 'http'}://${headers.host}${basePath}`,
+    needsAuthority(): boolean {
+      const shown = socket instanceof TLSSocket && !isProxied ? socket.getX509Certificate() : undefined;
+      return shown !== undefined && isOwnCertificate(shown);
     },
   };
 }

@@ -3,7 +3,7 @@ import type { RequestListener, Server, ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import type { TLSSocket } from 'node:tls';
+import type { SecureContext, TlsOptions, TLSSocket } from 'node:tls';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { sizeText } from '../../core/units.ts';
@@ -17,7 +17,7 @@ const PLAIN_HTTP_ANSWER = [
   'Content-Type: text/html',
   'Connection: close',
   '',
-  "This address needs https://<script>location.protocol = 'https:'</script>\n",
+  "This address needs https:// and a token. On the server, `sudo vedette api PATH` needs neither.\n<script>location.protocol = 'https:'</script>\n",
 ].join('\r\n');
 
 /**
@@ -37,15 +37,23 @@ class Request extends http.IncomingMessage {
   }
 }
 
-export function createNodeServer(certificates: Certificates | null, listener: RequestListener): Server {
+/** Returns the certificate for a name that a client asks for, or undefined for the usual one. */
+export type ContextFor = (name: string) => SecureContext | undefined;
+
+export function createNodeServer(
+  certificates: Certificates | null,
+  listener: RequestListener,
+  contextFor?: ContextFor,
+): Server {
   const { requestHeadBytesMax, serverIdleMs } = limits.http;
   const options = { IncomingMessage: Request, maxHeaderSize: requestHeadBytesMax, keepAliveTimeout: serverIdleMs };
   if (certificates === null) return http.createServer(options, listener).on('clientError', answerMalformed);
   // A broker asks its clients for a certificate. Clients without one can still connect, but need a token.
   const requestCert = certificates.role === 'broker';
+  const byName: TlsOptions = contextFor ? { SNICallback: (name, done) => done(null, contextFor(name)) } : {};
   // Without `ca`, Node.js would load all public authorities.
   const server = createTlsServer(
-    { ...options, ca: certificates.current.ca, requestCert, rejectUnauthorized: false },
+    { ...options, ...byName, ca: certificates.current.ca, requestCert, rejectUnauthorized: false },
     listener,
   );
   const unfollow = certificates.follow(({ ca, own }) => {

@@ -24,6 +24,7 @@ import { sidecarName } from '../../actors/history/level-directories.ts';
 import { VedetteError } from '../../core/errors.ts';
 import { copiesAmong, parseHistoryFile } from '../../core/history/files.ts';
 import { LOST_AND_FOUND } from '../common/names-in.ts';
+import { SETTINGS_FILE } from './settings.ts';
 
 export interface OpenFile {
   /** Relative to the data directory. */
@@ -82,12 +83,15 @@ function wanted(source: string): string[] {
 
 /** The files of a broker, without locks and unfinished ones. Follows links, because the history may be on another disk. */
 function list(source: string, below = ''): string[] {
-  return readdirSync(join(source, below))
-    .filter((name) => name !== 'lock' && name !== LOST_AND_FOUND && !/\.(part|tmp|new)$/.test(name))
-    .map((name) => join(below, name))
-    .filter((path) => path !== END_MARK)
-    .flatMap((path) => (statSync(join(source, path)).isDirectory() ? list(source, path) : [path]))
-    .sort();
+  return (
+    readdirSync(join(source, below))
+      .filter((name) => name !== 'lock' && name !== LOST_AND_FOUND && !/\.(part|tmp|new)$/.test(name))
+      .map((name) => join(below, name))
+      // An older release restores the settings into the data directory.
+      .filter((path) => path !== END_MARK && path !== SETTINGS_FILE)
+      .flatMap((path) => (statSync(join(source, path)).isDirectory() ? list(source, path) : [path]))
+      .sort()
+  );
 }
 
 function open(source: string, path: string): OpenFile {

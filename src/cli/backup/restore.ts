@@ -1,9 +1,10 @@
 // `vedette restore`: creates a new cluster of one broker from backups. Other brokers join it with empty directories.
-import { chmodSync, copyFileSync, mkdirSync, rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { chmodSync, copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import { HISTORY_LEVELS } from '../../actors/history/history-store.ts';
 import { levelRoots } from '../../actors/history/level-directories.ts';
 import { historyDirectories } from '../../actors/history/shard-files.ts';
+import { openClockFile } from '../../actors/stores/clock-file.ts';
 import { readIdentity } from '../../actors/stores/identity.ts';
 import type { BrokerLog, LogWrite } from '../../actors/stores/log-store.ts';
 import { createNodeDisk } from '../../actors/stores/node-disk.ts';
@@ -12,11 +13,13 @@ import type { BrokerId, ClusterId, GroupId, LogIndex } from '../../core/ids.ts';
 import { parseAddress } from '../../core/units.ts';
 import { checkFree } from '../common/check-free.ts';
 import type { Command, Values } from '../common/flags.ts';
+import { flagsText, lastRetention } from '../common/last-retention.ts';
 import { keepOwner } from '../common/protect-data.ts';
-import { brokerDataOf } from '../install/installed.ts';
+import { brokerDataOf, installedBroker } from '../install/installed.ts';
 import { dataDirectoryOf } from '../install/unit.ts';
 import { incompleteGroups, openCopy } from './open-copy.ts';
 import { checkedManifest, type Manifest } from './manifest.ts';
+import { restoreSettings, SETTINGS_FILE } from './settings.ts';
 import { checkEmpty, fillDirectory } from './target.ts';
 import { SUMMARIES } from '../summaries.ts';
 
@@ -59,7 +62,26 @@ async function runRestore(values: Values): Promise<number> {
   const bytes = backups.flatMap(({ files }) => files).reduce((sum, file) => sum + file.bytes, 0);
   // A broker must not start with half of the data.
   await fillDirectory(target, bytes, () => restore(first, others, target, address));
+  process.stdout.write(settingsLines(first, target).join('\n').concat('\n'));
   return 0;
+}
+
+/** Restores the settings of an installed server, unless this host has its own. Otherwise says which flags the broker needs. */
+function settingsLines({ directory, files }: Backup, target: string): string[] {
+  const isNewServer = process.getuid?.() === 0 && installedBroker() === null;
+  const last = lastRetention(target);
+  const retention =
+    last === null
+      ? 'The backup does not say for how long samples were kept. Give each broker your former --retention, or it deletes those that are over a week old'
+      : `The broker had ${flagsText(last)}. A broker with less deletes the rest`;
+  const hasSettings = files.some(({ path }) => path === SETTINGS_FILE);
+  return [retention, ...(hasSettings && isNewServer ? restoreSettings(directory, resolve(target)) : [])];
+}
+
+/** The time since the backup was no outage: the old cluster may have run until now. */
+function forgetLastRun(target: string): void {
+  const { clockMs: _, ...time } = openClockFile(createNodeDisk(), target).read() ?? {};
+  if ('countedMs' in time) writeFileSync(join(target, 'clock.json'), JSON.stringify(time));
 }
 
 /** Checks that the broker's old address is free on this host. It is stored in the restored data, and the broker cannot start with another. */
@@ -74,14 +96,15 @@ async function restore(
   target: string,
   newAddress: string | undefined,
 ): Promise<void> {
-  copyFiles(first, target, () => true);
+  copyFiles(first, target, (path) => path !== SETTINGS_FILE);
+  forgetLastRun(target);
   const adopted = new Set<GroupId>();
   for (const other of others)
     for (const group of await adoptMissing(first.broker, target, other, adopted)) adopted.add(group);
 
   const { recovery, plan, close } = openCopy(target, first.broker, newAddress);
-  const cluster = await new Promise<ClusterId>((resolve, reject) => {
-    recovery.carryOut(plan, (error, becomes) => (error === null ? resolve(becomes) : reject(error)));
+  const cluster = await new Promise<ClusterId>((done, reject) => {
+    recovery.carryOut(plan, (error, becomes) => (error === null ? done(becomes) : reject(error)));
   });
   await close();
   keepOwner(target);
@@ -143,9 +166,9 @@ async function adoptShard(group: GroupId, from: BrokerLog, to: BrokerLog): Promi
   const compactTo = firstIndex === 1 ? {} : { compactTo: { index: firstIndex - 1, term: previousTerm } };
   await write({ group, hard, intact: true, ...compactTo });
   const read = (first: LogIndex) =>
-    new Promise<NonNullable<LogWrite['entries']>>((resolve, reject) => {
+    new Promise<NonNullable<LogWrite['entries']>>((done, reject) => {
       from.read(group, first, lastIndex, PIECE_BYTES, (error, entries) =>
-        error === null ? resolve(entries) : reject(error),
+        error === null ? done(entries) : reject(error),
       );
     });
   for (let next = firstIndex; next <= lastIndex; ) {

@@ -1,8 +1,8 @@
 // The directory that `vedette backup` and `vedette restore` write to.
 import { existsSync, rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { createNodeDisk } from '../../actors/stores/node-disk.ts';
-import { VedetteError } from '../../core/errors.ts';
+import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { apart, finerSizeText } from '../../core/rounding.ts';
 import { namesIn } from '../common/names-in.ts';
 
@@ -13,6 +13,12 @@ export function checkEmpty(directory: string): void {
       'FAILED_PRECONDITION',
       `${directory} is not empty. Use another directory, or move its files`,
     );
+}
+
+/** @throws VedetteError INVALID_ARGUMENT */
+export function checkOutside(target: string, data: string): void {
+  if (`${resolve(target)}/`.startsWith(`${resolve(data)}/`))
+    throw invalidArgument('words', `${target} is inside the data directory ${data}. Choose a directory outside it`);
 }
 
 /** Creates the directory, and calls `write` to fill it. If that fails, the directory is emptied. @param bytes the space that is needed. */

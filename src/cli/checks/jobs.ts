@@ -1,7 +1,9 @@
 // `vedette checks pause`, `resume`, `url` and `replace-url`, and the texts about jobs.
+import { resolve } from 'node:path';
 import { JOB_CURL } from '../../core/checks/job-command.ts';
 import type { Json } from '../../actors/api/table/json.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { shellWord } from '../../core/services/shell.ts';
 import { print } from '../alerts/output.ts';
 import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
 import type { Values } from '../common/flags.ts';
@@ -10,10 +12,16 @@ import { jsonLine, printable } from '../common/printable.ts';
 export const dueText = ({ heartbeat, cron, zone, grace }: Json<'Check'>): string =>
   cron === undefined ? `due every ${heartbeat}` : `due within ${grace} of "${cron}" (${zone})`;
 
-export const howToCall = ({ name, pingUrl }: Json<'Check'>): string =>
-  pingUrl === undefined
-    ? `Let the job run this when it has succeeded, with the address of your dashboard, and with an agent's token if the cluster has tokens:\n  ${JOB_CURL} -X POST http://DASHBOARD/api/v1/checks/${name}/ping`
-    : `Run this right after the job. The URL is a secret. It names one broker; with the address of your dashboard, it reaches any:\n  ${JOB_CURL} -o /dev/null ${pingUrl}/$?`;
+/** @param certs the directory with the authority that has signed the brokers' certificate. */
+export function howToCall({ name, pingUrl }: Json<'Check'>, certs: string | undefined): string {
+  const curl = certs === undefined ? JOB_CURL : `${JOB_CURL} --cacert ${shellWord(resolve(certs, 'ca.crt'))}`;
+  const scheme = certs === undefined ? 'http' : 'https';
+  const copy =
+    certs === undefined ? '' : '\nOn another host, the job needs a copy of ca.crt. An installed agent has one.';
+  return pingUrl === undefined
+    ? `Let the job run this when it has succeeded, with the address of your dashboard, and with an agent's token if the cluster has tokens:\n  ${curl} -X POST ${scheme}://DASHBOARD/api/v1/checks/${name}/ping${copy}`
+    : `Run this right after the job. The URL is a secret. It names one broker; with the address of your dashboard, it reaches any:\n  ${curl} -o /dev/null ${pingUrl}/$?${copy}`;
+}
 
 /** Returns the answer for --json, and the line for people. */
 type Act = (ask: AskBrokers, check: Json<'Check'>) => Promise<readonly [object, string]>;

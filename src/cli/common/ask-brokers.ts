@@ -46,8 +46,7 @@ export async function listBrokers(seeds: readonly string[], credentials: Credent
 }
 
 /** @returns a function that asks one broker after another, until one gives an answer other than 403. Seeds and credentials are in the flags. */
-export async function findBrokers(values: Values): Promise<AskBrokers> {
-  const credentials = adminCredentialsOf(values);
+export async function findBrokers(values: Values, credentials = adminCredentialsOf(values)): Promise<AskBrokers> {
   const brokers = await listBrokers(parseAddresses(values.text('brokers'), 'brokers'), credentials);
   const addresses = brokers.flatMap(({ httpAddress }) => httpAddress || []);
   const fetchJson = createFetchJson(credentials);

@@ -10,11 +10,13 @@ import { parseAddress, parseAddresses, splitAddress } from '../../core/units.ts'
 import { createInspector } from '../../streams/inspector.ts';
 import { createRandom } from '../../streams/random.ts';
 import { createRealClock } from '../../streams/real-clock.ts';
+import { isInstalledAs } from '../install/paths.ts';
 import { isLocal, insecureFlag } from './check-exposure.ts';
 import { credentialFlags, credentialsOf } from './connect.ts';
 import { checkFlag, type Flags, seedBrokersFlag, type Values } from './flags.ts';
 import { logFormatFlag, say, warn } from './log.ts';
 import { announce, processFigures, programVersion, randomName, stopSignal } from './process.ts';
+import { feedWatchdog } from './watchdog.ts';
 
 /** Flags of an agent and of a fleet. */
 export const reporterFlags: Flags = {
@@ -61,6 +63,7 @@ export async function runReporter(
     warn,
   });
   const http = address === undefined ? null : await serveMetrics(address, reporter);
+  if (isInstalledAs('agent', values)) feedWatchdog();
   announce(`${name} ready`);
   say(`${name} is stopping: ${await stopSignal()}`);
   reporter.stop();

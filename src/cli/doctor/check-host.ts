@@ -19,7 +19,7 @@ import { describeError, describeFileError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { fixed } from '../../core/rounding.ts';
 import { sizeText } from '../../core/units.ts';
-import { unitName } from '../install/plan.ts';
+import { unitName } from '../install/paths.ts';
 import type { Role } from '../install/roles.ts';
 import { isActive } from '../install/systemd.ts';
 import type { Finding } from './doctor.ts';

@@ -1,12 +1,14 @@
 // `vedette doctor`: looks for common problems on this host, and says how to solve them.
 import { describeError } from '../../core/errors.ts';
 import { localAddress, parseAddresses } from '../../core/units.ts';
+import { findBrokers } from '../common/ask-brokers.ts';
 import { adminCredentialsOf, credentialFlags } from '../common/connect.ts';
 import type { Command, Values } from '../common/flags.ts';
 import { paintFor } from '../common/paint.ts';
 import { jsonLine, printableLines } from '../common/printable.ts';
 import { installedRoles, installedSettings, type Settings } from '../install/installed.ts';
 import { checkBrokers } from './check-brokers.ts';
+import { checkHeartbeat } from './check-heartbeat.ts';
 import { checkCertificates, checkDisk, checkFileLimit, checkService, checkTimeSync } from './check-host.ts';
 import { SUMMARIES } from '../summaries.ts';
 
@@ -57,6 +59,11 @@ async function runDoctor(values: Values): Promise<number> {
     ...(certs === undefined ? [] : checkCertificates(certs)),
     ...(await checkBrokers(seeds, () => adminCredentialsOf(credentials), !isOnlyAgent)),
   ];
+  // An agent's token may not list receivers, and a broker that does not answer is named above.
+  if (seeds.length > 0 && !isOnlyAgent) {
+    const heartbeat = findBrokers({ ...credentials, text: () => seeds.join() }).then(checkHeartbeat);
+    findings.push(...[await heartbeat.catch(() => [])].flat());
+  }
   if (values.switch('json')) process.stdout.write(jsonLine({ findings }));
   else process.stdout.write(findings.map(textOf).join(''));
   return findings.some(({ state }) => state === 'bad') ? 1 : 0;

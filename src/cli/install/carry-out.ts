@@ -1,5 +1,4 @@
 // Writes what a plan says, and starts the service.
-import { spawnSync } from 'node:child_process';
 import {
   chmodSync,
   cpSync,
@@ -18,12 +17,23 @@ import { createNodeDisk } from '../../actors/stores/node-disk.ts';
 import { isSystemdRunning } from '../../actors/transports/systemd.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { namesIn } from '../common/names-in.ts';
+import { programVersion } from '../common/process.ts';
 import { isArchiveInstalled } from './installed.ts';
-import { COMMAND_LINK, CONFIG_DIRECTORY, type Plan, PROGRAM_DIRECTORY, unitName } from './plan.ts';
+import { dropKeptFlags, hasKeptFlags, keptFile } from './kept.ts';
+import {
+  COMMAND_LINK,
+  CONFIG_DIRECTORY,
+  PACKAGE_DIRECTORY,
+  PROGRAM_DIRECTORY,
+  STATE_DIRECTORY,
+  unitName,
+} from './paths.ts';
+import { type Plan } from './plan.ts';
 import { enableRelays, removeRelays, restartRelays } from './relays.ts';
 import type { Role } from './roles.ts';
-import { restartService, run } from './systemd.ts';
-import { serviceUser, STATE_DIRECTORY } from './unit.ts';
+import { ensureUser, makeSharedDirectory, run } from './system.ts';
+import { restartService } from './systemd.ts';
+import { serviceUser } from './unit.ts';
 
 export const report = (line: string): void => void process.stdout.write(`${line.trimEnd()}\n`);
 
@@ -41,15 +51,9 @@ export async function carryOut(role: Role, plan: Plan, others: readonly Role[]):
   // This comes first, because it fails if the path is wrong.
   if (data !== null) makeDataDirectory(data);
   makeSharedDirectory(STATE_DIRECTORY);
-  if (plan.copyFrom !== null) {
-    report(`copying the program to ${PROGRAM_DIRECTORY}; the command is ${COMMAND_LINK}`);
-    replaceProgram(plan.copyFrom);
-  }
-  if (spawnSync('id', [user]).status !== 0) {
-    const home = ['--home-dir', STATE_DIRECTORY, '--no-create-home', '--shell', '/usr/sbin/nologin'];
-    run('useradd', ['--system', '--user-group', ...home, user]);
-    report(`created the user ${user}`);
-  }
+  if (plan.copyFrom !== null) replaceProgram(plan.copyFrom);
+  if (ensureUser(role)) report(`created the user ${user}`);
+  if (hasKeptFlags(role)) report(`the ${role} gets its earlier flags from ${keptFile(role)}`);
   makeSharedDirectory(CONFIG_DIRECTORY);
   for (const [to, from] of Object.entries(plan.secrets)) {
     makeSharedDirectory(dirname(to));
@@ -67,6 +71,7 @@ export async function carryOut(role: Role, plan: Plan, others: readonly Role[]):
     if (secret) onlyFor(user, path);
     report(`wrote ${path}`);
   }
+  dropKeptFlags(role);
   if (role === 'agent' && !plan.hasRelays) for (const path of removeRelays()) report(`removed ${path}`);
   if (data !== null) {
     run('chown', ['-R', `${user}:`, data]);
@@ -111,27 +116,35 @@ function makeDataDirectory(data: string): void {
     );
 }
 
+function versionIn(directory: string): string | null {
+  const manifest = `${directory}/package.json`;
+  return existsSync(manifest) ? (JSON.parse(readFileSync(manifest, 'utf8')) as { version: string }).version : null;
+}
+
 function replaceProgram(from: string): void {
   if (!isArchiveInstalled() && existsSync(PROGRAM_DIRECTORY) && readdirSync(PROGRAM_DIRECTORY).length > 0)
     throw new VedetteError('FAILED_PRECONDITION', `${PROGRAM_DIRECTORY} contains other files. Move them first`);
+  const before = versionIn(PROGRAM_DIRECTORY);
+  if (before !== null) report(`replacing vedette ${before} with ${programVersion()}`);
+  const isPackage = from === PACKAGE_DIRECTORY;
+  const how = isPackage ? `linking ${PROGRAM_DIRECTORY} to ${from}` : `copying the program to ${PROGRAM_DIRECTORY}`;
+  report(`${how}; the command is ${COMMAND_LINK}`);
   const [next, old] = [`${PROGRAM_DIRECTORY}.new`, `${PROGRAM_DIRECTORY}.old`];
   for (const path of [next, old]) rmSync(path, { recursive: true, force: true });
-  cpSync(from, next, { recursive: true, verbatimSymlinks: true });
-  run('chown', ['-R', 'root:root', next]);
-  // The archive may have been unpacked with a strict umask.
-  run('chmod', ['-R', 'u=rwX,go=rX', next]);
+  mkdirSync(dirname(next), { recursive: true });
+  if (isPackage) symlinkSync(from, next);
+  else {
+    cpSync(from, next, { recursive: true, verbatimSymlinks: true });
+    run('chown', ['-R', 'root:root', next]);
+    // The archive may have been unpacked with a strict umask.
+    run('chmod', ['-R', 'u=rwX,go=rX', next]);
+  }
   if (existsSync(PROGRAM_DIRECTORY)) renameSync(PROGRAM_DIRECTORY, old);
   renameSync(next, PROGRAM_DIRECTORY);
   rmSync(old, { recursive: true, force: true });
   rmSync(COMMAND_LINK, { force: true });
   mkdirSync(dirname(COMMAND_LINK), { recursive: true });
   symlinkSync(`${PROGRAM_DIRECTORY}/bin/vedette`, COMMAND_LINK);
-}
-
-/** Creates a directory that all services can enter. If it exists, its mode is corrected. */
-function makeSharedDirectory(path: string): void {
-  mkdirSync(path, { recursive: true });
-  chmodSync(path, 0o755);
 }
 
 function onlyFor(user: string, path: string): void {

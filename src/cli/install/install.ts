@@ -8,8 +8,10 @@
 import type { Command, Values } from '../common/flags.ts';
 import { carryOut } from './carry-out.ts';
 import { checkAgentToken } from './check-token.ts';
+import { reportCertificate } from './domain-wait.ts';
 import { installedRoles } from './installed.ts';
 import { describePlan } from './plan.ts';
+import { warnOfRetention } from './retention-warnings.ts';
 import { checkRoot, CHOICES, isRole, noRole, type Role, SERVER } from './roles.ts';
 import { openService, printFlag, type Service } from './service.ts';
 import { SUMMARIES } from '../summaries.ts';
@@ -17,6 +19,7 @@ import { SUMMARIES } from '../summaries.ts';
 /** @param role the first argument. The command has the flags of that role. */
 export async function installCommand(role: string | undefined): Promise<Command> {
   if (role === SERVER) return (await import('./server.ts')).serverCommand();
+  if (role === 'backup') return (await import('./backup-timer.ts')).backupTimerCommand();
   if (!isRole(role))
     return {
       name: 'install',
@@ -43,6 +46,7 @@ async function install(role: Role, service: Service, values: Values): Promise<nu
   await service.check(values);
   if (role === 'agent') await checkAgentToken(values);
   const plan = service.plan(values);
+  if (role === 'broker') await warnOfRetention(values, !onlyPrint);
   if (onlyPrint) {
     process.stdout.write(describePlan(plan));
     return 0;
@@ -50,5 +54,6 @@ async function install(role: Role, service: Service, values: Values): Promise<nu
   await service.checkAddresses(values);
   const others = installedRoles().filter((other) => other !== role);
   await carryOut(role, plan, others);
+  await reportCertificate(values);
   return 0;
 }

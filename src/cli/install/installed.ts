@@ -5,8 +5,8 @@ import { localAddress } from '../../core/units.ts';
 import type { Command, Values } from '../common/flags.ts';
 import { readTextFile } from '../common/read-file.ts';
 import { readYaml } from '../common/yaml.ts';
-import { configFile, PROGRAM_DIRECTORY, unitFile } from './plan.ts';
-import { type Role, ROLES } from './roles.ts';
+import { configFile, PROGRAM_DIRECTORY, unitFile } from './paths.ts';
+import { type Part, type Role, ROLES } from './roles.ts';
 import { dataDirectoryOf } from './unit.ts';
 
 export type Settings = Readonly<Record<string, string>>;
@@ -16,10 +16,13 @@ export const installedRoles = (): Role[] => ROLES.filter((role) => existsSync(un
 /** True if PROGRAM_DIRECTORY has the program with its own Node.js, as in an archive from `npm run package`. False for a checkout. */
 export const isArchiveInstalled = (): boolean => existsSync(`${PROGRAM_DIRECTORY}/node/node`);
 
+export const readSettings = (path: string): Settings =>
+  (readYaml(readTextFile(path, 'config', { keepsWrongBytes: true })) ?? {}) as Settings;
+
 /** The flags of the installed services. Only root and the services themselves may read them. */
-export function installedSettings(roles: readonly Role[] = ROLES): Settings[] {
-  const paths = roles.map(configFile).filter((path) => existsSync(path));
-  return paths.map((path) => readYaml(readTextFile(path, 'config', { keepsWrongBytes: true })) as Settings);
+export function installedSettings(parts: readonly Part[] = ROLES): Settings[] {
+  const paths = parts.map(configFile).filter((path) => existsSync(path));
+  return paths.map(readSettings);
 }
 
 /**

@@ -1,26 +1,29 @@
 // The plan of `vedette install`: the files to write and the command to run. With --print, it is only printed.
 import { invalidArgument } from '../../core/errors.ts';
 import { parseNames } from '../../core/log-search/scope.ts';
+import { CHALLENGE_ADDRESS } from '../access/domain.ts';
 import { isPlainWord } from '../common/yaml.ts';
 import { relayFiles } from './relays.ts';
 import { type Role, ROLES } from './roles.ts';
-import { dataDirectoryOf, JOURNAL_GROUP, serviceUser, STATE_DIRECTORY, unitText } from './unit.ts';
-
-export const CONFIG_DIRECTORY = '/etc/vedette';
-export const CERTIFICATE_DIRECTORY = `${CONFIG_DIRECTORY}/certs`;
-export const PROGRAM_DIRECTORY = '/opt/vedette';
-export const COMMAND_LINK = '/usr/local/bin/vedette';
-
-export const configFile = (role: Role): string => `${CONFIG_DIRECTORY}/${role}.yaml`;
-export const tokenFileOf = (role: Role): string => `${CONFIG_DIRECTORY}/${role}.token`;
-export const unitName = (role: Role): string => `vedette-${role}`;
-export const unitFile = (role: Role): string => `/etc/systemd/system/${unitName(role)}.service`;
+import {
+  ACME_DIRECTORY,
+  CERTIFICATE_DIRECTORY,
+  CONFIG_DIRECTORY,
+  configFile,
+  PROGRAM_DIRECTORY,
+  STATE_DIRECTORY,
+  tokenFileOf,
+  unitFile,
+} from './paths.ts';
+import { dataDirectoryOf, JOURNAL_GROUP, serviceUser, unitText } from './unit.ts';
 
 export interface Program {
   /** The directory of the running program. */
   readonly root: string;
   /** The Node.js that came with the program. Null if the program uses the Node.js of the host; then the program is not copied. */
   readonly node: string | null;
+  /** True if it is the Debian package, and PROGRAM_DIRECTORY leads to it. */
+  readonly isLinked?: boolean;
 }
 
 export interface PlannedFile {
@@ -51,7 +54,12 @@ const CERTIFICATES: Readonly<Record<Role, readonly string[]>> = {
 };
 
 /** Flags with addresses that a service listens on. */
-export const LISTEN_FLAGS = ['grpc', 'http', 'listen'] as const;
+export const LISTEN_FLAGS = ['grpc', 'http', 'listen', 'acme-listen'] as const;
+
+/** The directory from which services run the program. */
+export const homeOf = ({ root, node }: Program): string => (node === null ? root : PROGRAM_DIRECTORY);
+
+const isSet = (value = ''): boolean => /^(?:true|1|yes|on)$/i.test(value);
 
 /** @param settings flags and their values, without defaults. Paths are absolute. */
 export function planInstall(role: Role, settings: ReadonlyMap<string, string>, program: Program): Plan {
@@ -68,8 +76,12 @@ export function planInstall(role: Role, settings: ReadonlyMap<string, string>, p
     secrets[own] = tokenFile;
   }
 
-  const isArchive = program.node !== null;
-  const home = isArchive ? PROGRAM_DIRECTORY : program.root;
+  if (config.has('domain')) {
+    config.set('acme-dir', ACME_DIRECTORY);
+    if (!config.has('acme-listen')) config.set('acme-listen', CHALLENGE_ADDRESS);
+  }
+
+  const home = homeOf(program);
   const command = [`${home}/bin/vedette`, role, '--config', configFile(role)];
   const dataDirectory = config.get('data') ?? null;
   if (dataDirectory !== null) checkDataDirectory(role, dataDirectory);
@@ -77,18 +89,23 @@ export function planInstall(role: Role, settings: ReadonlyMap<string, string>, p
   const listens = LISTEN_FLAGS.flatMap((flag) => config.get(flag) ?? []);
   const logs = parseNames(config.get('logs') ?? '', 'logs');
   const lineFlags = [
-    ...(/^(?:true|1|yes|on)$/i.test(config.get('journal') ?? '') ? ['--journal'] : []),
+    ...(isSet(config.get('journal')) ? ['--journal'] : []),
     ...logs.map((pattern) => `--logs=${pattern}`),
   ];
   const readsJournal = lineFlags.length > 0;
+  const mayPing = isSet(config.get('run-checks'));
   const groups = readsJournal ? `--groups=${JOURNAL_GROUP}` : '--clear-groups';
   const hasRelays = role === 'agent' && !/^(?:off|false)$/i.test(config.get('containers') ?? '');
   return {
-    copyFrom: isArchive && program.root !== PROGRAM_DIRECTORY ? program.root : null,
+    copyFrom: home === program.root || program.isLinked ? null : program.root,
     secrets,
     files: [
       { path: configFile(role), text: yamlOf(config), secret: true },
-      { path: unitFile(role), text: unitText({ role, command, dataDirectory, listens, readsJournal }), secret: false },
+      {
+        path: unitFile(role),
+        text: unitText({ role, command, dataDirectory, listens, readsJournal, mayPing }),
+        secret: false,
+      },
       ...(hasRelays ? relayFiles(`${home}/bin/vedette`, lineFlags, CONFIG_DIRECTORY) : []),
     ],
     hasRelays,

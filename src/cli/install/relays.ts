@@ -4,8 +4,9 @@ import { existsSync, rmSync, statSync } from 'node:fs';
 import { ENGINE_SOCKETS } from '../../actors/transports/containers/find-engine.ts';
 import { isSystemdRunning } from '../../actors/transports/systemd.ts';
 import { type Runtime, RUNTIMES } from '../../core/containers/container.ts';
-import { run } from './systemd.ts';
-import { commandLine, SANDBOX, serviceUser, STATE_DIRECTORY } from './unit.ts';
+import { run } from './system.ts';
+import { STATE_DIRECTORY } from './paths.ts';
+import { commandLine, SANDBOX, serviceUser } from './unit.ts';
 
 const UNIT_DIRECTORY = '/etc/systemd/system';
 const UNITS = RUNTIMES.flatMap((runtime) => [`vedette-${runtime}.path`, `vedette-${runtime}.service`]);

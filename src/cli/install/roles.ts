@@ -7,9 +7,15 @@ export type Role = (typeof ROLES)[number];
 
 /** A server has all three roles. */
 export const SERVER = 'server';
-export const CHOICES = [SERVER, ...ROLES] as const;
+
+/** The timer of backups is installed like a role, but is no lasting process. */
+export const PARTS = [...ROLES, 'backup'] as const;
+export type Part = (typeof PARTS)[number];
+export const CHOICES = [SERVER, ...PARTS] as const;
 
 export const isRole = (word: string | undefined): word is Role => ROLES.some((role) => role === word);
+
+export const isPart = (word: string | undefined): word is Part => PARTS.some((part) => part === word);
 
 export function noRole(word: string | undefined): VedetteError {
   return invalidArgument('words', `say which service: ${CHOICES.join(', ')}${didYouMean(word ?? '', CHOICES, '')}`);

@@ -15,6 +15,7 @@ import {
   splitAddress,
 } from '../../core/units.ts';
 import { isCertificateName } from '../access/certs.ts';
+import { parseDomain } from '../access/domain.ts';
 import type { Values } from '../common/flags.ts';
 import type { Settings } from './installed.ts';
 import type { Role } from './roles.ts';
@@ -35,6 +36,9 @@ export const PASSED_ON = {
   dashboard: [
     'quic',
     'public-host',
+    'domain',
+    'acme-url',
+    'acme-listen',
     'base-path',
     'login-proxy',
     'login-user-header',
@@ -45,6 +49,8 @@ export const PASSED_ON = {
 } as const satisfies Record<Role, readonly string[]>;
 
 export const DEFAULT_PORTS = { grpc: 7411, http: 7511, listen: 8080 } as const;
+
+const HTTPS_PORT = 443;
 
 /** The share of the disk for the history of a new server. */
 export const HISTORY_SHARE = '50%';
@@ -59,6 +65,8 @@ export interface ServerFacts {
   readonly certificateDirectory: string;
   /** The flags of the services that are installed already. */
   readonly installed: Readonly<Partial<Record<Role, Values>>>;
+  /** Those of services that were uninstalled, or are in a restored backup. */
+  readonly kept?: Readonly<Partial<Record<Role, Values>>>;
   /** The broker's data directory, and the identity in it. Both outlast `vedette uninstall`. */
   readonly data: string;
   readonly identity: Identity | null;
@@ -90,7 +98,10 @@ export function planServer(given: Values, facts: ServerFacts): ServerPlan {
   const { grpc, advertise } = addresses;
   const cluster = clusterFlags(given, facts, id, advertise);
   const local = localAddress(grpc);
-  const listen = listenAddress('listen', given, dashboard, address);
+  const ofDashboard = dashboard ?? facts.kept?.dashboard;
+  const flagOf = (name: string) => given.optional(name) ?? ofDashboard?.optional(name);
+  const domains = [flagOf('domain') ?? []].flat().map(parseDomain);
+  const listen = listenAddress('listen', given, ofDashboard, address, domains.length > 0 ? HTTPS_PORT : undefined);
   checkPorts({ grpc, http: addresses.http, listen });
   const certs = given.optional('certs') ?? facts.certificateDirectory;
 
@@ -106,19 +117,20 @@ export function planServer(given: Values, facts: ServerFacts): ServerPlan {
     installed !== undefined && others === undefined && grpc === broker?.optional('grpc')
       ? {}
       : { brokers: others === undefined ? local : `${local},${others}` };
-  const publicText = given.optional('public-host') ?? dashboard?.optional('public-host') ?? '';
-  const publicHosts = parseHostNames(publicText, 'public-host');
+  const publicHosts = [...domains, ...parseHostNames(flagOf('public-host') ?? '', 'public-host')];
   // On the loopback, a public name belongs to a proxy, whose port is not known.
   const publicHost = isLoopback(hostOf(listen)) ? undefined : publicHosts[0];
   const browserHost = publicHost ?? (isAny(hostOf(listen)) ? address : hostOf(listen));
-  const basePath = parseBasePath(given.optional('base-path') ?? dashboard?.optional('base-path') ?? '');
+  const basePath = parseBasePath(flagOf('base-path') ?? '');
   // A limit would delete history that an existing broker, or its data directory, has been told to keep.
-  const limit = broker === undefined && facts.identity === null ? { 'retention-bytes': HISTORY_SHARE } : {};
+  const isNew = broker === undefined && facts.kept?.broker === undefined && facts.identity === null;
+  const checks = agent === undefined && facts.kept?.agent === undefined ? { 'run-checks': 'true' } : {};
+  const limit = isNew ? { 'retention-bytes': HISTORY_SHARE } : {};
   return {
     flags: {
       broker: { id, ...addresses, certs, ...cluster, ...limit, ...passed('broker') },
       dashboard: { ...seeds(dashboard), listen, certs, ...passed('dashboard') },
-      agent: { ...seeds(agent), certs, ...(agent === undefined ? { 'run-checks': 'true' } : {}), ...passed('agent') },
+      agent: { ...seeds(agent), certs, ...checks, ...passed('agent') },
     },
     certs,
     isFirst: facts.identity === null && 'peers' in cluster,
@@ -127,7 +139,7 @@ export function planServer(given: Values, facts: ServerFacts): ServerPlan {
     ),
     local,
     advertised: advertise,
-    url: `https://${addressOf(browserHost, splitAddress(listen).port)}${basePath}/`,
+    url: `https://${addressOf(browserHost, splitAddress(listen).port).replace(/:443$/, '')}${basePath}/`,
   };
 }
 
@@ -177,8 +189,10 @@ function listenAddress(
 }
 
 function brokerAddresses(given: Values, facts: ServerFacts, id: string) {
-  const { broker } = facts.installed;
-  const known = broker?.optional('advertise') ?? broker?.optional('grpc') ?? facts.identity?.memberList.members[id];
+  const broker = facts.installed.broker ?? facts.kept?.broker;
+  const registered = facts.identity?.memberList.members[id];
+  // After a restore, only the identity has the new address.
+  const known = broker?.optional('advertise') ?? facts.installed.broker?.optional('grpc') ?? registered;
   const [named] = [given.optional('grpc'), known].flatMap((each) =>
     each === undefined || isAny(hostOf(parseAddress(each, 'grpc'))) ? [] : [hostOf(each)],
   );
@@ -186,7 +200,7 @@ function brokerAddresses(given: Values, facts: ServerFacts, id: string) {
   const grpc = listenAddress(
     'grpc',
     given,
-    broker,
+    broker?.optional('advertise') === undefined ? facts.installed.broker : broker,
     address,
     known === undefined ? undefined : splitAddress(known).port,
   );
@@ -195,7 +209,7 @@ function brokerAddresses(given: Values, facts: ServerFacts, id: string) {
   const isKept = ['address', 'grpc', 'http'].every((flag) => given.optional(flag) === undefined);
   const advertised = (flag: string, listens: string) =>
     (isKept ? broker?.optional(flag) : undefined) ??
-    (isKept && broker !== undefined && !isAny(hostOf(listens))
+    (isKept && facts.installed.broker !== undefined && !isAny(hostOf(listens))
       ? listens
       : addressOf(address, splitAddress(listens).port));
   return {

@@ -9,13 +9,18 @@ import { createNodeDisk } from '../../actors/stores/node-disk.ts';
 import { isSystemdRunning } from '../../actors/transports/systemd.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { type Command, environmentName, type Flag, type Flags, parseFlags, type Values } from '../common/flags.ts';
+import { backupTimerCommand, installBackup } from './backup-timer.ts';
 import { carryOut, report } from './carry-out.ts';
+import { reportCertificate } from './domain-wait.ts';
 import type { Settings } from './installed.ts';
-import { CERTIFICATE_DIRECTORY, configFile, describePlan, type Plan } from './plan.ts';
+import { earlierFlags, hasKeptFlags } from './kept.ts';
+import { CERTIFICATE_DIRECTORY, configFile } from './paths.ts';
+import { describePlan, type Plan } from './plan.ts';
+import { warnOfRetention } from './retention-warnings.ts';
 import { checkRoot, type Role } from './roles.ts';
 import { DEFAULT_PORTS, HISTORY_SHARE, PASSED_ON, planServer, SERVER_SHARDS, type ServerFacts } from './server-plan.ts';
 import { openService, printFlag, type Service } from './service.ts';
-import { needsCertificates, setUpServer } from './set-up-server.ts';
+import { lacksToken, needsCertificates, setUpServer } from './set-up-server.ts';
 import { dataDirectoryOf } from './unit.ts';
 
 /** The broker comes first, because it makes the agent's token. */
@@ -28,7 +33,10 @@ const OWN_FLAGS: Flags = {
     value: 'HOST',
     help: 'name or IP address at which other hosts, and this one, reach this server (default: that of its default route)',
   },
-  listen: { value: 'ADDR', help: `address for browsers (default 0.0.0.0:${DEFAULT_PORTS.listen})` },
+  listen: {
+    value: 'ADDR',
+    help: `address for browsers (default 0.0.0.0:${DEFAULT_PORTS.listen}; for a new server with --domain, port 443)`,
+  },
   grpc: { value: 'ADDR', help: `the broker's address for agents (default 0.0.0.0:${DEFAULT_PORTS.grpc})` },
   http: { value: 'ADDR', help: `the broker's HTTP address (default 0.0.0.0:${DEFAULT_PORTS.http})` },
   id: { value: 'ID', help: "broker id (default: this host's name)" },
@@ -86,19 +94,24 @@ async function installServer(services: Services, given: Values): Promise<number>
     throw invalidArgument('words', `vedette install server takes no ${JSON.stringify(given.words[1])}`);
   const onlyPrint = given.switch('print');
   if (!onlyPrint) checkRoot();
-  const valuesOf = (role: Role, flags: Settings) => valuesFrom(services[role].command, flags);
+  // Kept flags move to the service's own file when it is installed.
+  const valuesOf = (role: Role, flags: Settings) =>
+    valuesFrom({ ...services[role].command, ...earlierFlags(role) }, flags);
   const facts = factsOf(services, given);
   const plan = planServer(given, facts);
   // Everything is checked first, so that a wrong flag does not leave half a server.
   const makesCertificates = needsCertificates(plan);
   const plans: Plan[] = [];
   for (const role of ORDER) {
-    const needsToken = role === 'agent' && facts.installed.agent === undefined;
+    // setUpServer makes the tokens that are missing. A dashboard needs one only with a certificate of another authority.
+    const needsToken =
+      role === 'agent' ? facts.installed.agent === undefined : role === 'dashboard' && lacksToken(plan, facts);
     const values = valuesOf(role, { ...plan.flags[role], ...(needsToken ? { token: 'not made yet' } : {}) });
     await services[role].check(makesCertificates || role === 'agent' ? withoutCertificates(values) : values);
     plans.push(services[role].plan(values));
     if (!onlyPrint) await services[role].checkAddresses(values);
   }
+  await warnOfRetention(valuesOf('broker', plan.flags.broker), !onlyPrint);
   if (onlyPrint) {
     const certificates = makesCertificates ? `# ${plan.certs}: new certificates for ${plan.names.join(', ')}\n\n` : '';
     const texts = plans.map((each, at) => describePlan(at === 0 ? each : { ...each, copyFrom: null }));
@@ -109,17 +122,25 @@ async function installServer(services: Services, given: Values): Promise<number>
   process.umask(0o022);
   let stopBroker = (): Promise<unknown> => Promise.resolve();
   async function install(role: Role, flags: Settings): Promise<void> {
-    const planned = services[role].plan(valuesOf(role, flags));
+    const values = valuesOf(role, flags);
+    const planned = services[role].plan(values);
     await carryOut(role, role === 'broker' ? planned : { ...planned, copyFrom: null }, []);
     if (role === 'broker' && !isSystemdRunning()) stopBroker = startForTokens(planned);
+    await reportCertificate(values);
   }
   try {
-    process.stdout.write(await setUpServer(plan, facts, { valuesOf, install, report }));
+    const text = await setUpServer(plan, facts, { valuesOf, install, report });
+    // The text has a token that is shown only once, so it is printed even if the timer fails.
+    await restoreBackupTimer().finally(() => process.stdout.write(text));
   } finally {
     await stopBroker();
   }
   if (!isSystemdRunning()) report('\nNothing runs yet: start the three services with the commands above.');
   return 0;
+}
+
+async function restoreBackupTimer(): Promise<void> {
+  if (hasKeptFlags('backup')) await installBackup(valuesFrom(backupTimerCommand(), {}));
 }
 
 /** Without systemd, the broker runs only while it makes the tokens. @returns a function that stops it. */
@@ -140,11 +161,15 @@ const withoutCertificates = (values: Values): Values => ({
 });
 
 function factsOf(services: Services, given: Values): ServerFacts {
-  const roles = ORDER.filter((role) => existsSync(configFile(role)));
-  const installed: ServerFacts['installed'] = Object.fromEntries(
-    roles.map((role) => [role, valuesFrom(services[role].command, {})]),
+  const valuesBy = (roles: readonly Role[], flags: Settings): ServerFacts['installed'] =>
+    Object.fromEntries(roles.map((role) => [role, valuesFrom(services[role].command, flags)]));
+  const installed = valuesBy(
+    ORDER.filter((role) => existsSync(configFile(role))),
+    {},
   );
-  const before = installed.broker?.optional('data');
+  // Kept flags name no brokers, which dashboards and agents require.
+  const kept = valuesBy(ORDER.filter(hasKeptFlags), { brokers: 'none:1' });
+  const before = (installed.broker ?? kept.broker)?.optional('data');
   const data = given.optional('data') ?? before ?? dataDirectoryOf('broker');
   const disk = createNodeDisk();
   const identity = readIdentity(disk, data);
@@ -159,6 +184,7 @@ function factsOf(services: Services, given: Values): ServerFacts {
     address: ownAddress(),
     certificateDirectory: CERTIFICATE_DIRECTORY,
     installed,
+    kept,
     data,
     identity,
   };

@@ -1,5 +1,5 @@
 // The flags of one service, and the steps from them to the plan of its installation.
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../../actors/stores/package-root.ts';
@@ -8,7 +8,9 @@ import { splitAddress } from '../../core/units.ts';
 import { checkFree } from '../common/check-free.ts';
 import type { Command, Flag, Flags, Values } from '../common/flags.ts';
 import { installedSettings } from './installed.ts';
-import { configFile, LISTEN_FLAGS, type Plan, planInstall, type Program } from './plan.ts';
+import { earlierFlags } from './kept.ts';
+import { PACKAGE_DIRECTORY, PROGRAM_DIRECTORY } from './paths.ts';
+import { LISTEN_FLAGS, type Plan, planInstall, type Program } from './plan.ts';
 import type { Role } from './roles.ts';
 import { dataDirectoryOf } from './unit.ts';
 
@@ -61,7 +63,7 @@ export async function openService(role: Role): Promise<Service> {
     command: {
       ...command,
       flags: { ...flags, ...('data' in flags ? data : {}) },
-      ...(existsSync(configFile(role)) ? { config: configFile(role) } : {}),
+      ...earlierFlags(role),
     },
     async check(values) {
       await command.run({ ...values, switch: (name) => name === 'check' || values.switch(name) });
@@ -69,8 +71,10 @@ export async function openService(role: Role): Promise<Service> {
     async checkAddresses(values) {
       const [installed] = installedSettings([role]);
       for (const flag of LISTEN_FLAGS) {
-        const address = values.optional(flag);
-        const before = installed === undefined ? undefined : (installed[flag] ?? flags[flag]?.default);
+        // Without a domain, nothing listens for the authority.
+        const isUsed = (domain: unknown) => flag !== 'acme-listen' || domain !== undefined;
+        const address = isUsed(values.optional('domain')) ? values.optional(flag) : undefined;
+        const before = installed && isUsed(installed['domain']) ? (installed[flag] ?? flags[flag]?.default) : undefined;
         if (address === undefined || address === before) continue;
         const { port } = splitAddress(address);
         // The running service holds its own port, so only the host can be checked.
@@ -83,10 +87,11 @@ export async function openService(role: Role): Promise<Service> {
   };
 }
 
-function runningProgram(): Program {
+export function runningProgram(): Program {
   const root = fileURLToPath(packageRoot).replace(/\/$/, '');
   const node = `${root}/node/node`;
-  if (existsSync(node)) return { root, node };
+  const isLinked = existsSync(PROGRAM_DIRECTORY) && realpathSync(PROGRAM_DIRECTORY) === PACKAGE_DIRECTORY;
+  if (existsSync(node)) return { root, node, isLinked: isLinked && root === PACKAGE_DIRECTORY };
   // Services cannot read home directories.
   if (/^\/(home|root)\//.test(`${root}/`))
     throw new VedetteError(

@@ -11,9 +11,10 @@ import { limits } from '../../core/limits.ts';
 import { splitAddress } from '../../core/units.ts';
 import { createCertificates } from '../access/certs.ts';
 import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
-import { checkNames, missingNames } from '../common/check-names.ts';
+import { checkNames, isFromOtherAuthority, missingNames } from '../common/check-names.ts';
 import { credentialsOf } from '../common/connect.ts';
 import type { Values } from '../common/flags.ts';
+import { checkHeartbeat } from '../doctor/check-heartbeat.ts';
 import type { Settings } from './installed.ts';
 import type { Role } from './roles.ts';
 import type { ServerFacts, ServerPlan } from './server-plan.ts';
@@ -45,12 +46,20 @@ export async function setUpServer(plan: ServerPlan, facts: ServerFacts, ports: S
     ...asBroker,
     text: (name) => (name === 'brokers' ? plan.local : asBroker.text(name)),
   });
-  await ports.install('dashboard', flags.dashboard);
-  const { agent } = facts.installed;
-  const agentToken = agent === undefined ? null : credentialsOf(agent).token;
-  const isAccepted = tokens.some(({ id }) => id === idIn(agentToken ?? ''));
-  const token = isAccepted ? {} : { token: await createToken(ask, 'agent', `agent of ${facts.hostname}`) };
-  await ports.install('agent', { ...flags.agent, ...token });
+  async function tokenFor(role: 'agent' | 'dashboard'): Promise<Settings> {
+    const installed = facts.installed[role];
+    const own = installed === undefined ? null : credentialsOf(installed).token;
+    if (tokens.some(({ id }) => id === idIn(own ?? ''))) return {};
+    return { token: await createToken(ask, role, `${role} of ${facts.hostname}`) };
+  }
+  await ports.install('dashboard', {
+    ...flags.dashboard,
+    ...(hasOtherAuthority(plan) && (await tokenFor('dashboard'))),
+  });
+  await ports.install('agent', { ...flags.agent, ...(await tokenFor('agent')) });
+  const heartbeat = await retry(() => checkHeartbeat(ask));
+  const hasDomain = ports.valuesOf('dashboard', flags.dashboard).optional('domain') !== undefined;
+  const warning = `Your browser warns you until you import the authority, ${facts.certificateDirectory}/ca.crt. --domain NAME avoids that.\n`;
 
   // This comes last, because the token is shown only once.
   const login = tokens.some(({ role, expiresMs }) => role === 'admin' && expiresMs === undefined)
@@ -61,10 +70,17 @@ The dashboard is at ${plan.url}
 
 ${login}
 
-Your browser warns you until you import the authority, ${facts.certificateDirectory}/ca.crt.
-Agents of other hosts report to ${plan.advertised}; "Add a host" in the dashboard shows their command.
-${historyLimitText(asBroker.optional('retention-bytes'))}`;
+${hasDomain || hasOtherAuthority(plan) ? '' : warning}Agents of other hosts report to ${plan.advertised}; "Add a host" in the dashboard shows their command.
+${historyLimitText(asBroker.optional('retention-bytes'))}${heartbeat.advice === undefined ? '' : `\nSo far, ${heartbeat.text}. ${heartbeat.advice}\n`}`;
 }
+
+/** True if the user has brought the dashboard's certificate. The brokers do not know it, so the dashboard needs a token. */
+const hasOtherAuthority = ({ certs }: ServerPlan): boolean =>
+  existsSync(join(certs, 'dashboard.crt')) &&
+  isFromOtherAuthority(openCertificates({ directory: certs, role: 'dashboard', say() {}, warn() {} }));
+
+export const lacksToken = (plan: ServerPlan, { installed }: ServerFacts): boolean =>
+  hasOtherAuthority(plan) && ['token', 'token-file'].every((flag) => installed.dashboard?.optional(flag) === undefined);
 
 function historyLimitText(limit: string | undefined): string {
   if (limit === undefined) return '';
@@ -103,7 +119,11 @@ async function retry<T>(request: () => Promise<T>): Promise<T> {
 }
 
 /** A request without an answer may have made a token that nobody has. That one is revoked before the next attempt. */
-export async function createToken(ask: AskBrokers, role: 'agent' | 'admin', fullName: string): Promise<string> {
+export async function createToken(
+  ask: AskBrokers,
+  role: 'agent' | 'admin' | 'dashboard',
+  fullName: string,
+): Promise<string> {
   const name = fullName.slice(0, TOKEN_NAME_LENGTH_MAX);
   let before: readonly string[] | undefined;
   return retry(async () => {

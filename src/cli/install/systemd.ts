@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { VedetteError } from '../../core/errors.ts';
+import { run } from './system.ts';
 
 const MESSAGES_TIMEOUT_MS = 30_000;
 /** After its first messages, a service must run this long before its start counts as successful. */
@@ -10,15 +11,18 @@ const POLL_MS = 250;
 
 export const isActive = (unit: string): boolean => spawnSync('systemctl', ['is-active', unit]).status === 0;
 
+/** The id of the unit's present run. */
+export const invocationOf = (unit: string): string =>
+  run('systemctl', ['show', '--property=InvocationID', '--value', unit]).trim();
+
 /**
  * Starts or restarts a service. Waits for its first messages, because a busy host needs many seconds to load the program.
  * @returns the first messages of the service. @throws VedetteError UNAVAILABLE if it has exited.
  */
 export async function restartService(unit: string, messageCount: number): Promise<string> {
   run('systemctl', ['restart', unit]);
-  const invocation = () => run('systemctl', ['show', '--property=InvocationID', '--value', unit]).trim();
-  const started = invocation();
-  const isUp = () => invocation() === started && isActive(unit);
+  const started = invocationOf(unit);
+  const isUp = () => invocationOf(unit) === started && isActive(unit);
   const journal = [`_SYSTEMD_INVOCATION_ID=${started}`, '--lines=5', '--output=cat', '--quiet'];
   const messages = () => spawnSync('journalctl', journal, { encoding: 'utf8' }).stdout ?? '';
   const deadline = performance.now() + MESSAGES_TIMEOUT_MS;
@@ -27,11 +31,4 @@ export async function restartService(unit: string, messageCount: number): Promis
   const indented = messages().replace(/^(?=.)/gm, '  ');
   if (isUp()) return indented;
   throw new VedetteError('UNAVAILABLE', `${unit} has exited. See "journalctl -u ${unit}"\n${indented}`.trim());
-}
-
-/** @returns the output of the command. @throws VedetteError if it fails. */
-export function run(command: string, args: readonly string[]): string {
-  const { status, stdout, stderr, error } = spawnSync(command, args, { encoding: 'utf8' });
-  if (status === 0) return stdout;
-  throw new VedetteError('INTERNAL', `${command} ${args.join(' ')} failed: ${(error?.message ?? stderr).trim()}`);
 }

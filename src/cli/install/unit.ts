@@ -1,12 +1,12 @@
 // The systemd unit of an installed process.
 import { invalidArgument } from '../../core/errors.ts';
 import { splitAddress } from '../../core/units.ts';
+import { STATE_DIRECTORY } from './paths.ts';
 import type { Role } from './roles.ts';
 
 /** Each role has its own system user, so that a dashboard or an agent cannot read the key and the data of a broker on the same host. */
 export const serviceUser = (role: Role): string => `vedette-${role}`;
 export const JOURNAL_GROUP = 'systemd-journal';
-export const STATE_DIRECTORY = '/var/lib/vedette';
 
 export const dataDirectoryOf = (role: Role): string => `${STATE_DIRECTORY}/${role}`;
 
@@ -18,6 +18,8 @@ export interface UnitOptions {
   /** Addresses that the process listens on. */
   readonly listens: readonly string[];
   readonly readsJournal: boolean;
+  /** True for an agent that runs checks. The program `ping` cannot gain its right in the sandbox, so it must inherit it. */
+  readonly mayPing: boolean;
 }
 
 /**
@@ -42,9 +44,11 @@ RestrictNamespaces=yes
 RestrictRealtime=yes
 RestrictSUIDSGID=yes`;
 
-export function unitText({ role, command, dataDirectory, listens, readsJournal }: UnitOptions): string {
+export function unitText({ role, command, dataDirectory, listens, readsJournal, mayPing }: UnitOptions): string {
   const needsPrivilege = listens.some((address) => splitAddress(address).port < 1024);
-  const capability = needsPrivilege ? 'CAP_NET_BIND_SERVICE' : '';
+  const capability = [...(needsPrivilege ? ['CAP_NET_BIND_SERVICE'] : []), ...(mayPing ? ['CAP_NET_RAW'] : [])].join(
+    ' ',
+  );
   const isElsewhere = dataDirectory !== null && dataDirectory !== dataDirectoryOf(role);
   return `[Unit]
 Description=vedette ${role}
@@ -60,6 +64,9 @@ Restart=on-failure
 RestartSec=3
 TimeoutStopSec=15
 LimitNOFILE=65536
+# Once it has started, the process turns on a watchdog, which ends it if it hangs.
+NotifyAccess=all
+WatchdogSignal=SIGKILL
 
 StateDirectory=vedette/${role}
 StateDirectoryMode=0750
@@ -84,7 +91,7 @@ export function commandLine(command: readonly string[]): string {
 }
 
 /** Quotes a word for a unit file. % is doubled, because systemd would expand it. */
-function quoted(word: string): string {
+export function quoted(word: string): string {
   if (/\p{Cc}/u.test(word))
     throw invalidArgument(
       'data',

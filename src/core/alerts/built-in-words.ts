@@ -64,6 +64,10 @@ const WORDS: Readonly<Record<string, string>> = {
   'history-fills-disk': 'The history of a broker will fill its disk within {n} days',
   'history-removed-early': 'The size limit of a broker removes samples before their time',
   'history-missing': 'A broker lacks files of its history',
+  'dashboard-down': 'No installed dashboard has reported within a minute',
+  'dashboard-certificate': 'The certificate of a dashboard cannot be renewed, or expires within two weeks',
+  'backup-failing': 'A nightly backup has failed, or is late',
+  'nothing-watched': 'The brokers are back after all were down for more than five minutes',
   'broker-disk-full': 'Less than {size} is left for the data of a broker',
 };
 

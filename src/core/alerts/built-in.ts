@@ -1,5 +1,6 @@
 // Rules that every cluster has. A rule of the same name replaces one of these, or changes some of its fields.
 import type { Millis } from '../ids.ts';
+import { UPKEEP_RULES } from '../upkeep/rules.ts';
 import { BROKER_RULES } from './broker-rules.ts';
 import { HOST_RULES } from './host-rules.ts';
 import { parseRule, type Rule, type RuleJson } from './rule.ts';
@@ -29,6 +30,10 @@ export const BUILT_IN_METRICS = [
   'vedette.cluster.overloaded_brokers',
   'vedette.cluster.rows_change',
   'vedette.cluster.queries_change',
+  'vedette.cluster.unwatched',
+  'vedette.dashboard.down',
+  'vedette.dashboard.certificate_failing',
+  'vedette.backup.failing',
 ] as const;
 export type BuiltInMetric = (typeof BUILT_IN_METRICS)[number];
 
@@ -119,6 +124,7 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     why: 'These rows are lost, so its charts have gaps, and its other alerts cannot fire.',
   },
   ...BROKER_RULES,
+  ...UPKEEP_RULES,
 };
 
 export const builtInRules: ReadonlyMap<string, Rule> = new Map(

@@ -12,6 +12,7 @@
 //   5. An alert of Prometheus's rules ends when its host dies, because its series do. Only Alertmanager hears of that before the host is back.
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
+import { OUTAGE_RULE } from '../upkeep/rules.ts';
 import { type AgreedAlert, alertKey, awaitingEnd, type Delivery } from './alert-log.ts';
 import { formerTargetOf } from './former-keys.ts';
 import { createHeldEnds, type HeldEnds } from './held-ends.ts';
@@ -154,7 +155,7 @@ export function createDispatch(state: DispatchState): Dispatch {
       if (receiver === undefined) return [];
       const ended = alerts.past
         .filter((alert) => awaitingEnd(alert).includes(name) && duty.isEndDue(alert, name, endedSince))
-        .filter((alert) => receiver.kind === 'alertmanager' || !isEndHeld(alert));
+        .filter((alert) => receiver.kind === 'alertmanager' || !(isEndHeld(alert) || isNoNews(alert, name, receiver)));
       const firing = firingFor(name, receiver, 1);
       // Reminders that are nearly due go along, so that alerts that fired at different times share their messages.
       const hasReminder = firing.some(({ occasion }) => occasion === 'reminder');
@@ -167,6 +168,10 @@ export function createDispatch(state: DispatchState): Dispatch {
   };
   return dispatch;
 }
+
+/** The alert about an outage of the brokers begins when that is over. Its end only closes an incident. */
+const isNoNews = ({ rule, notified }: AgreedAlert, name: string, { kind }: Receiver): boolean =>
+  rule === OUTAGE_RULE && notified.includes(name) && kind !== 'pagerduty';
 
 /** The record of a wait is a round behind the alert for which it waits. */
 const isAwaiting = ({ alerts }: DispatchState, { ties }: AgreedAlert): boolean =>

@@ -77,4 +77,6 @@ export function* findingsOf(
 
 /** The host that an alert is about; '' if it is about a broker, a receiver, a rule, a check, a set of labels or the cluster. */
 export const hostOf = ({ metric }: Rule, owner: string): string =>
-  owner === 'cluster' || owner.includes('=') || /^vedette\.(?:broker|receiver|rule|check)\./.test(metric) ? '' : owner;
+  owner === 'cluster' || owner.includes('=') || /^vedette\.(?:broker|backup|receiver|rule|check)\./.test(metric)
+    ? ''
+    : owner;

@@ -83,6 +83,10 @@ dashboard:
   - insecure
   - listen
   - public-host
+  - domain
+  - acme-url
+  - acme-listen
+  - acme-dir
   - base-path
   - login-proxy
   - login-user-header

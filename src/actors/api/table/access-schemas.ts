@@ -100,5 +100,6 @@ export const accessSchemas = {
       .object({ id: text, role: text, name: text.exactOptional() })
       .nullable()
       .describe('Null if the caller needs no token.'),
+    needsAuthority: z.boolean().exactOptional().describe('True if clients need ca.crt to trust this address.'),
   }),
 };

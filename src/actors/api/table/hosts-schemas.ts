@@ -45,6 +45,7 @@ const Host = z.object({
     .describe('The services that its agent has found.'),
   portUnits: labels.exactOptional().describe('By port: the systemd unit that listens on it, or did a short while ago.'),
   addresses: texts.exactOptional().describe('Its IP addresses, as its agent sees them.'),
+  agentVersion: text.exactOptional().describe('The version of its agent, if it has one.'),
   duplicates: z
     .array(z.object({ agentId: text, address: text }))
     .describe('The agents that report under this name, if there are several.'),

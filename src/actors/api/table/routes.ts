@@ -20,11 +20,13 @@ import { processes } from './processes.ts';
 import { protocols } from './protocols.ts';
 import { statusPages } from './status-pages.ts';
 import { signOn } from './sign-on.ts';
+import { upkeep } from './upkeep.ts';
 
 /** The names become the tags of the OpenAPI document. */
 export const features = {
   hosts,
   cluster,
+  upkeep,
   alerts,
   checks,
   logs,
@@ -41,6 +43,7 @@ export const features = {
 const table = {
   ...hosts,
   ...cluster,
+  ...upkeep,
   ...alerts,
   ...checks,
   ...logs,

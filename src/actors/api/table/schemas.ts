@@ -13,11 +13,13 @@ import { processSchemas } from './processes-schemas.ts';
 import { protocolSchemas } from './protocols-schemas.ts';
 import { statusPageSchemas } from './status-pages-schemas.ts';
 import { signOnSchemas } from './sign-on-schemas.ts';
+import { upkeepSchemas } from './upkeep-schemas.ts';
 
 export const schemas = {
   Failure,
   ...hostSchemas,
   ...clusterSchemas,
+  ...upkeepSchemas,
   ...alertSchemas,
   ...checkSchemas,
   ...logSchemas,

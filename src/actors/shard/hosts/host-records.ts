@@ -27,6 +27,7 @@ export interface HostUpdate {
   readonly services?: readonly HostService[];
   readonly portUnits?: PortUnits;
   readonly addresses?: readonly string[];
+  readonly agentVersion?: string;
   /** Writes an existing record to the log even if nothing has changed. */
   readonly isRepeated?: boolean;
 }
@@ -84,6 +85,7 @@ function sameRecord(a: HostRecord, b: HostRecord): boolean {
     sameAgents(a.duplicates ?? [], b.duplicates ?? []) &&
     sameJobs(a.jobs, b.jobs) &&
     sameLists(a, b) &&
+    a.agentVersion === b.agentVersion &&
     (a.labels === b.labels || sameLabels(a.labels, b.labels))
   );
 }

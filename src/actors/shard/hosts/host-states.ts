@@ -90,6 +90,13 @@ function lostAtTimer(ports: HostStatesPorts, host: HostId, chart: HostChart | un
   return { ...lost, delayedMs: lost.delayedMs + silentMs, deafMs: lost.deafMs + silentMs };
 }
 
+/** What an agent says about itself and its host, as far as the record lacks it. */
+function* newsIn(beat: HostHeartbeat, record: HostRecord | undefined): Iterable<HostUpdate> {
+  const { host, services, portUnits = {}, addresses = [], agentVersion } = beat;
+  if (services !== undefined && !sameLists(beat, record)) yield { host, services, portUnits, addresses };
+  if (agentVersion !== undefined && agentVersion !== record?.agentVersion) yield { host, agentVersion };
+}
+
 export function createHostStates(ports: HostStatesPorts): HostStates {
   const { self, hosts, clock, inspector, heartbeatMs, announce } = ports;
   const charts = new Map<HostId, HostChart>();
@@ -164,7 +171,7 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
 
   /** @returns the agents that report under the host's id at the same time: none, or at least two. */
   function noteBeat(beat: HostHeartbeat): readonly AgentAddress[] {
-    const { host, agent, ageMs, intervalMs, clockSkewMs, rowsEveryMs, services, portUnits = {}, addresses = [] } = beat;
+    const { host, agent, ageMs, intervalMs, clockSkewMs, rowsEveryMs } = beat;
     // The broker that took the samples of an exporter goes on with its heartbeats.
     if (agent === '' && stateOf(host) === 'removed') return [];
     const record = hosts.get(host);
@@ -195,7 +202,7 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
       quietMs: Math.max(rowsTimeoutMs, 2 * intervalMs),
     });
     if (rejection !== shown) announce({ host, rejection });
-    if (services !== undefined && !sameLists(beat, record)) announce({ host, services, portUnits, addresses });
+    for (const news of newsIn(beat, record)) announce(news);
     agents.receive(beat, at);
     return checkAgents(host);
   }

@@ -7,7 +7,7 @@ import { type BrokerId, type ClusterId, groupFromNumber, groupNumber, type HostI
 import type { vedette } from '../../../core/proto.ts';
 import { listFromProto, listToProto } from '../../../core/services/host-service.ts';
 import type { RaftMessage, TermRun } from '../../../machines/raft/messages.ts';
-import type { CarriedEntry, PeerMessage, RaftEnvelope } from '../../../streams/envelope.ts';
+import type { HostHeartbeat, CarriedEntry, PeerMessage, RaftEnvelope } from '../../../streams/envelope.ts';
 import { decodeLeads, encodeLeads } from './leads-codec.ts';
 import { decodeBrokerHeartbeat, encodeBrokerHeartbeat } from './broker-heartbeat-codec.ts';
 import { decodeRpc, encodeRpc } from './rpc-codec.ts';
@@ -45,6 +45,7 @@ export function encodePeerMessage(message: PeerMessage): Frame {
               rowsEveryMs,
               rejection: rejection ?? null,
               services: found.services ? listToProto(found) : null,
+              agentVersion: found.agentVersion ?? null,
             }),
           ),
           relay: message.relay,
@@ -129,19 +130,7 @@ export function decodePeerMessage(
     const { load } = hostHeartbeats;
     return {
       kind: 'hostHeartbeats',
-      hosts: (hostHeartbeats.hosts ?? []).map(
-        ({ hostId, agentId, address, ageMs, intervalMs, clockSkewMs, rowsEveryMs, rejection, services }) => ({
-          host: (hostId ?? '') as HostId,
-          agent: agentId ?? '',
-          address: address ?? '',
-          ageMs: ageMs ?? 0,
-          intervalMs: intervalMs ?? 0,
-          clockSkewMs: clockSkewMs ?? 0,
-          rowsEveryMs: rowsEveryMs ?? 0,
-          ...(rejection ? { rejection } : {}),
-          ...(services && listFromProto(services)),
-        }),
-      ),
+      hosts: (hostHeartbeats.hosts ?? []).map(beatFromProto),
       relay: hostHeartbeats.relay === true,
       ...(load && {
         load: {
@@ -349,3 +338,16 @@ function decodeAppend(
   };
   return { group, message, entries };
 }
+
+const beatFromProto = (beat: vedette.v1.IHostHeartbeat): HostHeartbeat => ({
+  host: (beat.hostId ?? '') as HostId,
+  agent: beat.agentId ?? '',
+  address: beat.address ?? '',
+  ageMs: beat.ageMs ?? 0,
+  intervalMs: beat.intervalMs ?? 0,
+  clockSkewMs: beat.clockSkewMs ?? 0,
+  rowsEveryMs: beat.rowsEveryMs ?? 0,
+  ...(beat.rejection ? { rejection: beat.rejection } : {}),
+  ...(beat.services && listFromProto(beat.services)),
+  ...(beat.agentVersion ? { agentVersion: beat.agentVersion } : {}),
+});

@@ -2,6 +2,7 @@
 import { type ClientHttp2Stream, connect } from 'node:http2';
 import { isIP } from 'node:net';
 import { parentPort, workerData } from 'node:worker_threads';
+import { toUrl } from '../../../core/url.ts';
 import type { PulseSettings, PulseTargets } from './pulses.ts';
 
 const { path, frame, everyMs } = workerData as PulseSettings;
@@ -11,7 +12,7 @@ const UNREAD_MAX = 100;
 const streams = new Map<string, ClientHttp2Stream>();
 
 function open(address: string, tls: PulseTargets['tls']): ClientHttp2Stream {
-  const url = new URL(`${tls === null ? 'http' : 'https'}://${address}`);
+  const url = toUrl(`${tls === null ? 'http' : 'https'}://${address}`);
   const servername = isIP(url.hostname.replace(/^\[|\]$/g, '')) === 0 ? url.hostname : 'vedette';
   // A pulse has only this broker's id, and nothing is read. So any certificate of the cluster's authority will do.
   const session = connect(url, tls === null ? {} : { ...tls, servername, checkServerIdentity: () => undefined });

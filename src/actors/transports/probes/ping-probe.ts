@@ -15,7 +15,10 @@ const { packets, packetsApartMs } = limits.checks;
 /** The exit codes differ between the kinds of ping, so their words decide. */
 function failureOf({ code, stdout = '', stderr = '' }: { code?: unknown; stdout?: string; stderr?: string }): Error {
   const output = stdout + stderr;
-  if (code === 'ENOENT') return new CannotRun('the agent cannot ping: its host lacks the program ping');
+  if (code === 'ENOENT')
+    return new CannotRun(
+      'the agent cannot ping: its host lacks the program ping, which is in the package iputils-ping or iputils',
+    );
   if (code === 'EPERM' || code === 'EACCES' || FORBIDDEN.test(stderr))
     return new CannotRun('the agent may not ping: it lacks CAP_NET_RAW, or its host forbids it');
   if (/network is (?:unreachable|down)|cannot assign|family not supported/i.test(output))

@@ -21,6 +21,10 @@ const STATES: Readonly<Record<string, string>> = {
   'vedette.check.not_run': 'no agent runs a check',
   'vedette.cluster.leaderless_shards': 'a shard has no leader',
   'vedette.cluster.overloaded_brokers': 'a broker is overloaded',
+  'vedette.cluster.unwatched': 'all brokers were down',
+  'vedette.dashboard.down': 'no dashboard answers',
+  'vedette.dashboard.certificate_failing': "a dashboard's certificate is not renewed",
+  'vedette.backup.failing': 'a backup has failed or is late',
 };
 const AMOUNTS: Readonly<Record<string, string>> = {
   'vedette.host.clock_skew': 'error of a clock in seconds',

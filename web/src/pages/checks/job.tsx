@@ -1,5 +1,5 @@
 // The parts of the page that are about a job: the command that it must run, and its fields in the dialog.
-import { JOB_CURL } from '../../../../src/core/checks/job-command.ts';
+import { INSTALLED_AUTHORITY, JOB_CURL } from '../../../../src/core/checks/job-command.ts';
 import { Show } from 'solid-js';
 import { createStore } from 'solid-js/store';
 import { dashboardUrl } from '../../frame/address.ts';
@@ -7,7 +7,7 @@ import type { Json } from '../../parts/api.ts';
 import { CopyCommand } from '../../parts/copy-command.tsx';
 import { Field } from '../../parts/form-dialog.tsx';
 import { dayAndTime } from '../../parts/format.ts';
-import { ownToken } from '../../store/session.ts';
+import { isOwnAuthority, ownToken } from '../../store/session.ts';
 import type { Check } from './checks-data.ts';
 
 export const jobText = ({ dueMs, pingUrl }: Check): string =>
@@ -16,15 +16,17 @@ export const jobText = ({ dueMs, pingUrl }: Check): string =>
     ? 'Let the job run this command each time that it has succeeded.'
     : 'Run this command right after the job. It reports the exit code.');
 
+const curl = (): string => (isOwnAuthority() ? `${JOB_CURL} --cacert ${INSTALLED_AUTHORITY}` : JOB_CURL);
+const authorityNote = (): string => (isOwnAuthority() ? ' A host without an agent needs a copy of ca.crt.' : '');
+
 function TokenCommand(props: { name: string }) {
   const login = () => (ownToken() === null ? '' : ' -H "Authorization: Bearer $VEDETTE_TOKEN"');
   return (
     <div>
-      <CopyCommand text={`${JOB_CURL} -X POST${login()} ${dashboardUrl}/api/v1/checks/${props.name}/ping`} />
+      <CopyCommand text={`${curl()} -X POST${login()} ${dashboardUrl}/api/v1/checks/${props.name}/ping`} />
       <Show when={ownToken() !== null}>
         <p class="muted small">
-          A token of the role <b>agent</b> is enough. If the dashboard has a certificate of the cluster's own authority,
-          add <code>--cacert ca.crt</code>.
+          A token of the role <b>agent</b> is enough.{authorityNote()}
         </p>
       </Show>
     </div>
@@ -36,9 +38,9 @@ export function JobCommand(props: { check: Check; onReplace: () => void }) {
   const url = () => `${dashboardUrl}/ping/${props.check.name}/${props.check.pingUrl?.split('/').at(-1)}`;
   return (
     <Show when={props.check.pingUrl} fallback={<TokenCommand name={props.check.name} />}>
-      <CopyCommand text={`${JOB_CURL} -o /dev/null ${url()}/$?`} />
+      <CopyCommand text={`${curl()} -o /dev/null ${url()}/$?`} />
       <div class="check-settings">
-        <p class="muted small">The URL is a secret: whoever has it can report for this job.</p>
+        <p class="muted small">The URL is a secret: whoever has it can report for this job.{authorityNote()}</p>
         <button type="button" onClick={() => props.onReplace()}>
           Replace URL
         </button>

@@ -1,0 +1,46 @@
+// Prints the man pages of the Debian package as JSON, by their names. They are made from the declarations of the commands.
+import { loadDeclarations } from '../../src/cli/commands.ts';
+import { type Command, type Flag, flagsOf, usageOf } from '../../src/cli/common/flags.ts';
+import { programVersion } from '../../src/cli/common/process.ts';
+
+/** A line that begins with a dot or a quote would be a request, and a plain hyphen cannot be pasted into a shell. */
+const escaped = (text: string): string =>
+  text
+    .replaceAll('\\', '\\e')
+    .replaceAll('-', '\\-')
+    .replaceAll("'", '\\(aq')
+    .replaceAll('…', '...')
+    .replace(/^\./gm, '\\&.');
+
+const nameOf = ({ name }: Command): string => `vedette-${name.replaceAll(' ', '-')}`;
+const entry = (term: string, text: string): string => `.TP\n.B ${escaped(term)}\n${escaped(text)}`;
+
+function page(name: string, summary: string, sections: Readonly<Record<string, string>>): [string, string] {
+  const head = `.TH ${name.toUpperCase()} 1 "" "vedette ${programVersion()}"\n.ad l\n.nh`;
+  const all = Object.entries({ NAME: `${name} \\- ${escaped(summary)}`, ...sections });
+  const texts = all.flatMap(([title, text]) => (text === '' ? [] : `.SH ${title}\n${text}`));
+  return [name, `${[head, ...texts].join('\n')}\n`];
+}
+
+function option([name, flag]: readonly [string, Flag]): string {
+  const preset = flag.defaultText?.replaceAll('`', '') ?? flag.default;
+  const note = flag.required === true ? ' (required)' : preset === undefined ? '' : ` (default ${preset})`;
+  return entry(`--${name} ${flag.value ?? ''}`.trim(), flag.help + note);
+}
+
+const commandPage = (command: Command) =>
+  page(nameOf(command), command.summary, {
+    SYNOPSIS: escaped(usageOf(command)),
+    DESCRIPTION: escaped(command.details ?? ''),
+    OPTIONS: Object.entries(flagsOf(command)).map(option).join('\n'),
+    'SEE ALSO': '.BR vedette (1)',
+  });
+
+const commands = await loadDeclarations();
+const overview = page('vedette', 'monitoring for fleets of hosts', {
+  SYNOPSIS: 'vedette COMMAND [flags]',
+  COMMANDS: commands.map((command) => entry(`${nameOf(command)}(1)`, command.summary)).join('\n'),
+  ENVIRONMENT: escaped('Every flag can also be set as a variable: --host-id is VEDETTE_HOST_ID.'),
+  FILES: entry('/usr/lib/vedette/docs', 'The manual.'),
+});
+process.stdout.write(JSON.stringify(Object.fromEntries([overview, ...commands.map(commandPage)])));

@@ -1,0 +1,37 @@
+// The state of dashboards and backups, and the last outage of all brokers, as values for alert rules (core/upkeep/rules.ts).
+import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { backupProblem, isAnswering, outageText } from '../../core/upkeep/reports.ts';
+import type { UpkeepState } from '../upkeep/upkeep.ts';
+import type { Reading } from './readings.ts';
+
+/** @param problems by subject; '' for none. */
+function problemReading(problems: readonly (readonly [string, string])[]): Reading {
+  const reasons = new Map(problems);
+  return {
+    values: new Map(problems.map(([subject, problem]) => [subject, Number(problem !== '')])),
+    reasons,
+    isGone: (subject) => !reasons.has(subject),
+  };
+}
+
+/** The alert is about the host of the last dashboard that answered, so that the death of this host is told once. */
+export function dashboardReading(upkeep: UpkeepState, now: Millis): Reading {
+  const all = [...upkeep.dashboards()];
+  const lastMs = Math.max(...all.map(([, { seenMs }]) => seenMs));
+  return problemReading(
+    all.map(([host, one]) => [host, one.seenMs === lastMs && !isAnswering(one, now) ? 'silent' : '']),
+  );
+}
+
+export const dashboardCertificateReading = (upkeep: UpkeepState): Reading =>
+  problemReading(Array.from(upkeep.dashboards(), ([name, { certificate }]) => [name, certificate?.problem ?? '']));
+
+export const backupReading = (upkeep: UpkeepState, now: Millis): Reading =>
+  problemReading(Array.from(upkeep.backups(), ([broker, backup]) => [broker, backupProblem(backup, now)]));
+
+export function outageReading(upkeep: UpkeepState, now: Millis): Reading {
+  const outage = upkeep.lastOutage();
+  const isRecent = outage !== undefined && Math.abs(now - outage.toMs) < limits.upkeep.outageShownMs;
+  return problemReading([['cluster', isRecent ? outageText(outage) : '']]);
+}

@@ -1,0 +1,28 @@
+// An installed dashboard tells the brokers that it runs, and how its certificate is. They alert when no dashboard does.
+import { limits } from '../../core/limits.ts';
+import type { DashboardReport } from '../../core/upkeep/reports.ts';
+import type { Clock } from '../../streams/clock.ts';
+import { fillPath } from '../api/http-path.ts';
+import type { AskBrokers } from './cluster-routes.ts';
+
+export interface PresencePorts {
+  /** The name of this host. */
+  readonly name: string;
+  readonly report: () => DashboardReport;
+  readonly ask: AskBrokers;
+  readonly clock: Clock;
+}
+
+/** The list of brokers arrives shortly after the start. */
+const FIRST_MS = 2_000;
+
+export function reportPresence({ name, report, ask, clock }: PresencePorts): { stop(): void } {
+  const path = fillPath('/api/v1/upkeep/dashboards/{name}', { name });
+  let timer = clock.after(FIRST_MS, send);
+  function send(): void {
+    timer = clock.after(limits.upkeep.reportEveryMs, send);
+    // The pool logs it if no broker answers, and brokers that lack the format raise no such alert.
+    ask('PUT /api/v1/upkeep/dashboards/{name}', path, { method: 'PUT', body: report() }).catch(() => {});
+  }
+  return { stop: () => timer.cancel() };
+}

@@ -1,0 +1,93 @@
+// Keeps the certificate of --domain fresh. It is renewed when a third of its life is left, which suits lives of days and of months.
+import { describeError } from '../../core/errors.ts';
+import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import type { CertificateReport } from '../../core/upkeep/reports.ts';
+import { ageText } from '../../core/units.ts';
+import type { Clock } from '../../streams/clock.ts';
+
+export interface Validity {
+  readonly fromMs: Millis;
+  readonly toMs: Millis;
+}
+
+export interface RenewalPorts<Certificate extends Validity> {
+  readonly domain: string;
+  readonly stored: Certificate | null;
+  readonly renew: () => Promise<Certificate>;
+  readonly clock: Clock;
+  readonly say: (message: string) => void;
+  readonly warn: (message: string) => void;
+}
+
+export interface Renewal<Certificate> {
+  current(): Certificate | null;
+  report(): CertificateReport;
+  stop(): void;
+}
+
+const { retryLeastMs, retryMostMs, failuresTold } = limits.upkeep.acme;
+/** A certificate of 90 days is tried every hour, so that a short trouble of the authority alerts nobody. */
+const RETRIES_IN_A_LIFE = 2_000;
+
+const dueMsOf = ({ fromMs, toMs }: Validity): Millis => toMs - (toMs - fromMs) / 3;
+
+export function keepRenewed<Certificate extends Validity>(ports: RenewalPorts<Certificate>): Renewal<Certificate> {
+  const { domain, clock, say, warn } = ports;
+  let current = ports.stored;
+  let failures = 0;
+  let reason = '';
+  let isStopped = false;
+  let timer = clock.after(0, () => void check());
+
+  const announce = ({ toMs }: Validity) =>
+    say(`the certificate for ${domain} is valid until ${new Date(toMs).toISOString()}`);
+
+  function retryMs(): Millis {
+    const isValid = current !== null && current.toMs > clock.now();
+    const ms = current && isValid ? (current.toMs - current.fromMs) / RETRIES_IN_A_LIFE : retryLeastMs * 2 ** failures;
+    return Math.min(Math.max(ms, retryLeastMs), retryMostMs);
+  }
+
+  /** Resolves to the time until the next check. */
+  async function renewIfDue(): Promise<Millis> {
+    // Timers stand still while a machine sleeps, so the wall clock is read at least every hour.
+    if (current !== null && clock.now() < dueMsOf(current))
+      return Math.min(dueMsOf(current) - clock.now(), retryMostMs);
+    try {
+      current = await ports.renew();
+      failures = 0;
+      announce(current);
+      // If this clock is far ahead, the new one seems due, too.
+      return clock.now() < dueMsOf(current) ? 0 : retryMostMs;
+    } catch (error) {
+      const waitMs = retryMs();
+      failures++;
+      reason = describeError(error);
+      warn(`cannot get the certificate for ${domain}: ${reason}. The next attempt is in ${ageText(waitMs)}`);
+      return waitMs;
+    }
+  }
+
+  async function check(): Promise<void> {
+    const waitMs = await renewIfDue();
+    if (!isStopped) timer = clock.after(waitMs, () => void check());
+  }
+
+  function problem(): string {
+    if (failures < failuresTold) return '';
+    if (current === null) return `cannot be issued for ${domain}: ${reason}`;
+    const leftMs = current.toMs - clock.now();
+    return `${leftMs > 0 ? `expires in ${ageText(leftMs)}` : 'has expired'}, and cannot be renewed: ${reason}`;
+  }
+
+  if (current !== null && current.toMs > clock.now()) announce(current);
+  return {
+    current: () => current,
+    report: () => ({ name: domain, expiresMs: current?.toMs ?? null, problem: problem() }),
+    stop() {
+      isStopped = true;
+      timer.cancel();
+    },
+  };
+}

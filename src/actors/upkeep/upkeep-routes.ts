@@ -1,0 +1,51 @@
+// The routes by which dashboards and backups report, and by which people read their state.
+import { cutText } from '../../core/alerts/text.ts';
+import { parseHostName } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { backupProblem, isAnswering } from '../../core/upkeep/reports.ts';
+import type { Clock } from '../../streams/clock.ts';
+import { changed, type Route } from '../api/http-route.ts';
+import { route } from '../api/route.ts';
+import type { Upkeep } from './upkeep.ts';
+
+const cut = (problem: string): string => cutText(problem, limits.upkeep.problemLengthMax);
+
+export function upkeepRoutes(upkeep: Upkeep, clock: Clock): Route[] {
+  return [
+    route('GET /api/v1/upkeep', async () => {
+      const completeness = await upkeep.completeness();
+      const now = clock.now();
+      return {
+        dashboards: Array.from(upkeep.dashboards(), ([name, one]) => ({
+          name,
+          ...one,
+          answers: isAnswering(one, now),
+        })),
+        backups: Array.from(upkeep.backups(), ([broker, one]) => ({
+          broker,
+          ...one,
+          problem: backupProblem(one, now),
+        })),
+        lastOutage: upkeep.lastOutage() ?? null,
+        ...completeness,
+      };
+    }),
+    route('PUT /api/v1/upkeep/dashboards/{name}', async ({ params, body: { version, certificate } }) => {
+      const own = certificate && { certificate: { ...certificate, problem: cut(certificate.problem) } };
+      await upkeep.reportDashboard(parseHostName(params.name, 'name'), { version, ...own });
+      return {};
+    }),
+    route('DELETE /api/v1/upkeep/dashboards', async () => {
+      await upkeep.forgetDashboards();
+      return {};
+    }),
+    route('PUT /api/v1/upkeep/backups/{id}', async ({ params: { id }, body: { event, directory, problem = '' } }) => {
+      await upkeep.reportBackup(id, { event, directory, problem: cut(problem) });
+      return changed({}, event === 'scheduled' ? `scheduled backups of ${id}` : null);
+    }),
+    route('DELETE /api/v1/upkeep/backups/{id}', async ({ params: { id } }) => {
+      await upkeep.forgetBackup(id);
+      return changed({}, `ended the scheduled backups of ${id}`);
+    }),
+  ];
+}

@@ -1,0 +1,63 @@
+// `vedette api`: one request to the HTTP API of a broker. On a server, it needs no address, certificate or token, as curl does.
+import { text } from 'node:stream/consumers';
+import type { Json } from '../actors/api/table/json.ts';
+import type { Method } from '../actors/api/table/routes.ts';
+import { describeError, invalidArgument } from '../core/errors.ts';
+import { limits } from '../core/limits.ts';
+import { parseAddresses } from '../core/units.ts';
+import { parseUrl } from '../core/url.ts';
+import { brokersFlag } from './cluster/ask-cluster.ts';
+import { listBrokers } from './common/ask-brokers.ts';
+import { adminCredentialsOf, credentialFlags } from './common/connect.ts';
+import { createFetchJson } from './common/fetch-json.ts';
+import type { Command, Values } from './common/flags.ts';
+import { jsonLine } from './common/printable.ts';
+import { hint } from './common/process.ts';
+import { SUMMARIES } from './summaries.ts';
+
+const METHODS: readonly Method[] = ['GET', 'POST', 'PUT', 'DELETE'];
+/** A query may take long. */
+const WAIT_MS = 2 * 60_000;
+
+export const apiCommand: Command = {
+  name: 'api',
+  summary: SUMMARIES.api,
+  words: '[METHOD] PATH [JSON]',
+  details: 'METHOD is GET, POST, PUT or DELETE; by default GET. With - for JSON, the body is read from standard input.',
+  flags: { brokers: brokersFlag, ...credentialFlags },
+  run: runApi,
+};
+
+async function bodyOf(word: string | undefined): Promise<unknown> {
+  if (word === undefined) return undefined;
+  const written = word === '-' ? await text(process.stdin) : word;
+  if (written.length > limits.requests.fileBytesMax) throw invalidArgument('words', 'the body is too large');
+  try {
+    return JSON.parse(written.replace(/^\uFEFF/, ''));
+  } catch (error) {
+    throw invalidArgument('words', `the body is not JSON: ${describeError(error)}`);
+  }
+}
+
+async function runApi(values: Values): Promise<number> {
+  const named = METHODS.find((each) => each === values.words[0]?.toUpperCase());
+  const [written = '', json, extra] = values.words.slice(named === undefined ? 0 : 1);
+  const method = named ?? 'GET';
+  const url = /^\/(?!\/)/.test(written) ? parseUrl(written, 'http://broker') : null;
+  if (url === null || extra !== undefined || (method === 'GET' && json !== undefined))
+    throw invalidArgument('words', "use: vedette api /api/v1/hosts, or vedette api PUT PATH '{…}'");
+  const change = method === 'GET' ? undefined : { method, body: await bodyOf(json) };
+  const credentials = adminCredentialsOf(values);
+  const brokers = await listBrokers(parseAddresses(values.text('brokers'), 'brokers'), credentials);
+  const { httpAddress } = brokers.find(({ state, httpAddress: address }) => address && state === 'up') ?? {};
+  const path = url.pathname + url.search;
+  const { status, body } = await createFetchJson(credentials)(httpAddress ?? '', path, change, WAIT_MS).catch(
+    (error: unknown) => {
+      throw error instanceof SyntaxError ? invalidArgument('words', `${url.pathname} does not answer in JSON`) : error;
+    },
+  );
+  process.stdout.write(jsonLine(body, process.stdout.isTTY ? 2 : 0));
+  if (status < 400) return 0;
+  hint(`vedette: status ${status}: ${(body as Partial<Json<'Failure'>>).error?.message ?? 'see the answer'}`);
+  return 1;
+}

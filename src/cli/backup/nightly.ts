@@ -1,0 +1,103 @@
+// `vedette backup --to DIR`: one of a series of backups. Each gets a folder with its time, and the oldest are removed.
+// The run of `vedette install backup` also reports to the broker, which alerts if it fails or stays away.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { describeError, invalidArgument } from '../../core/errors.ts';
+import { limits } from '../../core/limits.ts';
+import { parseCount } from '../../core/units.ts';
+import type { Flags, Values } from '../common/flags.ts';
+import { hint } from '../common/process.ts';
+import { isInstalledAs } from '../install/paths.ts';
+import { reportBackup } from '../install/tell-brokers.ts';
+
+export const nightlyFlags: Flags = {
+  to: { value: 'DIR', help: 'make each backup in a new folder of this directory' },
+  keep: { value: 'N', default: '7', help: 'with --to: the number of backups to keep there' },
+  after: {
+    value: 'COMMAND',
+    help: 'with --to: a shell command to run afterwards, such as rclone; $BACKUP is the new folder',
+  },
+  at: {
+    value: 'HH:MM',
+    default: '03:00',
+    help: 'for vedette install backup: the time of day, in the zone of this host',
+  },
+};
+
+/** The backup has failed, and the broker knows. The unit counts this as a success, so that `unit-failed` does not tell of it again. */
+export const REPORTED_FAILURE = 4;
+
+const FOLDER = /^\d{4}-\d\d-\d\dT\d{6}Z(\.part|\.incomplete)?$/;
+
+export interface Nightly {
+  readonly directory: string;
+  readonly keep: number;
+  readonly command: string | undefined;
+  readonly at: string;
+}
+
+/** @throws VedetteError INVALID_ARGUMENT */
+export function nightlyOf(values: Values): Nightly {
+  const at = values.text('at');
+  if (!/^(?:[01]?\d|2[0-3]):[0-5]\d$/.test(at))
+    throw invalidArgument('at', `--at ${JSON.stringify(at)} should be a time of day, such as 03:00`);
+  const keep = parseCount(values.text('keep'), 'keep', 1, 10_000);
+  return { directory: resolve(values.text('to')), keep, command: values.optional('after'), at };
+}
+
+/** Removes all but the newest folders with this ending. Other files are not ours. */
+function prune(directory: string, ending: string, keep: number): void {
+  const names = existsSync(directory) ? readdirSync(directory).sort().reverse() : [];
+  const ours = names.filter((name) => FOLDER.test(name) && name.endsWith(ending));
+  for (const name of ours.slice(keep)) rmSync(join(directory, name), { recursive: true });
+}
+
+/** Resolves to the reason why it has failed, if it has. */
+async function runCommand(command: string, backup: string): Promise<string[]> {
+  const env = { ...process.env, BACKUP: backup };
+  const timeout = limits.upkeep.afterBackupMs;
+  const child = spawn('sh', ['-c', command], { env, timeout, stdio: ['ignore', 'inherit', 'pipe'] });
+  let tail = '';
+  child.stderr.setEncoding('utf8').on('data', (text: string) => {
+    process.stderr.write(text);
+    tail = (tail + text).slice(-limits.upkeep.problemLengthMax);
+  });
+  // After a timeout, children of the shell may still hold the pipe.
+  child.once('exit', () => child.killed && child.stderr.destroy());
+  const [code, signal] = (await once(child, 'close')) as [number | null, string | null];
+  const lastLine = tail.trim().split('\n').at(-1);
+  return code === 0
+    ? []
+    : [`the command of --after has ended with ${code ?? signal}${lastLine ? `: ${lastLine}` : ''}`];
+}
+
+/** Makes a backup in `target`, and resolves to its problems. */
+type Save = (target: string) => Promise<readonly string[]>;
+
+async function saveNext({ directory, keep, command }: Nightly, save: Save): Promise<readonly string[]> {
+  const name = join(directory, new Date().toISOString().replace(/:|\.\d+/g, ''));
+  prune(directory, '.part', 0);
+  const problems = await save(`${name}.part`).catch((error: unknown) => {
+    prune(directory, '.part', 0);
+    throw error;
+  });
+  // A backup with problems is better than none, but must not push a good one out.
+  const folder = problems.length === 0 ? name : `${name}.incomplete`;
+  renameSync(`${name}.part`, folder);
+  if (problems.length === 0) prune(directory, 'Z', keep);
+  prune(directory, '.incomplete', problems.length === 0 ? 0 : 1);
+  return [...problems, ...(command === undefined ? [] : await runCommand(command, folder))];
+}
+
+export async function runNightly(values: Values, save: Save): Promise<number> {
+  const nightly = nightlyOf(values);
+  const { directory } = nightly;
+  const isWatched = isInstalledAs('backup', values);
+  if (isWatched) await reportBackup({ event: 'started', directory });
+  const problems = await saveNext(nightly, save).catch((error: unknown) => [describeError(error)]);
+  for (const problem of problems) hint(`vedette: ${problem}`);
+  const isReported = isWatched && (await reportBackup({ event: 'ended', directory, problem: problems.join('; ') }));
+  return problems.length === 0 ? 0 : isReported ? REPORTED_FAILURE : 1;
+}

@@ -1,0 +1,83 @@
+// The flags and certificates of an installed server, in a backup. They are one tar file, because that keeps their owners and modes on any store.
+import { existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { splitAddress } from '../../core/units.ts';
+import { isLocal } from '../common/check-exposure.ts';
+import { readSettings, type Settings } from '../install/installed.ts';
+import { keepFlags } from '../install/kept.ts';
+import {
+  ACME_DIRECTORY,
+  CERTIFICATE_DIRECTORY,
+  CONFIG_DIRECTORY,
+  configFile,
+  STATE_DIRECTORY,
+  tokenFileOf,
+} from '../install/paths.ts';
+import { LISTEN_FLAGS } from '../install/plan.ts';
+import { PARTS, ROLES } from '../install/roles.ts';
+import { ensureUser, makeSharedDirectory, run } from '../install/system.ts';
+
+export const SETTINGS_FILE = 'settings.tar';
+
+export function saveSettings(backup: string): void {
+  const archive = ['--file', join(backup, SETTINGS_FILE), '--directory=/'];
+  // Certificates are often links. Those in the dashboard's own directory are not followed: it could point them at any file.
+  run('tar', ['--create', '--dereference', '--hard-dereference', ...archive, CONFIG_DIRECTORY.slice(1)]);
+  if (existsSync(ACME_DIRECTORY)) run('tar', ['--append', ...archive, ACME_DIRECTORY.slice(1)]);
+}
+
+/** Leaves out the addresses that only the old server has. */
+function forThisHost({ advertise: _grpc, 'advertise-http': _http, ...flags }: Settings): Settings {
+  const moved = LISTEN_FLAGS.flatMap((flag) => {
+    const address = flags[flag];
+    if (address === undefined) return [];
+    const { host, port } = splitAddress(address);
+    return host === '::' || isLocal(host) ? [] : [[flag, `0.0.0.0:${port}`] as const];
+  });
+  return { ...flags, ...Object.fromEntries(moved) };
+}
+
+/** The agents of the backup trust only its authority. @returns where the certificates of another one are now. */
+function moveOtherAuthority(unpacked: string): string | null {
+  const [own, saved] = ['', unpacked].map((root) => `${root}${CERTIFICATE_DIRECTORY}/ca.crt`) as [string, string];
+  if (!existsSync(own) || !existsSync(saved) || readFileSync(own).equals(readFileSync(saved))) return null;
+  const aside = mkdtempSync(`${CERTIFICATE_DIRECTORY}.old-`);
+  renameSync(CERTIFICATE_DIRECTORY, aside);
+  return aside;
+}
+
+function copyMissing(from: string, to: string): void {
+  const stats = lstatSync(from, { throwIfNoEntry: false });
+  if (stats === undefined) return;
+  mkdirSync(dirname(to), { recursive: true });
+  if (!existsSync(to)) run('cp', ['--archive', from, to]);
+  else if (stats.isDirectory()) for (const name of readdirSync(from)) copyMissing(join(from, name), join(to, name));
+}
+
+/**
+ * Puts the files in place, unless this host has them, and keeps the flags for the next installation.
+ * @param data the directory of the restored broker. @returns lines for the user.
+ */
+export function restoreSettings(backup: string, data: string): string[] {
+  process.umask(0o022);
+  ROLES.forEach(ensureUser);
+  makeSharedDirectory(STATE_DIRECTORY);
+  const unpacked = mkdtempSync(`${STATE_DIRECTORY}/restore-`);
+  try {
+    run('tar', ['--extract', '--file', join(backup, SETTINGS_FILE), '--directory', unpacked]);
+    for (const part of PARTS.filter((each) => existsSync(unpacked + configFile(each)))) {
+      const flags = forThisHost(readSettings(unpacked + configFile(part)));
+      keepFlags(part, part === 'broker' ? { ...flags, data } : flags);
+      rmSync(unpacked + configFile(part));
+    }
+    for (const role of ROLES) rmSync(unpacked + tokenFileOf(role), { force: true });
+    const aside = moveOtherAuthority(unpacked);
+    for (const directory of [CONFIG_DIRECTORY, ACME_DIRECTORY]) copyMissing(unpacked + directory, directory);
+    return [
+      `The certificates and flags are restored, too. So for one server, it is enough to run: sudo vedette install server`,
+      ...(aside === null ? [] : [`The certificates of another authority have moved to ${aside}`]),
+    ];
+  } finally {
+    rmSync(unpacked, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,99 @@
+// `vedette install backup`: a timer of systemd that backs up the installed broker every night (backup/nightly.ts).
+import { existsSync, writeFileSync } from 'node:fs';
+import { isSystemdRunning } from '../../actors/transports/systemd.ts';
+import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { type Nightly, nightlyFlags, nightlyOf, REPORTED_FAILURE } from '../backup/nightly.ts';
+import { checkOutside } from '../backup/target.ts';
+import type { Command, Values } from '../common/flags.ts';
+import { report } from './carry-out.ts';
+import { installedBroker } from './installed.ts';
+import { dropKeptFlags, earlierFlags } from './kept.ts';
+import { configFile, TIMER_FILE, unitFile, unitName } from './paths.ts';
+import { homeOf, type PlannedFile, yamlOf } from './plan.ts';
+import { checkRoot } from './roles.ts';
+import { printFlag, runningProgram } from './service.ts';
+import { run } from './system.ts';
+import { reportBackup } from './tell-brokers.ts';
+import { commandLine, quoted } from './unit.ts';
+
+export const backupTimerCommand = (): Command => ({
+  name: 'install backup',
+  summary: 'back up the broker of this host every night, and alert if that fails or is late',
+  words: '',
+  flags: { ...nightlyFlags, print: printFlag },
+  ...earlierFlags('backup'),
+  run: installBackup,
+});
+
+/** It runs as root, because it reads all keys, and its command may need root's settings. */
+const serviceText = ({ directory }: Nightly, program: string): string => `[Unit]
+Description=vedette backup
+After=vedette-broker.service network-online.target
+RequiresMountsFor=${quoted(directory)}
+
+[Service]
+Type=oneshot
+ExecStart=${commandLine([program, 'backup', '--config', configFile('backup')])}
+User=root
+# The backup has failed, and the alert backup-failing tells of it.
+SuccessExitStatus=${REPORTED_FAILURE}
+Nice=10
+IOSchedulingPriority=7
+`;
+
+const timerText = ({ at }: Nightly): string => `[Unit]
+Description=vedette backup, every night
+
+[Timer]
+OnCalendar=${at}
+Persistent=true
+
+[Install]
+WantedBy=timers.target
+`;
+
+function filesOf(nightly: Nightly): PlannedFile[] {
+  const { directory, keep, command, at } = nightly;
+  const flags = Object.entries({ to: directory, keep: String(keep), at, ...(command && { after: command }) });
+  const program = `${homeOf(runningProgram())}/bin/vedette`;
+  return [
+    { path: configFile('backup'), text: yamlOf(new Map(flags)), secret: true },
+    { path: unitFile('backup'), text: serviceText(nightly, program), secret: false },
+    { path: TIMER_FILE, text: timerText(nightly), secret: false },
+  ];
+}
+
+export async function installBackup(values: Values): Promise<number> {
+  if (values.optional('to') === undefined) throw invalidArgument('to', 'vedette install backup needs --to DIR');
+  const nightly = nightlyOf(values);
+  const { directory, keep, command, at } = nightly;
+  const files = filesOf(nightly);
+  if (values.switch('print')) {
+    process.stdout.write(files.map(({ path, text }) => `# ${path}\n${text}`).join('\n'));
+    return 0;
+  }
+  checkRoot();
+  const broker = installedBroker();
+  if (broker === null)
+    throw new VedetteError('FAILED_PRECONDITION', 'no broker is installed here. First run: vedette install server');
+  checkOutside(directory, broker.data);
+  const isNew = !existsSync(TIMER_FILE);
+  for (const { path, text, secret } of files) {
+    writeFileSync(path, text, { mode: secret ? 0o600 : 0o644 });
+    report(`wrote ${path}`);
+  }
+  dropKeptFlags('backup');
+  if (!isSystemdRunning()) {
+    report(`systemd is not running, so run this every night:\n  vedette backup --config ${configFile('backup')}`);
+    return 0;
+  }
+  const unit = unitName('backup');
+  run('systemctl', ['daemon-reload']);
+  run('systemctl', ['enable', '--now', '--quiet', `${unit}.timer`]);
+  // A later installation must not put off the alert about a late backup.
+  if (isNew) await reportBackup({ event: 'scheduled', directory });
+  const afterwards = command === undefined ? '' : ` Afterwards root runs: ${command}`;
+  report(`Each day at ${at}, a backup goes to ${directory}, which keeps the last ${keep}.${afterwards}`);
+  report(`To make one now: sudo systemctl start ${unit}; sudo journalctl -u ${unit} -n 5`);
+  return 0;
+}

@@ -1,0 +1,35 @@
+// Limits of the watch over vedette itself: its dashboards, certificates, backups and processes. See limits.ts.
+import { MIB } from './units.ts';
+
+const MINUTE = 60_000;
+const HOUR = 60 * MINUTE;
+
+export const upkeep = {
+  /** The interval at which an installed dashboard reports to the brokers, and the time after which it counts as silent. */
+  reportEveryMs: 20_000,
+  silentMs: MINUTE,
+  /** The dashboards and the scheduled backups that a cluster knows. A dashboard that has been silent for a day is forgotten when another reports. */
+  reportersMax: 200,
+  forgetMs: 24 * HOUR,
+  /** The characters of a reported problem. */
+  problemLengthMax: 500,
+  /** A nightly backup is late this long after the last one began. A day may have 25 hours. */
+  backupDueMs: 26 * HOUR,
+  /** The time that the command of `--after` may take. */
+  afterBackupMs: 12 * HOUR,
+  /** The shortest outage of all brokers that is told afterwards, and the time for which its alert is shown. */
+  outageLeastMs: 5 * MINUTE,
+  outageShownMs: 5 * MINUTE,
+  /** systemd restarts an installed process that has not run its timers for this long. */
+  hangMs: MINUTE,
+  acme: {
+    /** The first and the longest wait after a failed order. Let's Encrypt allows five failed validations an hour. */
+    retryLeastMs: 30_000,
+    retryMostMs: HOUR,
+    /** The failures in a row that raise an alert. */
+    failuresTold: 3,
+    /** The time and the size of one answer of the authority. */
+    answerMs: 30_000,
+    answerBytesMax: MIB,
+  },
+} as const;

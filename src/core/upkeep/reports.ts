@@ -1,0 +1,84 @@
+// What the cluster knows about its own upkeep. Installed dashboards and scheduled backups report it, and the leader records outages.
+// Only the program writes these documents.
+import type { StoredKind } from '../control/document-kind.ts';
+import type { Millis } from '../ids.ts';
+import { limits } from '../limits.ts';
+import { ageText } from '../units.ts';
+
+export interface CertificateReport {
+  /** The name that browsers use, or the file. */
+  readonly name: string;
+  /** Null while there is none. */
+  readonly expiresMs: Millis | null;
+  /** Follows "The certificate of HOST". Empty if nobody must act. */
+  readonly problem: string;
+}
+
+export interface DashboardReport {
+  readonly version: string;
+  readonly certificate?: CertificateReport;
+}
+
+export interface RunningDashboard extends DashboardReport {
+  readonly seenMs: Millis;
+}
+
+export interface BackupReport {
+  readonly event: 'scheduled' | 'started' | 'ended';
+  readonly directory: string;
+  /** With `ended`: why it has failed. */
+  readonly problem?: string;
+}
+
+export interface ScheduledBackup {
+  readonly directory: string;
+  /** The next one must have begun by this time. */
+  readonly dueMs: Millis;
+  /** The end of the last one that has succeeded. */
+  readonly savedMs: Millis | null;
+  /** The reason why the last one has failed; empty if it has not. */
+  readonly problem: string;
+}
+
+/** A time in which no broker ran. */
+export interface Outage {
+  readonly fromMs: Millis;
+  readonly toMs: Millis;
+}
+
+const { reportersMax, silentMs, backupDueMs } = limits.upkeep;
+
+const kindOf = <Value>(name: string): StoredKind<Value> => ({
+  name,
+  read: (_, stored) => stored as Value,
+  formats: () => [{ feature: 'release-0.4', field: 'name', what: `a report of the kind ${name}` }],
+  quota: { max: reportersMax },
+});
+
+/** By the name of their host. */
+export const runningDashboardKind = kindOf<RunningDashboard>('running-dashboard');
+/** By the id of their broker. */
+export const scheduledBackupKind = kindOf<ScheduledBackup>('scheduled-backup');
+/** Only the last one is kept. */
+export const outageKind = kindOf<Outage>('outage');
+
+export const isAnswering = ({ seenMs }: RunningDashboard, now: Millis): boolean => now - seenMs <= silentMs;
+
+/** A failure stands until a backup succeeds. */
+export function afterReport(before: ScheduledBackup | undefined, report: BackupReport, now: Millis): ScheduledBackup {
+  const { event, directory, problem = '' } = report;
+  const savedMs = before?.savedMs ?? null;
+  if (event !== 'ended') return { directory, dueMs: now + backupDueMs, savedMs, problem: before?.problem ?? '' };
+  return { directory, dueMs: before?.dueMs ?? now + backupDueMs, savedMs: problem === '' ? now : savedMs, problem };
+}
+
+/** Follows "The backup of BROKER". Empty if all is well. */
+export function backupProblem({ dueMs, savedMs, problem }: ScheduledBackup, now: Millis): string {
+  if (now <= dueMs) return problem === '' ? '' : `has failed: ${problem}`;
+  return `is late: ${savedMs === null ? 'none has been made' : `the last one was made ${ageText(now - savedMs)} ago`}`;
+}
+
+const minuteText = (ms: Millis): string => new Date(ms).toISOString().slice(0, 16).replace('T', ' ');
+
+export const outageText = ({ fromMs, toMs }: Outage): string =>
+  `${ageText(toMs - fromMs)}, from ${minuteText(fromMs)} to ${minuteText(toMs)} UTC`;

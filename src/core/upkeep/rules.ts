@@ -1,0 +1,37 @@
+// The built-in rules by which vedette tells of its own failures, as far as its brokers can.
+import type { RuleJson } from '../alerts/rule.ts';
+
+/** Its alert tells of something that is over, so only receivers that keep incidents open get its end. */
+export const OUTAGE_RULE = 'nothing-watched';
+
+export const UPKEEP_RULES: Readonly<Record<string, RuleJson>> = {
+  'dashboard-down': {
+    severity: 'critical',
+    metric: 'vedette.dashboard.down',
+    threshold: 0.5,
+    // A dashboard counts as silent after a minute.
+    for: '1m',
+    message: 'No dashboard answers; the last one ran on {host}',
+    why: 'The pages, the status pages and the URLs of jobs are down. Alerts still work. `journalctl -u vedette-dashboard` shows the reason.',
+  },
+  'dashboard-certificate': {
+    metric: 'vedette.dashboard.certificate_failing',
+    threshold: 0.5,
+    message: 'The certificate of the dashboard on {host} {reason}',
+    why: 'Browsers and jobs refuse a certificate that has expired. `journalctl -u vedette-dashboard` shows each attempt to renew it.',
+  },
+  'backup-failing': {
+    metric: 'vedette.backup.failing',
+    threshold: 0.5,
+    // A server that was switched off begins its missed backup when it starts.
+    for: '1m',
+    message: 'The backup of broker {host} {reason}',
+    why: '`journalctl -u vedette-backup` shows the last runs, and `systemctl start vedette-backup` makes another.',
+  },
+  [OUTAGE_RULE]: {
+    metric: 'vedette.cluster.unwatched',
+    threshold: 0.5,
+    message: 'Nothing was watched for {reason}',
+    why: 'No broker was running, so no alert was sent and no check ran. Agents have kept their samples. A heartbeat receiver tells of this while it lasts.',
+  },
+};

@@ -1,0 +1,131 @@
+// level: slow
+// watchdog: 180s
+// runs: beside
+// vedette tells of its own failures: of its dashboard and its backups while they last, and of its brokers afterwards.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import { reportPresence } from '../../src/actors/dashboard/presence.ts';
+import { answerOf } from '../support/scenes.ts';
+
+const test = suite('upkeep');
+const MINUTE = 60_000;
+const HOUR = 60 * MINUTE;
+
+async function watched(brokers = 1) {
+  const sent: string[] = [];
+  const world = createWorld({
+    seed: 1,
+    brokers,
+    shards: 1,
+    replicas: 3,
+    heartbeatMs: 500,
+    async sendMessage(_, { body }) {
+      const { alerts } = JSON.parse(String(body)) as { alerts: { state: string; text: string }[] };
+      sent.push(...alerts.map(({ state, text }) => `${state}: ${text}`));
+    },
+  });
+  for (const id of world.ids) world.start(id);
+  const [first] = world.ids as [(typeof world.ids)[number]];
+  const ask = <T>(answer: Promise<T>) => answerOf(world, 'the broker answers', answer);
+  await world.advance(MINUTE);
+  await ask(world.broker(first).alerts.putReceiver('ops', { url: 'https://example.com/hook' }));
+  return {
+    world,
+    first,
+    ask,
+    upkeep: () => world.broker(first).upkeep,
+    async news(ms: number): Promise<string[]> {
+      await world.advance(ms);
+      return sent.splice(0);
+    },
+    startDashboard: (name: string) =>
+      reportPresence({
+        name,
+        report: () => ({ version: '1.0.0' }),
+        ask: (_, path, change) => world.fetchJson(`http-${first}:1`, path, change),
+        clock: world.clock,
+      }),
+  };
+}
+
+test('the death of the last dashboard is told after two minutes, and a restart or a removal is not', async () => {
+  const { news, startDashboard, ask, upkeep } = await watched();
+  assert.equal(await news(3 * MINUTE), [], 'none is installed');
+  const one = startDashboard('web-1');
+  let other = startDashboard('web-2');
+  await news(MINUTE);
+  one.stop();
+  assert.equal(await news(3 * MINUTE), [], 'the other one answers');
+  other.stop();
+  assert.equal(await news(1.5 * MINUTE), []);
+  other = startDashboard('web-2');
+  assert.equal(await news(MINUTE), [], 'it was back in time');
+  other.stop();
+  assert.equal(await news(2.2 * MINUTE), ['firing: No dashboard answers; the last one ran on web-2']);
+  const again = startDashboard('web-1');
+  assert.match((await news(2 * MINUTE)).join(), /^ended: No dashboard answers[^,]*$/);
+  again.stop();
+  await ask(upkeep().forgetDashboards());
+  assert.equal(await news(3 * MINUTE), []);
+});
+
+test('a backup that fails or stays away is told, until one succeeds', async () => {
+  const { world, first, news, ask, upkeep } = await watched();
+  const report = (event: 'scheduled' | 'started' | 'ended', problem = '') =>
+    ask(upkeep().reportBackup(first, { event, directory: '/srv/backups', problem }));
+  const sleep = (hours: number) => world.clockOf(first).jump(hours * HOUR);
+  const about = async (ms: number) => (await news(ms)).filter((text) => text.includes('backup'));
+  await report('scheduled');
+  sleep(24);
+  await report('started');
+  await report('ended');
+  sleep(25);
+  assert.equal(await about(2 * MINUTE), [], 'the clocks were set back for the winter');
+  await report('started');
+  await report('ended', 'the disk is full');
+  assert.equal(await about(2 * MINUTE), ['firing: The backup of broker-1 has failed: the disk is full']);
+  await report('started');
+  assert.equal(await about(MINUTE), []);
+  await report('ended');
+  assert.match((await about(2 * MINUTE)).join(), /^ended/);
+  sleep(27);
+  assert.equal(await about(2 * MINUTE), ['firing: The backup of broker-1 is late: the last one was made 27 h ago']);
+});
+
+const TOLD = /^firing: Nothing was watched for 2[01] min, from 20\d\d-\S+ \S+ to 20\d\d-\S+ \S+ UTC$/;
+
+for (const brokers of [1, 3])
+  test(`after ${brokers} of ${brokers} brokers were down, one message says for how long, and the dashboard is not blamed`, async () => {
+    const { world, news, startDashboard } = await watched(brokers);
+    startDashboard('web-1');
+    await news(MINUTE);
+    for (const minutes of [4, 20]) {
+      world.ids.forEach(world.crash);
+      await news(minutes * MINUTE);
+      for (const id of world.ids) world.start(id);
+      const messages = await news(7 * MINUTE);
+      if (minutes === 4) assert.equal(messages, []);
+      else assert.match(messages.join('\n'), TOLD, messages.join('\n'));
+    }
+  });
+
+test('a server that was frozen says so, too', async () => {
+  const { world, first, news } = await watched();
+  world.pause(first);
+  await news(20 * MINUTE);
+  world.resume(first);
+  assert.match((await news(7 * MINUTE)).join('\n'), TOLD);
+});
+
+test('a broker that was away while the others worked says nothing, even if it leads at once', async () => {
+  const { world, first, news, ask } = await watched(3);
+  world.crash(first);
+  await news(7 * MINUTE);
+  world.start(first);
+  await world.until('it is back', () => world.broker(first).health().ready);
+  await ask(world.broker(first).admin.transfer('control', first));
+  assert.not.match((await news(2 * MINUTE)).join(), 'Nothing was watched');
+});
+
+test.run();
