@@ -28,8 +28,6 @@ const mayCompile = optionOf(args, 'in') === undefined && !hasCoverage;
 const BYTES_PER_JOB = 2 ** 30;
 /** With coverage, everything takes longer. */
 const SLOWDOWN = hasCoverage ? 3 : 1;
-/** A file that gets only spare time may have to wait until all others have ended. */
-const SPARE_SECONDS = 3_000;
 /** The time to print what is open, before the process is killed. */
 const KILL_DELAY_MS = 1_000;
 /** Children of a process may keep its output open after it has exited. The runner does not wait for them. */
@@ -53,8 +51,7 @@ interface End {
 
 const running = new Set<ChildProcess>();
 
-const watchdogOf = (file: TestFile, isSpare: boolean): number =>
-  SLOWDOWN * file.watchdogSeconds + (isSpare ? SPARE_SECONDS : 0);
+const watchdogOf = (file: TestFile): number => SLOWDOWN * file.watchdogSeconds;
 const nameOf = (file: TestFile): string => relative(directory, file.path);
 
 /** Checks the text of a file for suites that never run, and skipped tests. Null if there are none. */
@@ -92,7 +89,8 @@ function nodeArguments(file: TestFile): string[] {
   return ['--import', compiled(openHandles), compiled(file.path)];
 }
 
-function runProcess(file: TestFile, isSpare: boolean): Promise<End> {
+/** @param busyUntil for a file that gets only spare time: resolves when the other jobs have ended. Its timeout begins then. */
+function runProcess(file: TestFile, busyUntil?: Promise<unknown>): Promise<End> {
   const child = spawn(process.execPath, nodeArguments(file), {
     cwd: root,
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -100,7 +98,7 @@ function runProcess(file: TestFile, isSpare: boolean): Promise<End> {
     detached: true,
   });
   running.add(child);
-  if (isSpare && child.pid !== undefined) giveSpareTime(child.pid);
+  if (busyUntil !== undefined && child.pid !== undefined) giveSpareTime(child.pid);
   let output = '';
   let hung = false;
   const collect = (chunk: Buffer) => {
@@ -108,11 +106,15 @@ function runProcess(file: TestFile, isSpare: boolean): Promise<End> {
   };
   child.stdout.on('data', collect);
   child.stderr.on('data', collect);
-  const watchdog = setTimeout(() => {
+  let watchdog: NodeJS.Timeout | undefined;
+  function kill(): void {
     hung = true;
     child.kill('SIGUSR2');
     setTimeout(() => signalGroup(child, 'SIGKILL'), KILL_DELAY_MS);
-  }, watchdogOf(file, isSpare) * 1000);
+  }
+  void Promise.resolve(busyUntil).then(() => {
+    if (running.has(child)) watchdog = setTimeout(kill, watchdogOf(file) * 1000);
+  });
   return new Promise((resolve) => {
     const end = (code: number | null, signal: string | null) => {
       running.delete(child);
@@ -134,13 +136,13 @@ function runProcess(file: TestFile, isSpare: boolean): Promise<End> {
   });
 }
 
-async function runFile(file: TestFile, isSpare: boolean): Promise<Result> {
+async function runFile(file: TestFile, busyUntil?: Promise<unknown>): Promise<Result> {
   const began = Date.now();
   const warning = findUnrunTests(file.path);
   const end: End =
-    warning === null ? await runProcess(file, isSpare) : { output: '', code: null, signal: null, hung: false };
+    warning === null ? await runProcess(file, busyUntil) : { output: '', code: null, signal: null, hung: false };
   const { total, passed } = parseSummary(end.output);
-  const problem = warning ?? problemOf(end, total, passed, watchdogOf(file, isSpare));
+  const problem = warning ?? problemOf(end, total, passed, watchdogOf(file));
   return {
     passed,
     failed: total - passed + (problem === null ? 0 : 1),
@@ -198,15 +200,16 @@ async function runAll(queue: TestFile[], atOnce: number): Promise<void> {
     queue.some(isWanted) ? queue.splice(queue.findIndex(isWanted), 1)[0] : undefined;
   const takeUsual = () => take(({ runsBeside }) => !runsBeside) ?? queue.shift();
   const takeSpare = () => (queue.length > atOnce ? take(({ runsBeside }) => runsBeside) : undefined);
-  async function work(isSpare: boolean): Promise<void> {
-    const next = isSpare ? takeSpare : takeUsual;
+  async function work(busyUntil?: Promise<unknown>): Promise<void> {
+    const next = busyUntil === undefined ? takeUsual : takeSpare;
     for (let file = next(); file !== undefined; file = next()) {
-      const result = await runFile(file, isSpare);
+      const result = await runFile(file, busyUntil);
       results.set(file, result);
       report(file, result);
     }
   }
-  await Promise.all([...Array.from({ length: atOnce }, () => work(false)), ...(atOnce > 1 ? [work(true)] : [])]);
+  const usual = Promise.all(Array.from({ length: atOnce }, () => work()));
+  await Promise.all([usual, atOnce > 1 && work(usual)]);
 }
 
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { getHeapStatistics } from 'node:v8';
-import { firstValueFrom } from 'rxjs';
+import { firstValueFrom, type Observable } from 'rxjs';
 import { createBroker } from '../actors/broker/create-broker.ts';
 import { createThreadPool } from '../actors/compute/thread-pool.ts';
 import { brokerMetrics, prometheusText } from '../actors/broker/broker-metrics.ts';
@@ -321,7 +321,7 @@ async function runBroker(values: Values): Promise<number> {
     gate,
     audit,
   });
-  const figures = watchProcess(realClock, certificateExpiresMs, () => disk.free(directory));
+  const figures = watchProcess(realClock, certificateExpiresMs, () => disk.free(directory), peers.pulses);
   const metrics = () => prometheusText(broker, figures());
   const routes = withOpenApi('broker', programVersion(), [
     ...brokerRoutes(broker, clock, inspector, metrics),
@@ -346,7 +346,7 @@ async function runBroker(values: Values): Promise<number> {
     metrics: () => brokerMetrics(broker, figures()),
     ...openOwnQueue(ownDisk, `${directory}/own-rows`, clock),
   });
-  // The faults of links would not stop these.
+  // Injected faults of links cannot block pulses, so --allow-faults turns them off.
   const members = () => (faults === null ? identity.identity.memberList.members : {});
   const pulses = sendPulses({ self: id, members, certificates, everyMs: 2 * raft.heartbeatMs, clock, warn });
   if (isInstalledAs('broker', values)) feedWatchdog();
@@ -377,13 +377,21 @@ const openOwnQueue = (disk: Disk, directory: string, clock: Clock) => ({
 });
 
 /** Returns a function that reads the figures of this process. */
-function watchProcess(clock: RealClock, certificateExpiresMs: () => number | null, diskFreeBytes: () => number) {
+function watchProcess(
+  clock: RealClock,
+  certificateExpiresMs: () => number | null,
+  diskFreeBytes: () => number,
+  received: Observable<unknown>,
+) {
   const pauses = watchPauses(clock, say);
+  let pulses = 0;
+  received.subscribe(() => pulses++);
   return () => ({
     ...processFigures(),
     certificateExpiresMs: certificateExpiresMs(),
     diskFreeBytes: diskFreeBytes(),
     pauses,
+    pulses,
   });
 }
 

@@ -35,7 +35,7 @@ function createTurns(clock: TurnClock): Turns {
     clock.defer(() => {
       const resume = waiting.shift();
       beganAt = resume === undefined && starting.length === 0 ? null : begin();
-      for (const start of starting.splice(0)) start();
+      for (const start of starting.splice(0, limits.queries.startsPerTurn)) start();
       resume?.();
     });
     return clock.monotonic();

@@ -83,12 +83,16 @@ test('running brokers are saved, and one new broker has the shards of all of the
     assert.match(output, new RegExp(`saved ${id} .*\\nThis backup lacks all or part of shard-`));
   }
   const nightly = ['backup', '--to', at('nightly'), '--keep', '2', '--data', at('b1')];
-  const [oldest, older] = ['2020-01-01T030000Z', '2020-01-02T030000Z'];
-  for (const name of [oldest, older, '2020-01-03T030000Z.part', 'notes'])
+  const [oldest, older] = ['2020-01-01T030000Z-b1', '2020-01-02T030000Z-b1'];
+  const ofOther = '2019-01-01T030000Z-b2';
+  for (const name of [ofOther, oldest, older, '2020-01-03T030000Z-b1.part', 'notes'])
     mkdirSync(at(`nightly/${name}`), { recursive: true });
   const copied = await run(...nightly, '--after', 'test -e "$BACKUP/backup.json" && echo offline >&2; exit 3');
   assert.equal([copied.code, /has ended with 3: offline/.test(copied.output)], [1, true], copied.output);
-  assert.match(readdirSync(at('nightly')).sort().join(), new RegExp(`^${older},[^,]+Z,notes$`));
+  assert.match(readdirSync(at('nightly')).sort().join(), new RegExp(`^${ofOther},${older},[^,]+Z-b1,notes$`));
+  mkdirSync(at('ahead/2099-01-01T030000Z-b1'), { recursive: true });
+  await run('backup', '--to', at('ahead'), '--keep', '1', '--data', at('b1'));
+  assert.not.match(readdirSync(at('ahead')).join(), /^2099|^$/, 'a wrong clock does not cost the new backup');
 
   const taken = await run('restore', at('saved-b1'), '--data', at('refused'));
   assert.match(taken.output, `(127.0.0.1:${first}) is in use; choose another with --grpc`);
@@ -126,7 +130,7 @@ test('a backup fails if the data is old, or a history file is damaged', async ()
   const good = readdirSync(at('nightly'));
   assert.is((await run('backup', '--to', at('nightly'), '--keep', '1', '--data', at('b2'))).code, 1);
   const added = readdirSync(at('nightly')).filter((name) => !good.includes(name));
-  assert.match(added.join(), /^[^,]+Z\.incomplete$/);
+  assert.match(added.join(), /^[^,]+Z-b2\.incomplete$/);
   assert.is(readdirSync(at('nightly')).length, good.length + 1, 'it pushes no good one out');
 });
 

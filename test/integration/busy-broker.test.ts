@@ -15,7 +15,7 @@ const WAIT_MS = 60_000;
 const directory = tempDirectory('busy');
 const base = await freePortBase(3);
 
-// The brokers print when they receive a stream of pulses, and stand still on a signal: for a while, or for good.
+// The brokers stand still on a signal: for a while, or for good.
 const preload = join(directory, 'preload.cjs');
 writeFileSync(
   preload,
@@ -23,10 +23,6 @@ writeFileSync(
 if (require('node:worker_threads').isMainThread) {
   process.on('SIGUSR2', () => (stand(1200), console.log('stood still')));
   process.on('SIGWINCH', () => stand(Infinity));
-  const http2 = require('node:http2');
-  const { createServer } = http2;
-  http2.createServer = (...given) =>
-    createServer(...given).on('stream', (_, headers) => headers[':path'].endsWith('Pulses') && console.log('pulses'));
 }`,
 );
 process.env['NODE_OPTIONS'] = `--require ${preload}`;
@@ -51,10 +47,12 @@ const brokers = addresses.map(({ id, grpc, http }) => ({
 }));
 type Broker = (typeof brokers)[number];
 
-async function controlOf({ http }: Broker, metric: string): Promise<number> {
+async function metricOf({ http }: Broker, series: string): Promise<number> {
   const text = await (await fetch(`http://${http}/metrics`)).text();
-  return Number(new RegExp(`^vedette_raft_${metric}{group="control"} (\\d+)`, 'm').exec(text)?.[1]);
+  return Number(new RegExp(`^vedette_${series} (\\d+)`, 'm').exec(text)?.[1]);
 }
+
+const controlOf = (broker: Broker, metric: string) => metricOf(broker, `raft_${metric}{group="control"}`);
 
 async function leaderAmong(some: readonly Broker[]): Promise<Broker> {
   let leader: Broker | undefined;
@@ -67,8 +65,10 @@ async function leaderAmong(some: readonly Broker[]): Promise<Broker> {
 }
 
 test('a leader that stands still for over twice the longest election timeout keeps its group', async () => {
-  const isReady = ({ output }: Broker) => / ready/.test(output()) && output().split('pulses\n').length > 2;
-  await until('all get pulses', () => brokers.every(isReady), WAIT_MS);
+  await until('all are ready', () => brokers.every(({ output }) => / ready/.test(output())), WAIT_MS);
+  // One that has started early may have had to wait two seconds for its next attempt to connect.
+  for (const broker of brokers)
+    await until('pulses arrive', async () => (await metricOf(broker, 'pulses_received_total')) > 60, WAIT_MS);
   const leader = await leaderAmong(brokers);
   const term = await controlOf(leader, 'term');
   leader.child.kill('SIGUSR2');

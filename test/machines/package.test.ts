@@ -84,7 +84,10 @@ test('the package upgrades a server of the last release, and the list of hosts s
     `/media/old/bin/vedette install agent --brokers ${addresses.shop}:7411 --certs /root --token-file /root/token`,
   );
 
-  assert.match(await shop.run(APT_INSTALL), `replacing vedette ${LAST} with ${version}`);
+  await shop.run('systemctl stop vedette-dashboard');
+  const upgrade = await shop.run(APT_INSTALL);
+  assert.match(upgrade, `replacing vedette ${LAST} with ${version}`);
+  assert.match(upgrade, 'vedette-dashboard stays stopped');
   const versions = async () =>
     (await get<Json<'HostList'>>(shop, '/api/v1/hosts'))?.hosts.map((host) => host.agentVersion).join();
   await until('both versions are listed', async () => (await versions()) === `${version},${LAST}`, WAIT_MS);

@@ -89,6 +89,11 @@ test('a backup that fails or stays away is told, until one succeeds', async () =
   assert.equal(await about(MINUTE), []);
   await report('ended');
   assert.match((await about(2 * MINUTE)).join(), /^ended/);
+  await report('started');
+  await report('started');
+  assert.match((await about(2 * MINUTE)).join(), /^firing: .* the last one was interrupted$/);
+  await report('ended');
+  await about(2 * MINUTE);
   sleep(27);
   assert.equal(await about(2 * MINUTE), ['firing: The backup of broker-1 is late: the last one was made 27 h ago']);
 });

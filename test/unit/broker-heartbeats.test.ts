@@ -89,6 +89,39 @@ test('a group is notified once when heartbeats no longer confirm its leader, wha
   assert.equal(clock.pending, 0, 'after stop() it sends no heartbeats');
 });
 
+test('pulses put off the timeout of a follower, but only for two seconds after the last heartbeat', () => {
+  const clock = createVirtualClock();
+  const [a, b] = ['a', 'b'] as [BrokerId, BrokerId];
+  const settings = { heartbeatMs: 50, electionMinMs: 250, electionMaxMs: 500, send: () => {} };
+  const heartbeats = createBrokerHeartbeats({
+    self: a,
+    groups: new Map(),
+    clock,
+    random: createRandom(1),
+    ...settings,
+  });
+  heartbeats.opened(b);
+  heartbeats.receive(b, {
+    kind: 'brokerHeartbeat',
+    runId: 1,
+    seq: 1,
+    version: 1,
+    ledGroups: [],
+    commits: [],
+    ack: null,
+  });
+  function silenceAfterPulses(count: number): number {
+    for (let pulse = 0; pulse < count; pulse++) {
+      clock.advance(100);
+      heartbeats.notePulse(b);
+    }
+    return heartbeats.linkState(b, 'control', 1, 0).normalSilenceMs;
+  }
+  assert.deepEqual([0, 10, 50].map(silenceAfterPulses), [0, 1_250, 2_250]);
+  heartbeats.closed(b);
+  assert.equal(silenceAfterPulses(1), 0);
+});
+
 test('a broker that is alone wakes its groups once a second, and greets its first peer at once', () => {
   const clock = createVirtualClock();
   const [a, b] = ['a', 'b'] as [BrokerId, BrokerId];

@@ -66,6 +66,26 @@ test('a thousand small queries that follow each other leave turns to Raft, and d
   await long;
 });
 
+test('small queries that had to wait do not all begin in the same turn', async () => {
+  let now = 0;
+  const deferred: (() => void)[] = [];
+  const clock = { monotonic: () => now, defer: (run: () => void) => void deferred.push(run) };
+  function* query(): Work<void> {
+    now += 1;
+    yield 10;
+    now += 2;
+  }
+  const all = Promise.all(Array.from({ length: 200 }, () => runWork(query(), clock)));
+  await new Promise(setImmediate);
+  while (deferred.length > 0) {
+    const began = now;
+    for (const run of deferred.splice(0)) run();
+    await new Promise(setImmediate);
+    assert.ok(now - began <= limits.queries.longTurnMs, `a turn of ${now - began} ms`);
+  }
+  await all;
+});
+
 test('a shared aggregate goes on until its last caller has left, and a later caller gets a new run', async () => {
   const shared = createSharedResults<string>(createVirtualClock(), () => 1);
   const runs: AbortSignal[] = [];

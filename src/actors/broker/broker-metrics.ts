@@ -23,11 +23,18 @@ export interface BrokerProcessFigures extends ProcessFigures {
   readonly diskFreeBytes: number;
   /** A simulated process has none. */
   readonly pauses?: PauseTotals;
+  readonly pulses?: number;
 }
 
-const ownProcessMetrics = ({ diskFreeBytes, pauses, ...process }: BrokerProcessFigures): readonly Metric[] => [
+const ownProcessMetrics = ({
+  diskFreeBytes,
+  pauses,
+  pulses = 0,
+  ...process
+}: BrokerProcessFigures): readonly Metric[] => [
   ...processMetrics(process),
   ['vedette_disk_free_bytes', 'gauge', 'Free disk space for the data directory.', diskFreeBytes],
+  ['vedette_pulses_received_total', 'counter', 'Pulses of other brokers; by default, ten a second from each.', pulses],
   [
     'vedette_pauses_total',
     'counter',

@@ -1,4 +1,4 @@
-// An installed dashboard tells the brokers that it runs, and how its certificate is. They alert when no dashboard does.
+// An installed dashboard tells the brokers that it runs, and the state of its certificate. They alert when no dashboard does.
 import { limits } from '../../core/limits.ts';
 import type { DashboardReport } from '../../core/upkeep/reports.ts';
 import type { Clock } from '../../streams/clock.ts';

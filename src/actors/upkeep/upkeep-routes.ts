@@ -23,7 +23,9 @@ export function upkeepRoutes(upkeep: Upkeep, clock: Clock): Route[] {
         })),
         backups: Array.from(upkeep.backups(), ([broker, one]) => ({
           broker,
-          ...one,
+          directory: one.directory,
+          dueMs: one.dueMs,
+          savedMs: one.savedMs,
           problem: backupProblem(one, now),
         })),
         lastOutage: upkeep.lastOutage() ?? null,

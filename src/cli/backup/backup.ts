@@ -42,7 +42,8 @@ async function runBackup(values: Values): Promise<number> {
   const isNightly = values.optional('to') !== undefined;
   if ((target === undefined) !== isNightly || extra !== undefined || (!isNightly && values.optional('after')))
     throw invalidArgument('words', 'use: vedette backup DIR, or vedette backup --to DIR [--keep N] [--after COMMAND]');
-  if (target === undefined) return runNightly(values, (folder) => save(values, folder, true));
+  const brokerOf = () => identityIn(brokerDataOf(values)).broker;
+  if (target === undefined) return runNightly(values, brokerOf, (folder) => save(values, folder, true));
   const problems = await save(values, target, false);
   // The copy is kept: it is better than none.
   for (const problem of problems) hint(`vedette: ${problem}`);
@@ -74,7 +75,7 @@ async function save(values: Values, target: string, isNightly: boolean): Promise
     const history = missingHistory(target, copy, identity);
     await copy.close();
     problems.push(...history.problems);
-    if (isInstalled(source)) saveSettings(target);
+    if (isInstalled(source)) problems.push(...saveSettings(target));
     const manifest = await writeManifest(target, { savedAt, broker, cluster: copy.plan.cluster });
     const found = { incomplete: incompleteGroups(copy.plan), problems, accepted: history.accepted };
     process.stdout.write(values.switch('json') ? jsonLine({ ...manifest, ...found }) : textOf(shown, manifest, found));

@@ -1,11 +1,12 @@
-// `vedette backup --to DIR`: one of a series of backups. Each gets a folder with its time, and the oldest are removed.
-// The run of `vedette install backup` also reports to the broker, which alerts if it fails or stays away.
+// `vedette backup --to DIR`: one of a series of backups. Each gets a folder with its time and its broker, and the oldest are removed.
+// The run of `vedette install backup` also reports to the broker, which alerts if it fails or does not run.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { describeError, invalidArgument } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
+import { hideSecrets } from '../../core/secrets.ts';
 import { parseCount } from '../../core/units.ts';
 import type { Flags, Values } from '../common/flags.ts';
 import { hint } from '../common/process.ts';
@@ -29,7 +30,7 @@ export const nightlyFlags: Flags = {
 /** The backup has failed, and the broker knows. The unit counts this as a success, so that `unit-failed` does not tell of it again. */
 export const REPORTED_FAILURE = 4;
 
-const FOLDER = /^\d{4}-\d\d-\d\dT\d{6}Z(\.part|\.incomplete)?$/;
+const TIME = /^\d{4}-\d\d-\d\dT\d{6}Z-/;
 
 export interface Nightly {
   readonly directory: string;
@@ -47,10 +48,12 @@ export function nightlyOf(values: Values): Nightly {
   return { directory: resolve(values.text('to')), keep, command: values.optional('after'), at };
 }
 
-/** Removes all but the newest folders with this ending. Other files are not ours. */
-function prune(directory: string, ending: string, keep: number): void {
+/** Removes the folders with this ending, except for `newest` and the latest `keep` others. Other files, and other brokers' backups, are not ours. */
+function prune(directory: string, ending: string, keep = 0, newest = ''): void {
   const names = existsSync(directory) ? readdirSync(directory).sort().reverse() : [];
-  const ours = names.filter((name) => FOLDER.test(name) && name.endsWith(ending));
+  const ours = names.filter(
+    (name) => TIME.test(name) && name.replace(TIME, '') === ending && name !== basename(newest),
+  );
   for (const name of ours.slice(keep)) rmSync(join(directory, name), { recursive: true });
 }
 
@@ -67,7 +70,8 @@ async function runCommand(command: string, backup: string): Promise<string[]> {
   // After a timeout, children of the shell may still hold the pipe.
   child.once('exit', () => child.killed && child.stderr.destroy());
   const [code, signal] = (await once(child, 'close')) as [number | null, string | null];
-  const lastLine = tail.trim().split('\n').at(-1);
+  // Every viewer and receiver sees this line.
+  const lastLine = hideSecrets(tail.trim().split('\n').at(-1) ?? '');
   return code === 0
     ? []
     : [`the command of --after has ended with ${code ?? signal}${lastLine ? `: ${lastLine}` : ''}`];
@@ -76,27 +80,35 @@ async function runCommand(command: string, backup: string): Promise<string[]> {
 /** Makes a backup in `target`, and resolves to its problems. */
 type Save = (target: string) => Promise<readonly string[]>;
 
-async function saveNext({ directory, keep, command }: Nightly, save: Save): Promise<readonly string[]> {
-  const name = join(directory, new Date().toISOString().replace(/:|\.\d+/g, ''));
-  prune(directory, '.part', 0);
-  const problems = await save(`${name}.part`).catch((error: unknown) => {
-    prune(directory, '.part', 0);
+async function saveNext(
+  { directory, keep, command }: Nightly,
+  brokerOf: () => string,
+  save: Save,
+): Promise<readonly string[]> {
+  const broker = brokerOf();
+  const time = new Date().toISOString().replace(/:|\.\d+/g, '');
+  const folderOf = (ending: string) => join(directory, `${time}-${ending}`);
+  const unfinished = `${broker}.part`;
+  const incomplete = `${broker}.incomplete`;
+  prune(directory, unfinished);
+  const problems = await save(folderOf(unfinished)).catch((error: unknown) => {
+    prune(directory, unfinished);
     throw error;
   });
   // A backup with problems is better than none, but must not push a good one out.
-  const folder = problems.length === 0 ? name : `${name}.incomplete`;
-  renameSync(`${name}.part`, folder);
-  if (problems.length === 0) prune(directory, 'Z', keep);
-  prune(directory, '.incomplete', problems.length === 0 ? 0 : 1);
+  const folder = folderOf(problems.length === 0 ? broker : incomplete);
+  renameSync(folderOf(unfinished), folder);
+  if (problems.length === 0) prune(directory, broker, keep - 1, folder);
+  prune(directory, incomplete, 0, folder);
   return [...problems, ...(command === undefined ? [] : await runCommand(command, folder))];
 }
 
-export async function runNightly(values: Values, save: Save): Promise<number> {
+export async function runNightly(values: Values, brokerOf: () => string, save: Save): Promise<number> {
   const nightly = nightlyOf(values);
   const { directory } = nightly;
   const isWatched = isInstalledAs('backup', values);
   if (isWatched) await reportBackup({ event: 'started', directory });
-  const problems = await saveNext(nightly, save).catch((error: unknown) => [describeError(error)]);
+  const problems = await saveNext(nightly, brokerOf, save).catch((error: unknown) => [describeError(error)]);
   for (const problem of problems) hint(`vedette: ${problem}`);
   const isReported = isWatched && (await reportBackup({ event: 'ended', directory, problem: problems.join('; ') }));
   return problems.length === 0 ? 0 : isReported ? REPORTED_FAILURE : 1;

@@ -33,6 +33,7 @@ export const restoreCommand: Command = {
       help: `data directory of the new broker; must be empty (default: that of the installed one, or ${dataDirectoryOf('broker')})`,
     },
     grpc: { value: 'ADDR', help: 'the gRPC address at which others reach it; by default the old one' },
+    settings: { help: "restore the server's flags and certificates although --data is given" },
   },
   run: runRestore,
 };
@@ -62,20 +63,30 @@ async function runRestore(values: Values): Promise<number> {
   const bytes = backups.flatMap(({ files }) => files).reduce((sum, file) => sum + file.bytes, 0);
   // A broker must not start with half of the data.
   await fillDirectory(target, bytes, () => restore(first, others, target, address));
-  process.stdout.write(settingsLines(first, target).join('\n').concat('\n'));
+  for (const line of [retentionText(target), ...settingsLines(first, target, values)])
+    process.stdout.write(`${line}\n`);
   return 0;
 }
 
-/** Restores the settings of an installed server, unless this host has its own. Otherwise says which flags the broker needs. */
-function settingsLines({ directory, files }: Backup, target: string): string[] {
-  const isNewServer = process.getuid?.() === 0 && installedBroker() === null;
+function retentionText(target: string): string {
   const last = lastRetention(target);
-  const retention =
-    last === null
-      ? 'The backup does not say for how long samples were kept. Give each broker your former --retention, or it deletes those that are over a week old'
-      : `The broker had ${flagsText(last)}. A broker with less deletes the rest`;
-  const hasSettings = files.some(({ path }) => path === SETTINGS_FILE);
-  return [retention, ...(hasSettings && isNewServer ? restoreSettings(directory, resolve(target)) : [])];
+  return last === null
+    ? 'The backup does not say for how long samples were kept. Give each broker your former --retention, or it deletes those that are over a week old'
+    : `The broker had ${flagsText(last)}. A broker with less deletes the rest`;
+}
+
+/** Restores the flags and certificates of an installed server, or says why not. A trial with --data changes nothing else on this host. */
+function settingsLines({ directory, files }: Backup, target: string, values: Values): string[] {
+  const unused = `The flags and certificates in ${SETTINGS_FILE} were not restored`;
+  if (!files.some(({ path }) => path === SETTINGS_FILE)) return [];
+  if (process.getuid?.() !== 0) return [`${unused}: only root can do that`];
+  if (installedBroker() !== null)
+    return [
+      `${unused}, because a broker is installed here. To get them, run "vedette uninstall server" before the restore`,
+    ];
+  if (values.optional('data') !== undefined && !values.switch('settings'))
+    return [`${unused}: with --data, that needs --settings`];
+  return restoreSettings(directory, resolve(target));
 }
 
 /** The time since the backup was no outage: the old cluster may have run until now. */

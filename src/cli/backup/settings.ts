@@ -1,9 +1,10 @@
 // The flags and certificates of an installed server, in a backup. They are one tar file, because that keeps their owners and modes on any store.
+import { spawnSync } from 'node:child_process';
 import { existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { splitAddress } from '../../core/units.ts';
 import { isLocal } from '../common/check-exposure.ts';
-import { readSettings, type Settings } from '../install/installed.ts';
+import { installedRoles, readSettings, type Settings } from '../install/installed.ts';
 import { keepFlags } from '../install/kept.ts';
 import {
   ACME_DIRECTORY,
@@ -19,11 +20,16 @@ import { ensureUser, makeSharedDirectory, run } from '../install/system.ts';
 
 export const SETTINGS_FILE = 'settings.tar';
 
-export function saveSettings(backup: string): void {
+/** Returns the problems. tar goes on after a file that it cannot read, such as a link that leads nowhere. */
+export function saveSettings(backup: string): string[] {
   const archive = ['--file', join(backup, SETTINGS_FILE), '--directory=/'];
   // Certificates are often links. Those in the dashboard's own directory are not followed: it could point them at any file.
-  run('tar', ['--create', '--dereference', '--hard-dereference', ...archive, CONFIG_DIRECTORY.slice(1)]);
-  if (existsSync(ACME_DIRECTORY)) run('tar', ['--append', ...archive, ACME_DIRECTORY.slice(1)]);
+  const calls = [['--create', '--dereference', '--hard-dereference', ...archive, CONFIG_DIRECTORY.slice(1)]];
+  if (existsSync(ACME_DIRECTORY)) calls.push(['--append', ...archive, ACME_DIRECTORY.slice(1)]);
+  return calls.flatMap((args) => {
+    const { status, stderr, error } = spawnSync('tar', args, { encoding: 'utf8' });
+    return status === 0 ? [] : `some settings are missing: ${error?.message ?? stderr.split('\n')[0]}`;
+  });
 }
 
 /** Leaves out the addresses that only the old server has. */
@@ -37,13 +43,9 @@ function forThisHost({ advertise: _grpc, 'advertise-http': _http, ...flags }: Se
   return { ...flags, ...Object.fromEntries(moved) };
 }
 
-/** The agents of the backup trust only its authority. @returns where the certificates of another one are now. */
-function moveOtherAuthority(unpacked: string): string | null {
-  const [own, saved] = ['', unpacked].map((root) => `${root}${CERTIFICATE_DIRECTORY}/ca.crt`) as [string, string];
-  if (!existsSync(own) || !existsSync(saved) || readFileSync(own).equals(readFileSync(saved))) return null;
-  const aside = mkdtempSync(`${CERTIFICATE_DIRECTORY}.old-`);
-  renameSync(CERTIFICATE_DIRECTORY, aside);
-  return aside;
+function hasOtherAuthority(unpacked: string): boolean {
+  const own = `${CERTIFICATE_DIRECTORY}/ca.crt`;
+  return existsSync(own) && existsSync(unpacked + own) && !readFileSync(own).equals(readFileSync(unpacked + own));
 }
 
 function copyMissing(from: string, to: string): void {
@@ -65,13 +67,18 @@ export function restoreSettings(backup: string, data: string): string[] {
   const unpacked = mkdtempSync(`${STATE_DIRECTORY}/restore-`);
   try {
     run('tar', ['--extract', '--file', join(backup, SETTINGS_FILE), '--directory', unpacked]);
+    const isOther = hasOtherAuthority(unpacked);
+    if (isOther && installedRoles().length > 0)
+      return [`${SETTINGS_FILE} was not used, because the services of this host belong to another cluster`];
     for (const part of PARTS.filter((each) => existsSync(unpacked + configFile(each)))) {
       const flags = forThisHost(readSettings(unpacked + configFile(part)));
       keepFlags(part, part === 'broker' ? { ...flags, data } : flags);
       rmSync(unpacked + configFile(part));
     }
     for (const role of ROLES) rmSync(unpacked + tokenFileOf(role), { force: true });
-    const aside = moveOtherAuthority(unpacked);
+    // The agents of the backup trust only its authority.
+    const aside = isOther ? mkdtempSync(`${CERTIFICATE_DIRECTORY}.old-`) : null;
+    if (aside !== null) renameSync(CERTIFICATE_DIRECTORY, aside);
     for (const directory of [CONFIG_DIRECTORY, ACME_DIRECTORY]) copyMissing(unpacked + directory, directory);
     return [
       `The certificates and flags are restored, too. So for one server, it is enough to run: sudo vedette install server`,

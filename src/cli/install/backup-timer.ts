@@ -2,6 +2,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { isSystemdRunning } from '../../actors/transports/systemd.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { hideSecrets } from '../../core/secrets.ts';
 import { type Nightly, nightlyFlags, nightlyOf, REPORTED_FAILURE } from '../backup/nightly.ts';
 import { checkOutside } from '../backup/target.ts';
 import type { Command, Values } from '../common/flags.ts';
@@ -92,7 +93,7 @@ export async function installBackup(values: Values): Promise<number> {
   run('systemctl', ['enable', '--now', '--quiet', `${unit}.timer`]);
   // A later installation must not put off the alert about a late backup.
   if (isNew) await reportBackup({ event: 'scheduled', directory });
-  const afterwards = command === undefined ? '' : ` Afterwards root runs: ${command}`;
+  const afterwards = command === undefined || !isNew ? '' : ` Afterwards root runs: ${hideSecrets(command)}`;
   report(`Each day at ${at}, a backup goes to ${directory}, which keeps the last ${keep}.${afterwards}`);
   report(`To make one now: sudo systemctl start ${unit}; sudo journalctl -u ${unit} -n 5`);
   return 0;

@@ -32,7 +32,7 @@ import { type Plan } from './plan.ts';
 import { enableRelays, removeRelays, restartRelays } from './relays.ts';
 import type { Role } from './roles.ts';
 import { ensureUser, makeSharedDirectory, run } from './system.ts';
-import { restartService } from './systemd.ts';
+import { isStopped, restartService } from './systemd.ts';
 import { serviceUser } from './unit.ts';
 
 export const report = (line: string): void => void process.stdout.write(`${line.trimEnd()}\n`);
@@ -42,8 +42,9 @@ const shellWord = (word: string): string => (/^[\w=/.-]+$/.test(word) ? word : `
 /**
  * Carries out the plan, and prints each step.
  * @param others the services to restart if the plan replaces the program, which all services of this host share.
+ * @param keepsStopped true to neither enable the service, nor start it if it is stopped.
  */
-export async function carryOut(role: Role, plan: Plan, others: readonly Role[]): Promise<void> {
+export async function carryOut(role: Role, plan: Plan, others: readonly Role[], keepsStopped = false): Promise<void> {
   // Services must be able to enter the directories that are created here.
   process.umask(0o022);
   const data = plan.dataDirectory;
@@ -77,28 +78,32 @@ export async function carryOut(role: Role, plan: Plan, others: readonly Role[]):
     run('chown', ['-R', `${user}:`, data]);
     chmodSync(data, 0o750);
   }
-  if (isSystemdRunning()) await start(role, plan.copyFrom === null ? [] : others);
+  if (isSystemdRunning()) await start(role, plan.copyFrom === null ? [] : others, keepsStopped);
   else
     report(
       `systemd is not running, so nothing was started. To start it by hand:\n  ${plan.command.map(shellWord).join(' ')}`,
     );
 }
 
-async function start(role: Role, others: readonly Role[]): Promise<void> {
+async function start(role: Role, others: readonly Role[], keepsStopped: boolean): Promise<void> {
   run('systemctl', ['daemon-reload']);
-  run('systemctl', ['enable', '--quiet', unitName(role)]);
+  const unit = unitName(role);
+  const isLeft = keepsStopped && isStopped(unit);
+  if (!keepsStopped) run('systemctl', ['enable', '--quiet', unit]);
   if (role === 'agent' || others.includes('agent')) restartRelays();
-  if (role === 'agent') enableRelays();
+  if (role === 'agent' && !isLeft) enableRelays();
   // Services that the user has stopped stay stopped.
   if (others.length > 0) {
     report(`restarting ${others.map(unitName).join(' and ')} with the new program`);
     run('systemctl', ['try-restart', ...others.map(unitName)]);
   }
-  const unit = unitName(role);
+  if (isLeft) return report(`${unit} stays stopped`);
   report(`starting ${unit} …`);
   // The second message of an agent says whether a broker has accepted it.
   const messages = await restartService(unit, role === 'agent' ? 2 : 1);
-  report(`${messages}${unit} is running, and starts at every boot. Its log: journalctl -u ${unit}`);
+  report(
+    `${messages}${unit} is running${keepsStopped ? '' : ', and starts at every boot'}. Its log: journalctl -u ${unit}`,
+  );
 }
 
 /**

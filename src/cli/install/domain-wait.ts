@@ -5,7 +5,7 @@ import { isSystemdRunning } from '../../actors/transports/systemd.ts';
 import type { Values } from '../common/flags.ts';
 import { report } from './carry-out.ts';
 import { unitName } from './paths.ts';
-import { invocationOf } from './systemd.ts';
+import { invocationOf, isActive } from './systemd.ts';
 
 const WAIT_MS = 90_000;
 const POLL_MS = 500;
@@ -28,7 +28,7 @@ async function awaitCertificate(domain: string): Promise<string> {
 /** @param values the flags of a service that has just been installed. */
 export async function reportCertificate(values: Values): Promise<void> {
   const domain = values.optional('domain');
-  if (domain === undefined || !isSystemdRunning()) return;
+  if (domain === undefined || !isSystemdRunning() || !isActive(unitName('dashboard'))) return;
   report(`waiting for the certificate of ${domain} …`);
   report(await awaitCertificate(domain));
 }

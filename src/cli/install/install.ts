@@ -5,7 +5,7 @@
 //                                      /opt/vedette                               the program, if it has its own Node.js
 //
 // Running it again changes the flags that are given and keeps the others. With a newer program, that is an upgrade.
-import type { Command, Values } from '../common/flags.ts';
+import type { Command, Flag, Values } from '../common/flags.ts';
 import { carryOut } from './carry-out.ts';
 import { checkAgentToken } from './check-token.ts';
 import { reportCertificate } from './domain-wait.ts';
@@ -15,6 +15,10 @@ import { warnOfRetention } from './retention-warnings.ts';
 import { checkRoot, CHOICES, isRole, noRole, type Role, SERVER } from './roles.ts';
 import { openService, printFlag, type Service } from './service.ts';
 import { SUMMARIES } from '../summaries.ts';
+
+const keepStoppedFlag: Flag = {
+  help: 'do not enable the service, and restart it only if it runs; the Debian package uses this',
+};
 
 /** @param role the first argument. The command has the flags of that role. */
 export async function installCommand(role: string | undefined): Promise<Command> {
@@ -34,7 +38,7 @@ export async function installCommand(role: string | undefined): Promise<Command>
     name: `install ${role}`,
     summary: `run ${role === 'agent' ? 'an' : 'a'} ${role} as a service of this host`,
     words: '',
-    flags: { ...flags, print: printFlag },
+    flags: { ...flags, 'keep-stopped': keepStoppedFlag, print: printFlag },
     ...(config === undefined ? {} : { config }),
     run: (values) => install(role, service, values),
   };
@@ -53,7 +57,7 @@ async function install(role: Role, service: Service, values: Values): Promise<nu
   }
   await service.checkAddresses(values);
   const others = installedRoles().filter((other) => other !== role);
-  await carryOut(role, plan, others);
+  await carryOut(role, plan, others, values.switch('keep-stopped'));
   await reportCertificate(values);
   return 0;
 }

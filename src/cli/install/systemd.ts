@@ -11,6 +11,10 @@ const POLL_MS = 250;
 
 export const isActive = (unit: string): boolean => spawnSync('systemctl', ['is-active', unit]).status === 0;
 
+/** False for a unit that keeps failing: a new version may be the remedy. */
+export const isStopped = (unit: string): boolean =>
+  ['inactive', 'failed'].includes(run('systemctl', ['show', '--property=ActiveState', '--value', unit]).trim());
+
 /** The id of the unit's present run. */
 export const invocationOf = (unit: string): string =>
   run('systemctl', ['show', '--property=InvocationID', '--value', unit]).trim();

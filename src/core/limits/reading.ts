@@ -82,6 +82,8 @@ export const queries = {
   turnMs: 5,
   /** Small queries go on beyond `turnMs`, until the turn has taken this long. */
   longTurnMs: 25,
+  /** So many of those that have waited begin in each turn. Each may take a few milliseconds. */
+  startsPerTurn: 8,
 } as const;
 
 /** Aggregates and top k. */

@@ -38,6 +38,7 @@ export interface ScheduledBackup {
   readonly savedMs: Millis | null;
   /** The reason why the last one has failed; empty if it has not. */
   readonly problem: string;
+  readonly isRunning?: true;
 }
 
 /** A time in which no broker ran. */
@@ -68,8 +69,11 @@ export const isAnswering = ({ seenMs }: RunningDashboard, now: Millis): boolean 
 export function afterReport(before: ScheduledBackup | undefined, report: BackupReport, now: Millis): ScheduledBackup {
   const { event, directory, problem = '' } = report;
   const savedMs = before?.savedMs ?? null;
-  if (event !== 'ended') return { directory, dueMs: now + backupDueMs, savedMs, problem: before?.problem ?? '' };
-  return { directory, dueMs: before?.dueMs ?? now + backupDueMs, savedMs: problem === '' ? now : savedMs, problem };
+  if (event === 'ended')
+    return { directory, dueMs: before?.dueMs ?? now + backupDueMs, savedMs: problem === '' ? now : savedMs, problem };
+  const next = { directory, dueMs: now + backupDueMs, savedMs, problem: before?.problem ?? '' };
+  if (event === 'scheduled') return next;
+  return { ...next, isRunning: true, ...(before?.isRunning && { problem: 'the last one was interrupted' }) };
 }
 
 /** Follows "The backup of BROKER". Empty if all is well. */

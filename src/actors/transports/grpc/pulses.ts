@@ -1,4 +1,4 @@
-// Tells the other brokers that this process lives, from a thread and a connection of their own. A heartbeat takes several turns of the event
+// Tells the other brokers that this process is alive, from a thread and a connection of their own. A heartbeat takes several turns of the event
 // loop on each side, and waits behind rows and answers in its stream. So under load, turns of 100 ms already cause silences of 300 ms.
 // peers/broker-heartbeats.ts says what the receiver makes of a pulse.
 import { Worker } from 'node:worker_threads';
