@@ -19,7 +19,7 @@ import { startVedette } from '../support/vedette-process.ts';
 const WAIT_MS = 60_000;
 const DOMAIN = 'mon.example.com';
 const directory = tempDirectory('domain');
-const base = await freePortBase(6);
+const base = await freePortBase(7);
 
 async function certificateFor(servername: string) {
   const socket = connect({ host: '127.0.0.1', port: base + 3, servername, rejectUnauthorized: false });
@@ -40,11 +40,13 @@ test('the domain gets a certificate that is renewed without a restart, and other
   await until('pebble listens', () => log.includes('ACME directory available'), WAIT_MS);
 
   process.env['NODE_EXTRA_CA_CERTS'] = join(directory, 'ca.crt');
-  const dashboard = startVedette(
-    ...['dashboard', `--brokers=127.0.0.1:${base + 5}`, `--certs=${directory}`, `--listen=127.0.0.1:${base + 3}`],
-    ...[`--domain=${DOMAIN}`, `--acme-url=https://127.0.0.1:${base + 1}/dir`, `--acme-listen=127.0.0.1:${base + 4}`],
-    ...[`--acme-dir=${join(directory, 'acme')}`, '--quic=off'],
-  );
+  const startDashboard = (port: number) =>
+    startVedette(
+      ...['dashboard', `--brokers=127.0.0.1:${base + 5}`, `--certs=${directory}`, `--listen=127.0.0.1:${port}`],
+      ...[`--domain=${DOMAIN}`, `--acme-url=https://127.0.0.1:${base + 1}/dir`, `--acme-listen=127.0.0.1:${base + 4}`],
+      ...[`--acme-dir=${join(directory, 'acme')}`, '--quic=off'],
+    );
+  const dashboard = startDashboard(base + 3);
   await until('it has a certificate', () => dashboard.output().includes('is valid until'), WAIT_MS);
   const first = await certificateFor(DOMAIN);
   assert.match(first.issuer, 'Pebble');
@@ -57,8 +59,15 @@ test('the domain gets a certificate that is renewed without a restart, and other
   pebble.kill();
   await until('the reason', () => /cannot get the certificate.*does not answer/.test(dashboard.output()), WAIT_MS);
   assert.match((await certificateFor(DOMAIN)).issuer, 'Pebble');
-  dashboard.child.kill();
-  assert.is(await dashboard.closed, 0);
+
+  const second = startDashboard(base + 6);
+  await until(
+    'a dashboard starts although the port of challenges is taken',
+    () => second.output().includes('ready'),
+    WAIT_MS,
+  );
+  for (const { child } of [dashboard, second]) child.kill();
+  assert.equal([await dashboard.closed, await second.closed], [0, 0]);
 });
 
 test.run();

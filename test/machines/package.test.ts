@@ -75,6 +75,13 @@ const settingsOf = (server: SystemdMachine) =>
 sha256sum certs/ca.* certs/dashboard.* /var/lib/vedette/dashboard/acme/*/*; stat -c '%n %a %G' *.txt certs/*`);
 let token = '';
 
+/** Adds a job, and lets a user of the other host paste its command. */
+async function callJob(name: string, variables = ''): Promise<string> {
+  const [call = ''] = /curl .*/.exec(await shop.run(`vedette checks add ${name} --heartbeat 25h 2>&1`)) ?? [];
+  await web.run(`${variables} setpriv --reuid=nobody --regid=nogroup --clear-groups sh`, call);
+  return call;
+}
+
 test('the package upgrades a server of the last release, and the list of hosts shows which agent is old', async () => {
   const printed = await shop.run(`/media/old/bin/vedette install server --shards 1 --retention 30d --journal`);
   token = /vedette_\S+/.exec(printed)?.[0] ?? '';
@@ -98,6 +105,8 @@ test('the package upgrades a server of the last release, and the list of hosts s
 });
 
 test('--domain gets a certificate from the authority, and the server asks for a heartbeat', async () => {
+  await shop.run('systemctl start vedette-dashboard');
+  assert.match(await callJob('first'), `https://${addresses.shop}:8080/ping/`);
   await shop.write('/srv/pebble.json', pebbleConfig('/srv/pebble', 14_000));
   await shop.run(`vedette certs init --dir /srv/pebble --hosts localhost && echo '127.0.0.1 ${DOMAIN}' >>/etc/hosts &&
 mkdir -p /etc/ssl/certs && cat /srv/pebble/ca.crt >>/etc/ssl/certs/ca-certificates.crt &&
@@ -108,7 +117,7 @@ systemd-run --setenv=PEBBLE_VA_NOSLEEP=1 pebble -config /srv/pebble.json`);
   const printed = await shop.run(`vedette install server --domain ${DOMAIN} --acme-url https://localhost:14000/dir`);
   assert.match(printed, `the certificate for ${DOMAIN} is valid until`);
   assert.match(printed, `The dashboard is at https://${DOMAIN}:8080/`);
-  for (const machine of [shop, spare]) await machine.write('/srv/root.crt', root);
+  for (const machine of [shop, web, spare]) await machine.write('/srv/root.crt', root);
 
   const [advice = ''] = /vedette api PUT .*/.exec(printed) ?? [];
   assert.match(await shop.run('vedette doctor; true'), advice);
@@ -125,10 +134,11 @@ const visit = (server: SystemdMachine) =>
 test('after a reboot, the certificate is there, a job calls as printed, and ping works', async () => {
   await shop.reboot();
   await until('a visitor trusts the dashboard', () => visit(shop), WAIT_MS);
-  const [call = ''] = /curl .*/.exec(await shop.run('vedette checks add nightly --heartbeat 25h 2>&1')) ?? [];
-  await web.run('setpriv --reuid=nobody --regid=nogroup --clear-groups sh', call);
+  await web.run(`echo '${addresses.shop} ${DOMAIN}' >>/etc/hosts`);
+  assert.match(await callJob('nightly', 'CURL_CA_BUNDLE=/srv/root.crt'), `https://${DOMAIN}:8080/ping/`);
   await shop.run(`vedette checks add router ping://${addresses.web} --every 5s`);
-  for (const name of ['nightly', 'router']) await until(name, async () => (await stateOfCheck(name)) === 'up', WAIT_MS);
+  for (const name of ['first', 'nightly', 'router'])
+    await until(name, async () => (await stateOfCheck(name)) === 'up', WAIT_MS);
 });
 
 test('systemd restarts a process that hangs, and a failed backup is told once', async () => {
@@ -141,6 +151,7 @@ test('systemd restarts a process that hangs, and a failed backup is told once', 
   );
   const failure = /The backup of broker shop has failed: the command of --after .*No such file/;
   await until('the backup is blamed', async () => failure.test(await textsOfAlerts()), WAIT_MS);
+  assert.match(await shop.run('vedette doctor; true'), /✔ certificates +the certificate of mon.*\n✘ backup/);
   await until('the dashboard is back', () => visit(shop), WAIT_MS);
   assert.equal(
     await shop.run('systemctl show --value --property=NRestarts vedette-broker vedette-dashboard'),

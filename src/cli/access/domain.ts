@@ -5,7 +5,7 @@ import type { SecureContext } from 'node:tls';
 import { keepRenewed } from '../../actors/dashboard/renewal.ts';
 import { openCertificateStore } from '../../actors/transports/acme/certificate-store.ts';
 import { startChallengeServer } from '../../actors/transports/acme/challenge-server.ts';
-import { invalidArgument } from '../../core/errors.ts';
+import { describeError, invalidArgument } from '../../core/errors.ts';
 import type { CertificateReport } from '../../core/upkeep/reports.ts';
 import { parseAddress, splitAddress } from '../../core/units.ts';
 import { parseUrl, toUrl } from '../../core/url.ts';
@@ -77,15 +77,21 @@ export async function startDomain(settings: DomainSettings, listen: string, cloc
   const { domain, directoryUrl, address, directory } = settings;
   const challenges = new Map<string, string>();
   const { origin } = toUrl(`https://${domain}:${splitAddress(listen).port}`);
-  const server = await startChallengeServer(address, origin, challenges);
+  let server: { stop(): void } | null = null;
+  async function listenForChallenges(): Promise<void> {
+    server ??= await startChallengeServer(address, origin, challenges);
+  }
+  // If another program has taken the port, the dashboard still works. Each renewal tries again, and its failure raises the alert.
+  await listenForChallenges().catch((error: unknown) => warn(`--acme-listen: ${describeError(error)}`));
   const store = openCertificateStore(directory, { domain, directoryUrl, challenges });
-  const renewal = keepRenewed({ domain, stored: store.read(), renew: store.renew, clock, say, warn });
+  const renew = () => listenForChallenges().then(store.renew);
+  const renewal = keepRenewed({ domain, stored: store.read(), renew, clock, say, warn });
   return {
     contextFor: (name) => (name.toLowerCase() === domain ? renewal.current()?.context : undefined),
     report: renewal.report,
     stop() {
       renewal.stop();
-      server.stop();
+      server?.stop();
     },
   };
 }

@@ -107,9 +107,10 @@ export async function runNightly(values: Values, brokerOf: () => string, save: S
   const nightly = nightlyOf(values);
   const { directory } = nightly;
   const isWatched = isInstalledAs('backup', values);
-  if (isWatched) await reportBackup({ event: 'started', directory });
+  const hasAnswered = isWatched && (await reportBackup({ event: 'started', directory }));
   const problems = await saveNext(nightly, brokerOf, save).catch((error: unknown) => [describeError(error)]);
   for (const problem of problems) hint(`vedette: ${problem}`);
-  const isReported = isWatched && (await reportBackup({ event: 'ended', directory, problem: problems.join('; ') }));
+  const isReported =
+    isWatched && (await reportBackup({ event: 'ended', directory, problem: problems.join('; ') }, hasAnswered));
   return problems.length === 0 ? 0 : isReported ? REPORTED_FAILURE : 1;
 }

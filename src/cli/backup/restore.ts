@@ -19,7 +19,7 @@ import { brokerDataOf, installedBroker } from '../install/installed.ts';
 import { dataDirectoryOf } from '../install/unit.ts';
 import { incompleteGroups, openCopy } from './open-copy.ts';
 import { checkedManifest, type Manifest } from './manifest.ts';
-import { restoreSettings, SETTINGS_FILE } from './settings.ts';
+import { checkNoOtherServer, restoreSettings, SETTINGS_FILE } from './settings.ts';
 import { checkEmpty, fillDirectory } from './target.ts';
 import { SUMMARIES } from '../summaries.ts';
 
@@ -47,6 +47,7 @@ async function runRestore(values: Values): Promise<number> {
   const target = brokerDataOf(values);
   const grpc = values.optional('grpc');
   const address = grpc === undefined ? undefined : parseAddress(grpc, 'grpc');
+  if (values.optional('data') === undefined) checkNoOtherServer(values.words[0] ?? '');
   checkEmpty(target);
 
   process.stderr.write(`checking the backup${values.words.length === 1 ? '' : 's'} …\n`);

@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { VedetteError } from '../../core/errors.ts';
 import { splitAddress } from '../../core/units.ts';
 import { isLocal } from '../common/check-exposure.ts';
 import { installedRoles, readSettings, type Settings } from '../install/installed.ts';
@@ -46,6 +47,24 @@ function forThisHost({ advertise: _grpc, 'advertise-http': _http, ...flags }: Se
 function hasOtherAuthority(unpacked: string): boolean {
   const own = `${CERTIFICATE_DIRECTORY}/ca.crt`;
   return existsSync(own) && existsSync(unpacked + own) && !readFileSync(own).equals(readFileSync(unpacked + own));
+}
+
+/** @throws VedetteError FAILED_PRECONDITION if a server was installed here before the restore. It would keep its own flags and certificates. */
+export function checkNoOtherServer(backup: string): void {
+  const own = `${CERTIFICATE_DIRECTORY}/ca.crt`;
+  if (!installedRoles().includes('broker') || !existsSync(own)) return;
+  const { status, stdout } = spawnSync('tar', [
+    '--extract',
+    '--to-stdout',
+    '--file',
+    join(backup, SETTINGS_FILE),
+    own.slice(1),
+  ]);
+  if (status !== 0 || stdout.equals(readFileSync(own))) return;
+  throw new VedetteError(
+    'FAILED_PRECONDITION',
+    'another server is installed here, and the backup would get its flags and certificates. First run: vedette uninstall server',
+  );
 }
 
 function copyMissing(from: string, to: string): void {

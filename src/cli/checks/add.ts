@@ -123,6 +123,6 @@ export async function add(values: Values, words: readonly string[]): Promise<num
   const what = isJob ? `a job, ${dueText(check)}` : `${check.url}, every ${check.every}`;
   print(values.switch('json') ? jsonLine(check) : `${printable(`${name} is stored: ${what}`)}\n`);
   for (const warning of check.warnings ?? []) hint(`warning: ${warning}`);
-  if (isJob && !values.switch('json')) hint(howToCall(check, values.optional('certs')));
+  if (isJob && !values.switch('json')) hint(howToCall(check, values));
   return 0;
 }

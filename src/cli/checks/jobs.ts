@@ -4,23 +4,27 @@ import { JOB_CURL } from '../../core/checks/job-command.ts';
 import type { Json } from '../../actors/api/table/json.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { shellWord } from '../../core/services/shell.ts';
+import { toUrl } from '../../core/url.ts';
 import { print } from '../alerts/output.ts';
 import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
 import type { Values } from '../common/flags.ts';
 import { jsonLine, printable } from '../common/printable.ts';
+import { installedDashboardUrl } from '../install/dashboard-url.ts';
 
 export const dueText = ({ heartbeat, cron, zone, grace }: Json<'Check'>): string =>
   cron === undefined ? `due every ${heartbeat}` : `due within ${grace} of "${cron}" (${zone})`;
 
-/** @param certs the directory with the authority that has signed the brokers' certificate. */
-export function howToCall({ name, pingUrl }: Json<'Check'>, certs: string | undefined): string {
+export function howToCall({ name, pingUrl }: Json<'Check'>, values: Values): string {
+  const dashboard = pingUrl === undefined ? null : installedDashboardUrl(values.text('brokers'), pingUrl);
+  const certs = dashboard?.needsAuthority === false ? undefined : values.optional('certs');
   const curl = certs === undefined ? JOB_CURL : `${JOB_CURL} --cacert ${shellWord(resolve(certs, 'ca.crt'))}`;
-  const scheme = certs === undefined ? 'http' : 'https';
   const copy =
     certs === undefined ? '' : '\nOn another host, the job needs a copy of ca.crt. An installed agent has one.';
-  return pingUrl === undefined
-    ? `Let the job run this when it has succeeded, with the address of your dashboard, and with an agent's token if the cluster has tokens:\n  ${curl} -X POST ${scheme}://DASHBOARD/api/v1/checks/${name}/ping${copy}`
-    : `Run this right after the job. The URL is a secret. It names one broker; with the address of your dashboard, it reaches any:\n  ${curl} -o /dev/null ${pingUrl}/$?${copy}`;
+  if (pingUrl === undefined)
+    return `Let the job run this when it has succeeded, with the address of your dashboard, and with an agent's token if the cluster has tokens:\n  ${curl} -X POST ${certs === undefined ? 'http' : 'https'}://DASHBOARD/api/v1/checks/${name}/ping${copy}`;
+  const url = dashboard === null ? pingUrl : dashboard.url + toUrl(pingUrl).pathname;
+  const note = dashboard === null ? ' It names one broker; with the address of your dashboard, it reaches any:' : '';
+  return `Run this right after the job. The URL is a secret.${note}\n  ${curl} -o /dev/null ${url}/$?${copy}`;
 }
 
 /** Returns the answer for --json, and the line for people. */

@@ -8,8 +8,8 @@ import { paintFor } from '../common/paint.ts';
 import { jsonLine, printableLines } from '../common/printable.ts';
 import { installedRoles, installedSettings, type Settings } from '../install/installed.ts';
 import { checkBrokers } from './check-brokers.ts';
-import { checkHeartbeat } from './check-heartbeat.ts';
 import { checkCertificates, checkDisk, checkFileLimit, checkService, checkTimeSync } from './check-host.ts';
+import { checkHeartbeat, checkUpkeep } from './check-upkeep.ts';
 import { SUMMARIES } from '../summaries.ts';
 
 export interface Finding {
@@ -61,8 +61,9 @@ async function runDoctor(values: Values): Promise<number> {
   ];
   // An agent's token may not list receivers, and a broker that does not answer is named above.
   if (seeds.length > 0 && !isOnlyAgent) {
-    const heartbeat = findBrokers({ ...credentials, text: () => seeds.join() }).then(checkHeartbeat);
-    findings.push(...[await heartbeat.catch(() => [])].flat());
+    const asking = findBrokers({ ...credentials, text: () => seeds.join() });
+    for (const check of [checkUpkeep, checkHeartbeat])
+      findings.push(...[await asking.then<Finding | Finding[]>(check).catch(() => [])].flat());
   }
   if (values.switch('json')) process.stdout.write(jsonLine({ findings }));
   else process.stdout.write(findings.map(textOf).join(''));

@@ -1,7 +1,7 @@
 // `vedette install backup`: a timer of systemd that backs up the installed broker every night (backup/nightly.ts).
-import { existsSync, writeFileSync } from 'node:fs';
+import { accessSync, constants, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { isSystemdRunning } from '../../actors/transports/systemd.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { describeFileError, invalidArgument, VedetteError } from '../../core/errors.ts';
 import { hideSecrets } from '../../core/secrets.ts';
 import { type Nightly, nightlyFlags, nightlyOf, REPORTED_FAILURE } from '../backup/nightly.ts';
 import { checkOutside } from '../backup/target.ts';
@@ -64,6 +64,15 @@ function filesOf(nightly: Nightly): PlannedFile[] {
   ];
 }
 
+function checkWritable(directory: string): void {
+  try {
+    mkdirSync(directory, { recursive: true });
+    accessSync(directory, constants.W_OK);
+  } catch (error) {
+    throw invalidArgument('to', `--to ${describeFileError(directory, error)}`);
+  }
+}
+
 export async function installBackup(values: Values): Promise<number> {
   if (values.optional('to') === undefined) throw invalidArgument('to', 'vedette install backup needs --to DIR');
   const nightly = nightlyOf(values);
@@ -78,6 +87,7 @@ export async function installBackup(values: Values): Promise<number> {
   if (broker === null)
     throw new VedetteError('FAILED_PRECONDITION', 'no broker is installed here. First run: vedette install server');
   checkOutside(directory, broker.data);
+  checkWritable(directory);
   const isNew = !existsSync(TIMER_FILE);
   for (const { path, text, secret } of files) {
     writeFileSync(path, text, { mode: secret ? 0o600 : 0o644 });

@@ -1,6 +1,6 @@
 // The services that `vedette install` has created on this host.
 import { existsSync } from 'node:fs';
-import { describeError, invalidArgument } from '../../core/errors.ts';
+import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
 import { localAddress } from '../../core/units.ts';
 import type { Command, Values } from '../common/flags.ts';
 import { readTextFile } from '../common/read-file.ts';
@@ -48,6 +48,11 @@ export function installedBroker(): { readonly id: string; readonly data: string 
 export const brokerDataOf = (values: Values): string =>
   values.optional('data') ?? installedBroker()?.data ?? dataDirectoryOf('broker');
 
+function withSudoAdvice(error: unknown): never {
+  if (!(error instanceof VedetteError) || error.code !== 'UNAVAILABLE') throw error;
+  throw new VedetteError(error.code, `${error.message}. To ask the broker that is installed here, use sudo`);
+}
+
 /** On the host of a broker, commands ask that broker by default, with its certificates. */
 export function withInstalledBroker(command: Command): Command {
   const { brokers, certs } = command.flags;
@@ -62,6 +67,6 @@ export function withInstalledBroker(command: Command): Command {
     };
   } catch {
     // Ordinary users cannot read the settings. They pass --brokers and --token.
-    return command;
+    return { ...command, run: (values) => command.run(values).catch(withSudoAdvice) };
   }
 }

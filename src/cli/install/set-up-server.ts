@@ -6,15 +6,18 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { idIn } from '../../actors/access/tokens.ts';
 import { TOKEN_NAME_LENGTH_MAX } from '../../actors/api/caller.ts';
 import { openCertificates } from '../../actors/transports/certificates.ts';
+import { isLoopback } from '../../actors/transports/loopback.ts';
 import { describeError, VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { splitAddress } from '../../core/units.ts';
+import { toUrl } from '../../core/url.ts';
 import { createCertificates } from '../access/certs.ts';
 import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
 import { checkNames, isFromOtherAuthority, missingNames } from '../common/check-names.ts';
 import { credentialsOf } from '../common/connect.ts';
 import type { Values } from '../common/flags.ts';
-import { checkHeartbeat } from '../doctor/check-heartbeat.ts';
+import { checkHeartbeat } from '../doctor/check-upkeep.ts';
+import { broughtName } from './dashboard-url.ts';
 import type { Settings } from './installed.ts';
 import type { Role } from './roles.ts';
 import type { ServerFacts, ServerPlan } from './server-plan.ts';
@@ -59,6 +62,8 @@ export async function setUpServer(plan: ServerPlan, facts: ServerFacts, ports: S
   await ports.install('agent', { ...flags.agent, ...(await tokenFor('agent')) });
   const heartbeat = await retry(() => checkHeartbeat(ask));
   const hasDomain = ports.valuesOf('dashboard', flags.dashboard).optional('domain') !== undefined;
+  const url = toUrl(plan.url);
+  if (!hasDomain && !isLoopback(url.hostname)) url.hostname = broughtName(certs) || url.hostname;
   const warning = `Your browser warns you until you import the authority, ${facts.certificateDirectory}/ca.crt. --domain NAME avoids that.\n`;
 
   // This comes last, because the token is shown only once.
@@ -66,7 +71,7 @@ export async function setUpServer(plan: ServerPlan, facts: ServerFacts, ports: S
     ? 'Log in with your token. For a new one, run: sudo vedette tokens create --role admin'
     : `Log in with this token. It is shown only once:\n\n  ${await createToken(ask, 'admin', 'first login')}`;
   return `
-The dashboard is at ${plan.url}
+The dashboard is at ${url.href}
 
 ${login}
 

@@ -4,7 +4,7 @@ import type { CertificateRole } from '../../actors/api/caller.ts';
 import { describeError, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import type { BackupReport } from '../../core/upkeep/reports.ts';
-import { localAddress } from '../../core/units.ts';
+import { ageText, localAddress } from '../../core/units.ts';
 import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
 import { credentialsOf } from '../common/connect.ts';
 import type { Values } from '../common/flags.ts';
@@ -24,26 +24,31 @@ function reach(role: CertificateRole, settings: Settings): Promise<AskBrokers> {
 /** Resolves to false, after a warning, if the brokers have not taken it. */
 async function tell(what: string, request: () => Promise<unknown>, patienceMs: Millis = 0): Promise<boolean> {
   const deadline = performance.now() + patienceMs;
-  for (;;) {
+  for (let attempt = 0; ; attempt++) {
     try {
       await request();
       return true;
     } catch (error) {
       const isPassing = error instanceof VedetteError && ['UNAVAILABLE', 'DEADLINE_EXCEEDED'].includes(error.code);
-      if (isPassing && performance.now() < deadline) await sleep(RETRY_EVERY_MS);
-      else {
+      if (!isPassing || performance.now() >= deadline) {
         hint(`warning: the brokers were not told ${what}: ${describeError(error)}`);
         return false;
       }
+      if (attempt === 0) hint(`waiting up to ${ageText(patienceMs)} for the broker …`);
+      await sleep(RETRY_EVERY_MS);
     }
   }
 }
 
-export function reportBackup(body: BackupReport): Promise<boolean> {
+export function reportBackup(body: BackupReport, waits = true): Promise<boolean> {
   const [broker = {}] = installedSettings(['broker']);
   const params = { id: String(broker['id']) };
   const request = async () => (await reach('broker', broker))('PUT /api/v1/upkeep/backups/{id}', { params, body });
-  return tell(`that the backup has ${body.event === 'scheduled' ? 'a timer' : body.event}`, request, START_MS);
+  return tell(
+    `that the backup has ${body.event === 'scheduled' ? 'a timer' : body.event}`,
+    request,
+    waits ? START_MS : 0,
+  );
 }
 
 export function forgetBackup(): Promise<boolean> {
