@@ -75,9 +75,18 @@ const settingsOf = (server: SystemdMachine) =>
 sha256sum certs/ca.* certs/dashboard.* /var/lib/vedette/dashboard/acme/*/*; stat -c '%n %a %G' *.txt certs/*`);
 let token = '';
 
+/** A command gives a broker two seconds for its first answer. On a busy machine, that may be too short after a boot. */
+async function ask(line: string): Promise<string> {
+  let output = '';
+  const isAnswered = async () =>
+    !/no broker could answer|does not answer/.test((output = await shop.run(`${line} 2>&1; true`)));
+  await until(`the broker answers ${line}`, isAnswered, WAIT_MS);
+  return output;
+}
+
 /** Adds a job, and lets a user of the other host paste its command. */
 async function callJob(name: string, variables = ''): Promise<string> {
-  const [call = ''] = /curl .*/.exec(await shop.run(`vedette checks add ${name} --heartbeat 25h 2>&1`)) ?? [];
+  const [call = ''] = /curl .*/.exec(await ask(`vedette checks add ${name} --heartbeat 25h`)) ?? [];
   await web.run(`${variables} setpriv --reuid=nobody --regid=nogroup --clear-groups sh`, call);
   return call;
 }
@@ -120,10 +129,10 @@ systemd-run --setenv=PEBBLE_VA_NOSLEEP=1 pebble -config /srv/pebble.json`);
   for (const machine of [shop, web, spare]) await machine.write('/srv/root.crt', root);
 
   const [advice = ''] = /vedette api PUT .*/.exec(printed) ?? [];
-  assert.match(await shop.run('vedette doctor; true'), advice);
-  await shop.run(advice.replace('URL', 'https://localhost:14001/roots/0'));
-  assert.match(await shop.run('vedette doctor; true'), 'heartbeat notices if vedette dies');
-  await shop.run('vedette api DELETE /api/v1/alerts/receivers/heartbeat');
+  assert.match(await ask('vedette doctor'), advice);
+  await ask(advice.replace('URL', 'https://localhost:14001/roots/0'));
+  assert.match(await ask('vedette doctor'), 'heartbeat notices if vedette dies');
+  await ask('vedette api DELETE /api/v1/alerts/receivers/heartbeat');
 });
 
 const visit = (server: SystemdMachine) =>
@@ -136,7 +145,7 @@ test('after a reboot, the certificate is there, a job calls as printed, and ping
   await until('a visitor trusts the dashboard', () => visit(shop), WAIT_MS);
   await web.run(`echo '${addresses.shop} ${DOMAIN}' >>/etc/hosts`);
   assert.match(await callJob('nightly', 'CURL_CA_BUNDLE=/srv/root.crt'), `https://${DOMAIN}:8080/ping/`);
-  await shop.run(`vedette checks add router ping://${addresses.web} --every 5s`);
+  await ask(`vedette checks add router ping://${addresses.web} --every 5s`);
   for (const name of ['first', 'nightly', 'router'])
     await until(name, async () => (await stateOfCheck(name)) === 'up', WAIT_MS);
 });
@@ -151,7 +160,7 @@ test('systemd restarts a process that hangs, and a failed backup is told once', 
   );
   const failure = /The backup of broker shop has failed: the command of --after .*No such file/;
   await until('the backup is blamed', async () => failure.test(await textsOfAlerts()), WAIT_MS);
-  assert.match(await shop.run('vedette doctor; true'), /✔ certificates +the certificate of mon.*\n✘ backup/);
+  assert.match(await ask('vedette doctor'), /✔ certificates +the certificate of mon.*\n✘ backup/);
   await until('the dashboard is back', () => visit(shop), WAIT_MS);
   assert.equal(
     await shop.run('systemctl show --value --property=NRestarts vedette-broker vedette-dashboard'),
