@@ -70,6 +70,7 @@ import { redisFields, redisPage } from '../../src/core/services/redis-info.ts';
 import { RedisRefusals } from '../../src/core/services/redis-refusals.ts';
 import { parseServiceSettings } from '../../src/core/services/settings.ts';
 import { parseStorageUrl } from '../../src/core/storage-url.ts';
+import { parseDomain } from '../../src/cli/access/domain.ts';
 import { parseAddresses, parseDuration, parseHostNames, parsePeers, parseSize } from '../../src/core/units.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
@@ -297,7 +298,7 @@ export const diskParsers: readonly Parser[] = [
     matchSeries([selector])({ metric: 'system.cpu', labels: { cpu: '0' }, unit: '1', kind: 'gauge' });
   }),
   ofText('flags', ['a=10.0.0.1:7411,b=[::1]:80', '1.5h', '512M', 'a.example.com,b'], (value) => {
-    for (const parse of [parseAddresses, parseDuration, parseHostNames, parsePeers, parseSize])
+    for (const parse of [parseAddresses, parseDomain, parseDuration, parseHostNames, parsePeers, parseSize])
       ignoreRefusal(() => parse(value, 'flag'));
   }),
   ofValues('values of scenarios', [readYaml(SCENARIO, 'file', (value) => value)], (value) =>
