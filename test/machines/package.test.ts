@@ -191,7 +191,7 @@ test('a nightly backup restores the server on another machine, with every sample
   await shop.run('mkdir /srv/offsite && systemctl start vedette-backup && systemctl start vedette-backup');
   await until('the alert has ended', async () => !(await textsOfAlerts()).includes('backup'), WAIT_MS);
   const names = (await shop.run('ls /srv/backups')).trim().split('\n');
-  assert.is(names.length, 2);
+  assert.is(names.length, 2, await shop.run('ls /srv/backups; journalctl --unit=vedette-backup --output=cat'));
   await spare.run(
     'mkdir /root/backup && tar -x -C /root/backup',
     shop.start(`tar -c -C /srv/backups/${names[1]} .`).stdout,

@@ -4,6 +4,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { describeError, invalidArgument } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { hideSecrets } from '../../core/secrets.ts';
@@ -31,6 +32,8 @@ export const nightlyFlags: Flags = {
 export const REPORTED_FAILURE = 4;
 
 const TIME = /^\d{4}-\d\d-\d\dT\d{6}Z-/;
+
+const timeText = (): string => new Date().toISOString().replace(/:|\.\d+/g, '');
 
 export interface Nightly {
   readonly directory: string;
@@ -86,7 +89,9 @@ async function saveNext(
   save: Save,
 ): Promise<readonly string[]> {
   const broker = brokerOf();
-  const time = new Date().toISOString().replace(/:|\.\d+/g, '');
+  // Two small backups may begin within one second.
+  if (existsSync(join(directory, `${timeText()}-${broker}`))) await sleep(1_000);
+  const time = timeText();
   const folderOf = (ending: string) => join(directory, `${time}-${ending}`);
   const unfinished = `${broker}.part`;
   const incomplete = `${broker}.incomplete`;
