@@ -39,7 +39,7 @@ export const undecided = (reason: string): Verdict => ({
   ...NO_FIGURES,
 });
 
-/** Unknown, but only for now. Other unknown checks need somebody to act. */
+/** Unknown for a reason that ends by itself. Other unknown checks need somebody to act. */
 export const waitingFor = (what: string): Verdict => ({ ...undecided(`waiting for ${what}`), awaited: 1 });
 
 export function countVotes(agents: readonly Vote[], awaited: number): Verdict {

@@ -21,7 +21,7 @@ export const missingHosts = (reason: string): string => reason && `Some hosts ma
 
 /**
  * Asks only while the search has a label. Null while it waits.
- * @param until the labels are those of the hour before this time, in seconds since 1970; null for now.
+ * @param until the labels are those of the hour before this time, in seconds since 1970; null for the present.
  */
 export function useTargetLabels(
   search: Accessor<string>,

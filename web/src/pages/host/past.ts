@@ -71,7 +71,7 @@ export async function askLast(
 }
 
 /**
- * All metrics with a sample in the `within` seconds before `end`. `end` is in seconds since 1970, or null for now. The answer has one group for
+ * All metrics with a sample in the `within` seconds before `end`. `end` is in seconds since 1970, or null for the present. The answer has one group for
  * each metric, because a host may have too many series to list.
  */
 export async function askMetricNames(hostId: string, end: number | null, within: number): Promise<string[]> {

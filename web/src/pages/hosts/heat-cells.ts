@@ -56,7 +56,7 @@ export interface HeatTerms {
   readonly metric: Metric;
   readonly fn: string;
   readonly window: HeatWindow;
-  /** The end of the window in seconds since 1970; null for now. */
+  /** The end of the window in seconds since 1970; null for the present. */
   readonly at: number | null;
 }
 

@@ -20,7 +20,7 @@ export interface Terms {
   readonly window: number;
   readonly k: number;
   readonly order: 'desc' | 'asc';
-  /** The end of the window in seconds since 1970; null for now. */
+  /** The end of the window in seconds since 1970; null for the present. */
   readonly at: number | null;
 }
 
