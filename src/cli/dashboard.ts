@@ -102,7 +102,7 @@ const PAGES = [
   /^\/top$/,
   /^\/explore$/,
   /^\/logs$/,
-  /^\/alerts$/,
+  /^\/alerts(?:\/[^/]+)?$/,
   /^\/checks$/,
   /^\/targets$/,
   /^\/dashboards(?:\/[^/]+)?$/,

@@ -1,8 +1,8 @@
 // The sentence about what had changed on a host when its alert fired, with a link to the whole answer.
 import { For, Show } from 'solid-js';
 import { hostPath, link } from '../frame/address.ts';
+import { findingsOf } from '../pages/alerts/alert-cause.ts';
 import type { Json } from '../parts/api.ts';
-import { timeOfDay } from '../parts/format.ts';
 import { alertsOf } from '../store/alerts.ts';
 import './explain.css';
 
@@ -23,25 +23,12 @@ export function HostChanges(props: { hostId: string }) {
   );
 }
 
-const DAY_MS = 86_400_000;
-
-/** Brokers do not know the reader's time zone. Their times have no date, and are within hours of `nearMs`. */
-const withLocalTimes = (text: string, nearMs: number): string =>
-  text.replaceAll(/(\d\d:\d\d)(:\d\d)? UTC/g, (_, minute: string, second?: string) => {
-    const inDayMs = Date.parse(`1970-01-01T${minute}${second ?? ''}Z`);
-    const atMs = inDayMs + DAY_MS * Math.round((nearMs - inDayMs) / DAY_MS);
-    return timeOfDay(atMs, second !== undefined);
-  });
-
 export function AlertChanges(props: { alert: Json<'Alert'> }) {
   return (
     <Show when={props.alert.explanation}>
       {(explanation) => {
         // Names are in backticks, and have none themselves.
-        const parts = () =>
-          explanation()
-            .text.split('`')
-            .map((part, at) => (at % 2 === 0 ? withLocalTimes(part, explanation().endMs) : part));
+        const parts = () => findingsOf(props.alert).join(' ').split('`');
         const range = () => `?from=${explanation().startMs}&to=${explanation().endMs}&explain=1`;
         return (
           <p class="alert-changes">

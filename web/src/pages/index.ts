@@ -1,4 +1,4 @@
-import { alertsPage } from './alerts/alerts-page.ts';
+import { alertPage, alertsPage } from './alerts/alerts-page.ts';
 import { checksPage } from './checks/checks-page.ts';
 import { clusterPage } from './cluster/cluster-page.tsx';
 import { comparePage } from './compare/compare-page.ts';
@@ -22,6 +22,7 @@ export const pages: readonly Page[] = [
   explorePage,
   logsPage,
   alertsPage,
+  alertPage,
   checksPage,
   dashboardListPage,
   dashboardPage,

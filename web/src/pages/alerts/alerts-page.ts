@@ -8,3 +8,11 @@ export const alertsPage: Page = {
   keys: [['/', 'search']],
   view: lazy(async () => ({ default: (await import('./alerts.tsx')).Alerts })),
 };
+
+export const alertPage: Page = {
+  path: /^\/alerts\/([^/]+)$/,
+  section: 'Alerts',
+  title: () => 'Alert',
+  keys: [],
+  view: lazy(async () => ({ default: (await import('./alert-page.tsx')).AlertPage })),
+};
