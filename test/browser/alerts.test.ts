@@ -132,7 +132,7 @@ test('the link to an alert that has ended shows its end', async () => {
 });
 
 test('on a phone, the controls of Hosts take two lines until they are opened', async () => {
-  await page.goto(cluster.url);
+  await page.goto(`${cluster.url}/hosts`);
   await button('Options').waitFor();
   assert.ok(((await page.locator('.head').boundingBox())?.height ?? 700) < 80);
   await button('Options').click();
@@ -147,7 +147,7 @@ test('each role sees only the buttons that it may use', async () => {
   ] as const) {
     await page.route('**/api/v1/session', (route) => route.fulfill({ json: { token: { id: '1', name: '', role } } }));
     await page.goto(`${cluster.url}/alerts?rule=q1`);
-    await button('Log out').waitFor();
+    await page.locator('.session').waitFor({ state: 'attached' });
     await page.locator('.alert-text').click();
     const buttons = () => page.locator('main button:not([aria-expanded])').allInnerTexts();
     const seen = await buttons();

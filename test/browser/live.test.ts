@@ -152,7 +152,7 @@ test('this host appears as online, with its CPU usage', async (context) => {
   context.page = page;
   const problems = watchProblems(page);
   context.problems = problems;
-  await page.goto(cluster.url);
+  await page.goto(`${cluster.url}/hosts`);
   const card = page.locator('[data-host][data-state="online"]');
   await card.waitFor({ timeout: TIMEOUT });
   context.host = (await card.getAttribute('data-host')) ?? '';

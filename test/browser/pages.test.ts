@@ -11,7 +11,7 @@ import * as assert from 'uvu/assert';
 import { createFleet } from '../../bench/support/fleet.ts';
 import { openForwarder } from '../../bench/support/forwarder.ts';
 import { createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
-import { launchBrowser, query, watchProblems } from '../support/browser.ts';
+import { launchBrowser, query, systemMenu, watchProblems } from '../support/browser.ts';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { startSite } from '../support/probe-servers.ts';
 import { tempDirectory } from '../support/temp.ts';
@@ -113,7 +113,7 @@ async function drag(page: Page, title: string, from: number, to: number): Promis
 }
 
 test('an empty cluster shows how to add a host', async ({ page, url }) => {
-  await page.goto(url);
+  await page.goto(`${url}/hosts`);
   await page.getByText('No host has reported yet').waitFor();
   assert.match(await page.locator('main').innerText(), 'vedette agent --brokers');
   assert.is(await page.title(), 'Hosts · vedette');
@@ -717,16 +717,37 @@ test('the page Targets shows what an agent scrapes and drops, and the other sour
   await page.locator('[data-health="dropped"]').getByText('old.test:1').waitFor();
   await page.goto(`${url}/?kind=target&q=job=shop`);
   await page.locator(`[data-target="127.0.0.1:${closed}"]`).waitFor();
-  assert.is(await page.locator('nav [aria-current]').innerText(), 'Targets');
+  assert.is(await page.locator('.entry-tabs [aria-current]').innerText(), 'Targets');
   agent.kill('SIGKILL');
+});
+
+test('an address of the hosts from release 0.3.0 leads to them, and the keyboard reaches the content at once', async ({
+  page,
+  url,
+}) => {
+  await page.goto(`${url}/?q=web-2&as=table`);
+  await page.locator('.fleet [data-host="web-2"]').waitFor();
+  assert.is(await page.evaluate(() => location.href), `${url}/hosts?q=web-2&as=table`);
+  const isInContent = () => page.evaluate(() => document.activeElement?.closest('main') !== null);
+  for (const key of ['Tab', 'Enter', 'Tab']) await page.keyboard.press(key);
+  assert.ok(await isInContent(), 'after the skip link');
+
+  await page.locator('.system-menu summary').press('Enter');
+  for (const key of ['Tab', 'Escape']) await page.keyboard.press(key);
+  assert.is(await page.locator('.system-menu:not([open]) summary:focus').count(), 1);
+  await (await systemMenu(page)).getByRole('link', { name: 'Cluster' }).press('Enter');
+  assert.is(await page.title(), 'Cluster · vedette');
+  assert.ok(await isInContent(), 'on the next page');
+  assert.is(await page.locator('.system-menu[open]').count(), 0);
 });
 
 test('all pages fit on the screen of a phone, in both themes', async ({ page, url }) => {
   await page.setViewportSize({ width: 420, height: 860 });
   for (const path of [
     '/',
-    '/?as=table',
-    '/?as=heat',
+    '/hosts',
+    '/hosts?as=table',
+    '/hosts?as=heat',
     '/hosts/web-2',
     '/hosts/nobody',
     '/alerts',
@@ -740,7 +761,7 @@ test('all pages fit on the screen of a phone, in both themes', async ({ page, ur
     assert.is(await page.evaluate(() => document.documentElement.scrollWidth), 420, path);
     const theme = () => page.evaluate(() => document.documentElement.dataset['theme']);
     const before = await theme();
-    await page.getByRole('button', { name: /Switch to the .* theme/ }).click();
+    await (await systemMenu(page)).getByRole('button', { name: /Switch to the .* theme/ }).click();
     assert.not.equal(await theme(), before);
   }
 });

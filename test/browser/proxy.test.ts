@@ -14,7 +14,7 @@ import { build, type Rolldown } from 'vite';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import type * as BrowserClient from '../../src/client/browser.ts';
 import { type ApiError, connect, type Json } from '../../src/client/node.ts';
-import { launchBrowser, watchProblems } from '../support/browser.ts';
+import { launchBrowser, systemMenu, watchProblems } from '../support/browser.ts';
 import { type Changes, documentedServer, startNginx } from '../support/nginx.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
@@ -113,7 +113,7 @@ test('a link leads through the login to its page, all pages are live, and nothin
   );
 
   // The inspector's script and styles are loaded on demand.
-  await page.getByRole('link', { name: 'Inspector' }).click();
+  await (await systemMenu(page)).getByRole('link', { name: 'Inspector' }).click();
   await page.locator('.inspector').waitFor();
   await page.goBack();
   await page.locator('.brand').click();
@@ -175,7 +175,7 @@ test('after logging out, a page of the same site still reads with the client and
   const url = urlOf('documented');
   const page = await context.newPage();
   await page.goto(url);
-  await page.getByRole('button', { name: 'Log out' }).click();
+  await (await systemMenu(page)).getByRole('button', { name: 'Log out' }).click();
   await page.waitForURL(`${url}/login`);
   assert.equal(await context.cookies(), []);
 

@@ -76,7 +76,7 @@ const transportOf = (page: Page) => page.locator('.corner').getAttribute('data-t
 const lastRowOf = async (page: Page) => Number(await page.locator('.corner').getAttribute('data-last-row'));
 
 test('a page changes to QUIC, and back to the WebSocket when no packets arrive', async (context) => {
-  const page = await openPage(context, '/');
+  const page = await openPage(context, '/hosts');
   // If the first attempt takes more than 3 s, the page makes the next one 30 s later.
   await until('QUIC is in use', async () => (await transportOf(page)) === 'webtransport', 60_000);
   const opened = await lastRowOf(page);
@@ -93,8 +93,8 @@ test('a page changes to QUIC, and back to the WebSocket when no packets arrive',
 
 test('the address can name the transport', async (context) => {
   const [quic, socket] = await Promise.all([
-    openPage(context, '/?transport=webtransport'),
-    openPage(context, '/?transport=websocket'),
+    openPage(context, '/hosts?transport=webtransport'),
+    openPage(context, '/hosts?transport=websocket'),
   ]);
   await until('rows arrive over QUIC', async () => (await lastRowOf(quic)) > 0, 30_000);
   assert.is(await transportOf(quic), 'webtransport');

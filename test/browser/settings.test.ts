@@ -11,7 +11,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import WebSocket from 'ws';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
-import { launchBrowser } from '../support/browser.ts';
+import { launchBrowser, systemMenu } from '../support/browser.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 import { startVedette, type VedetteProcess } from '../support/vedette-process.ts';
@@ -108,7 +108,7 @@ test('a link outlives a preview, logs a colleague in, and is then used up at eve
   await preview.goto(link);
   await preview.close();
   ben = await logIn(link);
-  await ben.locator('.session', { hasText: NAME }).getByText('operator').waitFor();
+  await (await systemMenu(ben)).locator('.session', { hasText: NAME }).getByText('operator').waitFor();
   const late = await logIn(link.replace(first, second));
   await late.getByText('This link is used').waitFor();
   assert.equal(await late.context().cookies(), []);
@@ -132,7 +132,7 @@ test('an operator silences under their own name, and reads the audit log, but no
   assert.ok((await ask(ben, 'POST', 'annotations', { text: 'new disks' })).ok());
   assert.is((await ask(ben, 'GET', 'tokens')).status(), 403);
 
-  await ben.getByRole('link', { name: 'Settings' }).click();
+  await (await systemMenu(ben)).getByRole('link', { name: 'Settings' }).click();
   await ben.getByText('saved the silence').waitFor();
   await ben.getByLabel('Search the audit log').fill('ben silence');
   assert.match(await ben.locator('.audit-log li').innerText(), `(${NAME})`);
@@ -144,6 +144,7 @@ test('an operator silences under their own name, and reads the audit log, but no
   await ben.getByRole('link', { name: 'Checks' }).click();
   await ben.locator('[data-check=shop]').waitFor();
   assert.is(await button(ben, 'Add check').count(), 0);
+  await ben.getByRole('link', { name: 'Explore', exact: true }).click();
   await ben.getByRole('link', { name: 'Dashboards' }).click();
   await button(ben, 'Import files').waitFor();
 });
@@ -153,6 +154,7 @@ test('an admin sees the last use of a login; logging out ends it, also for a str
   assert.match(await tokens('list'), /operator +Ben.*( +\d{4}-\S+ \S+){3} +link/);
   const [cookie] = await ben.context().cookies();
   const { closed } = await openStream(cookie?.value ?? '');
+  await systemMenu(ben);
   await button(ben, 'Log out').click();
   assert.is(await closed, '1008,the token was revoked');
   await ben.close();
@@ -164,6 +166,7 @@ test('a viewer is offered no change, and is sent to the login page when an admin
   await admin.getByLabel('Name').fill('wall');
   await button(admin, 'Create token').click();
   const wall = await logIn(`${second}/dashboards`, await admin.locator('.new-secret code').innerText());
+  await systemMenu(wall);
   await button(wall, 'Log out').waitFor();
   await wall.getByText('No dashboard is saved yet').waitFor();
   assert.is(

@@ -9,7 +9,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { connect, type Json } from '../../src/client/node.ts';
-import { launchBrowser } from '../support/browser.ts';
+import { launchBrowser, systemMenu } from '../support/browser.ts';
 import { documentedServer, startNginx } from '../support/nginx.ts';
 import { CLIENT, startRealProvider } from '../support/openid-providers.ts';
 import { tempDirectory } from '../support/temp.ts';
@@ -66,7 +66,7 @@ async function logInWithToken(page: Page, address: string): Promise<void> {
   await page.goto(`${address}/login`);
   await page.getByLabel('Token').fill(token);
   await page.getByRole('button', { name: 'Log in' }).click();
-  await page.locator('.session').waitFor();
+  await page.locator('.session').waitFor({ state: 'attached' });
 }
 
 async function clickInChat(page: Page, link: string): Promise<void> {
@@ -165,7 +165,7 @@ test('the link in a message leads through the provider to its page, and changes 
     30_000,
   );
   const copy = await newPage({ storageState: await page.context().storageState() });
-  await page.getByRole('button', { name: 'Log out' }).click();
+  await (await systemMenu(page)).getByRole('button', { name: 'Log out' }).click();
   await until('a copy of the cookie has ended, too', async () => (await roleOf(copy)) === 401, 30_000);
 });
 

@@ -228,7 +228,7 @@ test('Hosts, the heat map and Top show a moment of the past, and nothing of the 
 
 test('selected hosts, and those of a search, are compared with a line each', async ({ page, cluster }) => {
   const legend = page.locator('[data-metric="cpu"] .legend');
-  await page.goto(cluster.url);
+  await page.goto(`${cluster.url}/hosts`);
   await page.getByLabel('Search hosts').fill('web-1 web-3');
   for (const host of ['web-1', HOT]) await page.getByLabel(`Select ${host}`, { exact: true }).check();
   await page.getByRole('link', { name: 'Compare 2 hosts' }).click();

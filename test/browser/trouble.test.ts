@@ -24,7 +24,7 @@ test.before(async (context) => {
   context.browser = await launchBrowser();
   context.page = await context.browser.newPage();
   context.page.setDefaultTimeout(TIMEOUT);
-  await context.page.goto(context.cluster.url);
+  await context.page.goto(`${context.cluster.url}/hosts`);
   await context.page.locator('[data-host][data-state="online"]').waitFor();
   await context.page.locator('.corner:not([data-last-row="0"])').waitFor();
 });

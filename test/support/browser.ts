@@ -1,6 +1,6 @@
 // Starts a headless Chromium. It can connect only to the page under test.
 /// <reference lib="dom" />
-import { type Browser, chromium, type Page } from 'playwright-core';
+import { type Browser, chromium, type Locator, type Page } from 'playwright-core';
 
 export function launchBrowser(): Promise<Browser> {
   return chromium.launch({
@@ -20,6 +20,13 @@ export function launchBrowser(): Promise<Browser> {
 /** Returns a query parameter of the page's URL, or null. The URL is read inside the page, because `page.url()` lags behind changes. */
 export const query = (page: Page, name: string): Promise<string | null> =>
   page.evaluate((key) => new URLSearchParams(location.search).get(key), name);
+
+/** Opens the menu "System" of the bar, and returns it. */
+export async function systemMenu(page: Page): Promise<Locator> {
+  await page.locator('.system-menu').waitFor();
+  if ((await page.locator('.system-menu[open]').count()) === 0) await page.locator('.system-menu summary').click();
+  return page.locator('.system-menu');
+}
 
 /** Exceptions and console errors of the page. */
 export function watchProblems(page: Page): readonly string[] {

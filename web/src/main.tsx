@@ -16,8 +16,14 @@ function App() {
     const shown = open();
     document.title = shown === null ? 'Not found · vedette' : `${shown.page.title(shown.id)} · vedette`;
   });
+  const isHost = () => path().startsWith('/hosts/');
   return (
-    <Frame section={open()?.page.section ?? null} keys={open()?.page.keys ?? []}>
+    <Frame
+      section={open()?.page.section ?? null}
+      showsTabs={!isHost()}
+      manual={open()?.page.manual}
+      keys={open()?.page.keys ?? []}
+    >
       <Show when={open()} keyed fallback={<Missing />}>
         {({ page, id }) => <Dynamic component={page.view} id={id} />}
       </Show>
@@ -39,7 +45,7 @@ function Missing() {
     <section class="card empty">
       <h2>There is no page at {path()}</h2>
       <p class="muted">
-        <a href={link('/')}>All hosts</a> are on the first page.
+        Begin at <a href={link('/')}>the first page</a>, or see <a href={link('/hosts')}>all hosts</a>.
       </p>
     </section>
   );

@@ -1,5 +1,5 @@
 // The status in the corner of the navigation bar: whether live data arrives. A click shows details.
-import { createEffect, createSignal, onCleanup, Show } from 'solid-js';
+import { Show } from 'solid-js';
 import { duration, timeOfDay } from '../parts/format.ts';
 import { browserNow } from '../parts/now.ts';
 import { clusterHealth, hasMajority, isOverloaded, isSlow } from '../store/cluster.ts';
@@ -13,6 +13,7 @@ import {
   rowsLeftOut,
   streaming,
 } from '../stream/connection.ts';
+import { closesLikeAMenu } from './menu.ts';
 
 const QUIET_MS = 5_000;
 const LATE_MS = 2_000;
@@ -62,16 +63,6 @@ function status(): Status {
 export const isAsleep = () => status().state === 'lost';
 
 export function StatusCorner() {
-  const [isOpen, setOpen] = createSignal(false);
-  let corner!: HTMLDetailsElement;
-  const close = (event: Event) => {
-    if (!corner.contains(event.target as Node)) setOpen(false);
-  };
-  createEffect(() => {
-    if (!isOpen()) return;
-    addEventListener('click', close);
-    onCleanup(() => removeEventListener('click', close));
-  });
   const quantiles = () => {
     const measured = latency();
     return measured === null ? '–' : `${Math.round(measured.p50)} / ${Math.round(measured.p99)} ms`;
@@ -79,9 +70,7 @@ export function StatusCorner() {
   return (
     <details
       class="corner"
-      ref={corner}
-      open={isOpen()}
-      onToggle={() => setOpen(corner.open)}
+      ref={closesLikeAMenu}
       data-state={status().state}
       data-last-row={lastArrival()}
       data-transport={transport()}

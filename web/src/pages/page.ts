@@ -6,6 +6,8 @@ export interface Page {
   /** Matches the whole path. The first group, if any, is passed to the page as `id`. */
   readonly path: RegExp;
   readonly section: Section;
+  /** The part of the manual that the bar links to: the path in `docs` without `.md`, and with a heading if needed. */
+  readonly manual?: string;
   /** The title of the browser tab. */
   readonly title: (id: string) => string;
   /** The keyboard shortcuts of the page, shown at its foot. */

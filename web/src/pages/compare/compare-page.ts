@@ -4,7 +4,7 @@ import type { Page } from '../page.ts';
 
 export const comparePage: Page = {
   path: /^\/compare$/,
-  section: 'Hosts',
+  section: 'Compare',
   title: () => 'Compare',
   keys: [['/', 'search'], ...TIME_KEYS],
   view: lazy(async () => ({ default: (await import('./compare.tsx')).Compare })),

@@ -108,7 +108,7 @@ export function Compare() {
           <section class="card empty">
             <h2>{search().trim() === '' ? 'Choose the hosts to compare' : `No host matches “${search()}”`}</h2>
             <p class="muted">
-              Search for db-*, web-1,web-3 or role=db, or select them on <a href={link('/')}>Hosts</a>.
+              Search for db-*, web-1,web-3 or role=db, or select them on <a href={link('/hosts')}>Hosts</a>.
             </p>
           </section>
         </Match>

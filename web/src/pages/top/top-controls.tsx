@@ -40,7 +40,7 @@ export function rankedTime(): When {
 }
 
 export const PastNotice = () => (
-  <MomentNotice other={['Hosts', '/']}>
+  <MomentNotice other={['Hosts', '/hosts']}>
     The ranking is for the {WINDOWS.find(([seconds]) => seconds === chosenWindow())?.[1]} before.
   </MomentNotice>
 );

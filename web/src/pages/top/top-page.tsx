@@ -59,8 +59,8 @@ function NoHosts(props: { terms: Terms; onChoose: () => void }) {
       <For each={answer()?.warnings}>{(warning) => <p>Note: {warning}</p>}</For>
       <p class="muted">
         None did in {terms().at === null ? 'the last' : 'those'}{' '}
-        {WINDOWS.find(([seconds]) => seconds === terms().window)?.[1]}. The page <a href={link('/')}>Hosts</a> lists all
-        hosts, and shows how to add one.
+        {WINDOWS.find(([seconds]) => seconds === terms().window)?.[1]}. The page <a href={link('/hosts')}>Hosts</a>{' '}
+        lists all hosts, and shows how to add one.
       </p>
       <button type="button" onClick={() => props.onChoose()}>
         Choose another metric
