@@ -240,6 +240,7 @@ async function manageChecks({ call }: Client): Promise<void> {
   const check: Required<Omit<Json<'NewCheck'>, 'heartbeat' | 'cron' | 'zone' | 'grace' | 'paused'>> = {
     ...{ url, every: '1s', timeout: '5s', from: {}, expect: { status: 200 }, version: 0 },
     ...{ headers: { 'X-Key': 'secret' }, ca: '', insecure: true, method: 'POST', body: 'a=1' },
+    title: 'Web shop',
     retries: 2,
     host: '',
     dependsOn: [],

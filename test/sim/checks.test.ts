@@ -554,6 +554,20 @@ test('a paused check does not run and has no alert, and a resumed job has time f
   assert.equal(told.filter((text) => text.includes('firing')).length, 4);
 });
 
+test('a title can be changed alone, and needs its format', async () => {
+  const { put } = await started();
+  await put('shop', { ...SHOP, title: ' Web shop ' });
+  assert.equal((await put('shop', { paused: true })).title, 'Web shop');
+  const { title, every, paused } = await put('shop', { title: 'Läden' });
+  assert.deepEqual([title, every, paused], ['Läden', '2s', true]);
+  assert.equal((await put('shop', { title: '' })).title, undefined);
+  await assert.rejects(put('shop', { title: 'a\nb' }), /title is "a\\nb"; it must be one line/);
+  await assert.rejects(put('shop', { title: 'a'.repeat(101) }), /title has 101 characters; at most 100/);
+
+  const older = await started(1, { readsFormats: FEATURES.slice(0, FEATURES.indexOf('release-0.4')) });
+  await assert.rejects(older.put('shop', { ...SHOP, title: 'Web shop' }), /title needs the new formats/);
+});
+
 test('a job of release 0.2.0 gets its secret URL with the new format, which schedules, pauses and failures need', async () => {
   const { cluster, call, put, get } = await started(1, { holdsFormats: true });
   async function restart(options = {}) {

@@ -15,6 +15,7 @@ import { isJob, JOB_FIELDS, type JobCheck, jobJson, parseJob } from './job.ts';
 import { parseRelations, RELATION_FIELDS, type Relations, relationsOf } from './owner.ts';
 import { requestOf } from './request.ts';
 import { parseTarget, TLS_PROTOCOLS } from './target.ts';
+import { parseTitle } from './title.ts';
 
 type Texts = Readonly<Record<string, string>>;
 type Fields = Readonly<Record<string, unknown>>;
@@ -42,7 +43,7 @@ export interface ServiceCheck {
   readonly insecure: boolean;
 }
 
-export type Check = (ServiceCheck | JobCheck) & Relations & { readonly paused?: true };
+export type Check = (ServiceCheck | JobCheck) & Relations & { readonly title?: string; readonly paused?: true };
 
 const SERVICE_FIELDS = [
   'url',
@@ -61,7 +62,7 @@ const { everyMaxMs, timeoutMaxMs, lengthMax, retriesDefault, retriesMax } = limi
 
 /** @throws VedetteError INVALID_ARGUMENT naming the field. */
 export function parseCheck(written: unknown): Check {
-  const json = checkFields(written, [...SERVICE_FIELDS, ...JOB_FIELDS, ...RELATION_FIELDS, 'paused'], 'check');
+  const json = checkFields(written, [...SERVICE_FIELDS, ...JOB_FIELDS, ...RELATION_FIELDS, 'title', 'paused'], 'check');
   const { length } = JSON.stringify(json);
   if (length > lengthMax)
     throw invalidArgument('body', `the check has ${length} characters; at most ${lengthMax} are allowed`);
@@ -69,7 +70,8 @@ export function parseCheck(written: unknown): Check {
   if (typeof paused !== 'boolean')
     throw invalidArgument('paused', `paused is ${JSON.stringify(paused)}; it must be true or false`);
   const check = isJob(json) ? parseJob(json, SERVICE_FIELDS) : parseService(json);
-  return { ...check, ...parseRelations(json), ...(paused && { paused }) };
+  const title = parseTitle(json);
+  return { ...check, ...parseRelations(json), ...(title !== '' && { title }), ...(paused && { paused }) };
 }
 
 function parseService(json: Fields): ServiceCheck {
@@ -148,7 +150,11 @@ function headersOf(written: unknown): Texts {
 }
 
 /** Returns the check in the form that `parseCheck` reads. */
-export const checkJson = (check: Check) => ({ ...definitionOf(check), ...relationsOf(check) });
+export const checkJson = (check: Check) => ({
+  ...(check.title !== undefined && { title: check.title }),
+  ...definitionOf(check),
+  ...relationsOf(check),
+});
 
 function definitionOf(check: Check) {
   if (check.kind === 'job') return { url: '', ...jobJson(check), ...(check.paused && { paused: true }) };

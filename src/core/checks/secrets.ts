@@ -14,7 +14,7 @@ const WELL_KNOWN =
 const isPlain = (segment: string): boolean => segment.length < 6 || WELL_KNOWN.test(segment);
 
 /** `https://…@example.com/hooks/…?…` */
-function shownUrl(text: string): string {
+export function shownUrl(text: string): string {
   const { protocol, username, password, host, pathname, search } = toUrl(text);
   if (!protocol.startsWith('http')) return text.replace(/#.*/s, '');
   const login = username === '' && password === '' ? '' : `${HIDDEN}@`;
@@ -34,11 +34,12 @@ export function shownCheck(check: Check) {
 
 /**
  * Completes a check that was written as `shownCheck` shows it, or without its URL, with the stored secrets. They never go to another server.
- * With only `paused`, all other fields stay.
+ * With only `paused` or `title`, all other fields stay.
  * @throws VedetteError INVALID_ARGUMENT if a hidden part cannot be completed.
  */
 export function withSecrets(written: Fields, before: Check | undefined): Fields {
-  if (before !== undefined && Object.keys(written).join() === 'paused') return { ...checkJson(before), ...written };
+  const isPart = ['paused', 'title'].includes(Object.keys(written).join());
+  if (before !== undefined && isPart) return { ...checkJson(before), ...written };
   if (isJob(written)) return written;
   const old = before?.kind === 'service' ? before : undefined;
   const keepsUrl = old !== undefined && (written['url'] === undefined || written['url'] === shownUrl(old.url));

@@ -60,6 +60,9 @@ function newestFormats(check: Check): Format[] {
 const relationFormats = (check: Check): Format[] =>
   Object.keys(relationsOf(check)).map((field) => ({ feature: 'release-0.4', field }));
 
+const titleFormats = ({ title }: Check): Format[] =>
+  title === undefined ? [] : [{ feature: 'release-0.4', field: 'title' }];
+
 function jobFormats(check: Check): Format[] {
   if (check.paused) return [{ feature: 'cron', field: 'paused' }];
   return check.kind === 'job' && check.schedule !== null ? [{ feature: 'cron', field: 'cron' }] : [];
@@ -127,6 +130,7 @@ export const checkKind = documentKind({
     ...newestFormats(check),
     ...jobFormats(check),
     ...relationFormats(check),
+    ...titleFormats(check),
   ],
   quota: limits.checks,
   // A new version would void the votes, and files are applied again and again.

@@ -6,6 +6,8 @@ export const checks = {
   max: 1_000,
   /** The characters of a check as JSON. A longer one is refused. */
   lengthMax: 32 * KIB,
+  /** The characters of a `title`. A longer one is refused. */
+  titleMax: 100,
   /** The longest `every` of a check. A longer one is refused. */
   everyMaxMs: 24 * 60 * 60 * 1000,
   /** The checks in `dependsOn`. More are refused. */

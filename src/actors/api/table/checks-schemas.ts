@@ -14,6 +14,9 @@ const renewal = z
 
 const definition = z
   .strictObject({
+    title: text.describe(
+      'What pages and messages call it, instead of its name. Send only this field to keep all others; empty for none.',
+    ),
     every: duration.describe('The interval: 30s by default, and at least 1s.'),
     timeout: duration.describe('10s by default.'),
     retries: count.describe('How often a failed run is repeated before it counts: 1 by default, and at most 10.'),

@@ -9,6 +9,8 @@ import { poll } from '../../parts/poll.ts';
 export type Check = Json<'Check'>;
 export type Availability = Json<'Availability'>;
 
+export const titleOf = ({ title, name }: Pick<Check, 'title' | 'name'>): string => title ?? name;
+
 /** For each request: the time between two, and how much each check adds to it. */
 const PACES = { list: [2_000, 20], day: [10_000, 100], month: [10_000, 1_000] } as const;
 

@@ -1,0 +1,18 @@
+// The title of a check is what people read. Its name stays in series, labels and URLs, so a new title loses no history.
+import { textOf } from '../alerts/fields.ts';
+import { invalidArgument } from '../errors.ts';
+import { limits } from '../limits.ts';
+
+/** Returns '' for none. @throws VedetteError INVALID_ARGUMENT */
+export function parseTitle(json: Readonly<Record<string, unknown>>): string {
+  const title = textOf(json, 'title').trim();
+  const { titleMax } = limits.checks;
+  if (title.length > titleMax)
+    throw invalidArgument('title', `title has ${title.length} characters; at most ${titleMax} are allowed`);
+  if (/[\p{Cc}\p{Zl}\p{Zp}]/u.test(title))
+    throw invalidArgument(
+      'title',
+      `title is ${JSON.stringify(title)}; it must be one line, without control characters`,
+    );
+  return title;
+}
