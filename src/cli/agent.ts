@@ -7,6 +7,7 @@ import { checkHostRoot } from '../actors/agent/host/host-root.ts';
 import type { LastWordsPorts } from '../actors/agent/last-words.ts';
 import { createProcCollector } from '../actors/agent/proc-collector.ts';
 import { openSchemaTable } from '../actors/agent/schema-table.ts';
+import type { ScraperPorts } from '../actors/agent/scrape/scraper.ts';
 import { createAgent } from '../actors/agent/agent.ts';
 import { isSystemError, isUnwritable, type Disk } from '../actors/stores/disk.ts';
 import { crc32c } from '../actors/stores/native-functions.ts';
@@ -30,6 +31,7 @@ import { annotateFlag, changesOf } from './common/host-changes.ts';
 import { hostLabels } from './common/host-labels.ts';
 import { kubernetesNodeFlag, ownNodeOf } from './common/kubernetes-node.ts';
 import { logFlags, logsOf } from './common/logs.ts';
+import { ownPagesFlags, ownPagesOf } from './common/own-pages.ts';
 import { scrapeConfigFlags, scrapeConfigOf, scrapeGroupOf } from './common/scrape-config.ts';
 import { serviceFlags, servicesOf } from './common/services.ts';
 import { reporterFlags, runReporter } from './common/reporter.ts';
@@ -88,6 +90,7 @@ export const agentCommand: Command = {
     ...scrapeHttpFlags,
     ...scrapeConfigFlags,
     textfile: { value: 'DIR', help: "add the metrics in the directory's *.prom files, as node_exporter does" },
+    ...ownPagesFlags,
     'scrape-interval': {
       value: 'DURATION',
       default: '15s',
@@ -110,6 +113,7 @@ async function runAgent(values: Values): Promise<number> {
   const startChanges = changesOf(values);
   const [targets, options] = [scrapeTargets(values), httpOptionsOf(values, 'scrape')];
   const textfile = textfileOf(values, targets);
+  const pages = await ownPagesOf(values, targets);
   const scrapeMs = scrapeIntervalOf(values);
   const [group, watchConfig] = [scrapeGroupOf(values), await scrapeConfigOf(values)];
   const watchNode = await ownNodeOf(values);
@@ -122,9 +126,10 @@ async function runAgent(values: Values): Promise<number> {
     services.isReading ||
     targets.length > 0 ||
     textfile !== undefined ||
+    pages.hasScripts ||
     watchConfig !== null ||
     hasRecords(disk, scrapes);
-  const scraping = isScraping ? await loadScraping() : null;
+  const loaded = isScraping ? await loadScraping() : null;
   const checks = values.switch('run-checks') ? await loadChecks() : null;
   const journal = values.switch('journal') ? await loadJournal() : null;
   const startLogs = await logsOf(values);
@@ -168,21 +173,17 @@ async function runAgent(values: Values): Promise<number> {
         hasPrograms,
         counterFile: counterFileAt(`${directory}/counters`, { mayWrite, warn }),
       }),
-      ...(scraping && {
-        startScraper: (broker) =>
-          scraping.withTargetSync({ ...ports, hostId, broker, group }, (sharing) => {
-            const scraper = scraping.startScraper({
-              ...{ ...ports, ...sharing, hostId, broker, targets, found },
-              ...(textfile !== undefined && { textfiles: { job: TEXTFILE_JOB, directory: resolve(textfile) } }),
-              intervalMs: scrapeMs,
-              fetchPage: (url, signal) => scraping.fetchPage(url, signal, options),
-              queue: queueIn(scrapes, (message) => warn(`scrapes: ${message}`)),
-              ...(watchConfig && { watchConfig: (changed) => watchConfig(ports, changed) }),
-            });
-            if (watchConfig !== null) reloadOnHangUp(() => scraper.reload());
-            return scraper;
+      startScraper: (broker) =>
+        pages.scraper(clock, loaded, loadScraping, (scraping) =>
+          scraping.start(options, {
+            ...{ ...ports, hostId, broker, group, targets, found },
+            ...(textfile !== undefined && { textfiles: { job: TEXTFILE_JOB, directory: resolve(textfile) } }),
+            startPages: pages.starter({ clock, warn, directory, mayWrite }),
+            intervalMs: scrapeMs,
+            queue: queueIn(scrapes, (message) => warn(`scrapes: ${message}`)),
+            ...(watchConfig && { watchConfig: (changed) => watchConfig(ports, changed) }),
           }),
-      }),
+        ),
       ...(checks && {
         startChecks: (broker) =>
           checks.startCheckRunner({
@@ -288,7 +289,19 @@ async function loadScraping() {
   const { startScraper } = await import('../actors/agent/scrape/scraper.ts');
   const { fetchPage } = await import('../actors/transports/fetch-page.ts');
   const { withTargetSync } = await import('../actors/agent/scrape/target-sync.ts');
-  return { startScraper, fetchPage, withTargetSync };
+  type Ports = Parameters<typeof withTargetSync>[0] & Omit<ScraperPorts, 'fetchPage'>;
+  return {
+    start: (options: ReturnType<typeof httpOptionsOf>, ports: Ports) =>
+      withTargetSync(ports, (sharing) => {
+        const scraper = startScraper({
+          ...ports,
+          ...sharing,
+          fetchPage: (url, signal) => fetchPage(url, signal, options),
+        });
+        if (ports.watchConfig !== undefined) reloadOnHangUp(() => scraper.reload());
+        return scraper;
+      }),
+  };
 }
 
 /** @throws VedetteError INVALID_ARGUMENT */

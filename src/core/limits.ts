@@ -20,6 +20,7 @@ import { redis } from './limits/redis.ts';
 import { requests } from './limits/requests.ts';
 import { agent, fleet, frames, ingest, pacing, rowQueue, schemas, shard, tick } from './limits/rows.ts';
 import { scrape } from './limits/scrape.ts';
+import { disks, scripts } from './limits/scripts.ts';
 import { figures, jobs, series } from './limits/series.ts';
 import { services } from './limits/services.ts';
 import { signOn } from './limits/sign-on.ts';
@@ -35,6 +36,8 @@ export const limits = {
   frames,
   schemas,
   scrape,
+  scripts,
+  disks,
   services,
   connections,
   systemd,

@@ -1,16 +1,20 @@
 // Completes the readings of the built-in rules about things with what their agent knows beside the series.
+import type { SeriesValue } from '../../core/alerts/findings.ts';
 import { serviceOf } from '../../core/alerts/inhibitions/ties.ts';
+import { levelOf } from '../../core/alerts/level.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { asServiceRule, isServiceDown } from '../../core/alerts/service-rules.ts';
 import { THING_RULES } from '../../core/alerts/things/all.ts';
+import { cached } from '../../core/cached.ts';
 import type { HostMetric } from '../../core/host-metrics.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { HostService } from '../../core/services/host-service.ts';
+import type { Clock } from '../../streams/clock.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import type { Reading } from './readings.ts';
-import { ruleSamples } from './rule-samples.ts';
+import { type DetailPorts, ruleSamples, seriesSamples } from './rule-samples.ts';
 import { lastPoint } from './series-values.ts';
 
 const { newAgentMs } = limits.alerts;
@@ -32,6 +36,35 @@ export function withReasons(reading: Reading, rule: Rule, hosts: ReadonlyMap<str
     return [host, explained] as const;
   });
   return { ...reading, series: new Map(series) };
+}
+
+/** Adds the texts that the agent reports in series of their own. Their values are times, so the highest is the newest. */
+export async function withReportedReasons(
+  reading: Reading,
+  rule: Rule,
+  { pool, clock }: { readonly pool: QueryPool; readonly clock: Clock },
+  report: DetailPorts['report'],
+): Promise<Reading> {
+  const metric = THING_RULES.get(rule.name)?.reasons;
+  const hosts = metric
+    ? [...reading.values].flatMap(([host, value]) => (levelOf(rule, value) === 'normal' ? [] : host))
+    : [];
+  if (metric === undefined || hosts.length === 0 || rule.promql !== '') return reading;
+  const range = { startMs: clock.now() - rule.windowMs, endMs: clock.now(), stepMs: 0 };
+  const found = await seriesSamples({ pool, report }, { ...rule, metric, fn: 'last', labels: {} }, hosts, range);
+  const byHost = new Map<string, Readonly<Record<string, string>>[]>();
+  for (const { group } of found.toSorted((a, b) => (lastPoint(b) ?? 0) - (lastPoint(a) ?? 0))) {
+    const { host = '', metric: _, ...labels } = group ?? {};
+    cached(byHost, host, () => []).push(labels);
+  }
+  const explained = (host: string, one: SeriesValue): SeriesValue => {
+    const isOwn = (labels: Readonly<Record<string, string>>) =>
+      Object.entries(labels).every(([name, text]) => name === 'reason' || one.labels[name] === text);
+    return { ...one, reason: byHost.get(host)?.find(isOwn)?.['reason'] ?? 'the reason cannot be read' };
+  };
+  const series = new Map(reading.series);
+  for (const host of hosts) series.set(host, series.get(host)?.map((one) => explained(host, one)) ?? []);
+  return { ...reading, series };
 }
 
 /** True if the agent may have to watch for a while before it reports the problem. */

@@ -12,7 +12,7 @@ import type { vedette } from '../../core/proto.ts';
 import { each, type Work } from '../../core/work.ts';
 import { runWork } from '../../streams/run-work.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
-import { needsWatching, withNewAgents, withReasons } from './agent-knowledge.ts';
+import { needsWatching, withNewAgents, withReasons, withReportedReasons } from './agent-knowledge.ts';
 import { type BuiltInPorts, createBuiltInReading } from './built-in-reading.ts';
 import { createHostList, type HostList } from './host-list.ts';
 import type { ExternalLabels } from './external-labels.ts';
@@ -204,7 +204,7 @@ export function createReadings(ports: ReadingsPorts): Readings {
       if (rule.prometheus !== null) return prometheusReading(rule, rule.prometheus);
       if (alerted.size === 0 && (await presence.lacks(rule))) return { values: new Map(), isGone: () => false };
       const all = await (rule.promql === '' ? sampleReading(rule, alerted) : queryReading(rule));
-      const reading = await withoutNeverUp(all, rule, alerted);
+      const reading = await withReportedReasons(await withoutNeverUp(all, rule, alerted), rule, ports, report);
       if (alerted.size === 0 || !needsWatching(rule)) return withReasons(reading, rule, list.hosts());
       return withNewAgents(reading, rule, [...alerted], pool, clock.now());
     },

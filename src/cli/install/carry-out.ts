@@ -18,6 +18,7 @@ import { isSystemdRunning } from '../../actors/transports/systemd.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { namesIn } from '../common/names-in.ts';
 import { programVersion } from '../common/process.ts';
+import { enableDisksTimer, removeDisksTimer } from './disks-timer.ts';
 import { isArchiveInstalled } from './installed.ts';
 import { dropKeptFlags, hasKeptFlags, keptFile } from './kept.ts';
 import {
@@ -74,6 +75,7 @@ export async function carryOut(role: Role, plan: Plan, others: readonly Role[], 
   }
   dropKeptFlags(role);
   if (role === 'agent' && !plan.hasRelays) for (const path of removeRelays()) report(`removed ${path}`);
+  if (role === 'agent' && !plan.hasDisksTimer) for (const path of removeDisksTimer()) report(`removed ${path}`);
   if (data !== null) {
     run('chown', ['-R', `${user}:`, data]);
     chmodSync(data, 0o750);
@@ -91,7 +93,10 @@ async function start(role: Role, others: readonly Role[], keepsStopped: boolean)
   const isLeft = keepsStopped && isStopped(unit);
   if (!keepsStopped) run('systemctl', ['enable', '--quiet', unit]);
   if (role === 'agent' || others.includes('agent')) restartRelays();
-  if (role === 'agent' && !isLeft) enableRelays();
+  if (role === 'agent' && !isLeft) {
+    enableRelays();
+    enableDisksTimer();
+  }
   // Services that the user has stopped stay stopped.
   if (others.length > 0) {
     report(`restarting ${others.map(unitName).join(' and ')} with the new program`);

@@ -10,6 +10,8 @@ export const PACKAGE_DIRECTORY = '/usr/lib/vedette';
 export const COMMAND_LINK = '/usr/local/bin/vedette';
 export const STATE_DIRECTORY = '/var/lib/vedette';
 export const ACME_DIRECTORY = `${STATE_DIRECTORY}/dashboard/acme`;
+export const DISKS_DIRECTORY = `${STATE_DIRECTORY}/disks`;
+export const DISKS_FILE = `${DISKS_DIRECTORY}/disks.prom`;
 
 export const configFile = (part: Part): string => `${CONFIG_DIRECTORY}/${part}.yaml`;
 export const tokenFileOf = (role: Role): string => `${CONFIG_DIRECTORY}/${role}.token`;

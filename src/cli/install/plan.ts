@@ -2,7 +2,9 @@
 import { invalidArgument } from '../../core/errors.ts';
 import { parseNames } from '../../core/log-search/scope.ts';
 import { CHALLENGE_ADDRESS } from '../access/domain.ts';
+import { disksFileOf } from '../common/own-pages.ts';
 import { isPlainWord } from '../common/yaml.ts';
+import { disksTimerFiles } from './disks-timer.ts';
 import { relayFiles } from './relays.ts';
 import { type Role, ROLES } from './roles.ts';
 import {
@@ -10,6 +12,7 @@ import {
   CERTIFICATE_DIRECTORY,
   CONFIG_DIRECTORY,
   configFile,
+  DISKS_FILE,
   PROGRAM_DIRECTORY,
   STATE_DIRECTORY,
   tokenFileOf,
@@ -41,6 +44,7 @@ export interface Plan {
   readonly files: readonly PlannedFile[];
   /** True if `files` has the relays of containers. */
   readonly hasRelays: boolean;
+  readonly hasDisksTimer: boolean;
   readonly dataDirectory: string | null;
   /** The command that starts the process without systemd. */
   readonly command: readonly string[];
@@ -96,6 +100,7 @@ export function planInstall(role: Role, settings: ReadonlyMap<string, string>, p
   const mayPing = isSet(config.get('run-checks'));
   const groups = readsJournal ? `--groups=${JOURNAL_GROUP}` : '--clear-groups';
   const hasRelays = role === 'agent' && !/^(?:off|false)$/i.test(config.get('containers') ?? '');
+  const hasDisksTimer = role === 'agent' && disksFileOf(config.get('disks')) === DISKS_FILE;
   return {
     copyFrom: home === program.root || program.isLinked ? null : program.root,
     secrets,
@@ -107,8 +112,10 @@ export function planInstall(role: Role, settings: ReadonlyMap<string, string>, p
         secret: false,
       },
       ...(hasRelays ? relayFiles(`${home}/bin/vedette`, lineFlags, CONFIG_DIRECTORY) : []),
+      ...(hasDisksTimer ? disksTimerFiles(`${home}/bin/vedette`) : []),
     ],
     hasRelays,
+    hasDisksTimer,
     dataDirectory,
     command: ['setpriv', `--reuid=${user}`, `--regid=${user}`, groups, ...command],
   };

@@ -45,7 +45,19 @@ export const PASSED_ON = {
     'login-groups-header',
     'login-groups-separator',
   ],
-  agent: ['host-id', 'label', 'services', 'service', 'annotate', 'connections', 'journal', 'logs', 'log-patterns'],
+  agent: [
+    'host-id',
+    'label',
+    'services',
+    'service',
+    'annotate',
+    'connections',
+    'journal',
+    'logs',
+    'log-patterns',
+    'scripts',
+    'disks',
+  ],
 } as const satisfies Record<Role, readonly string[]>;
 
 export const DEFAULT_PORTS = { grpc: 7411, http: 7511, listen: 8080 } as const;

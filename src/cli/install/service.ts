@@ -40,10 +40,15 @@ const PATHS = new Set([
   'certs',
   'token-file',
   'textfile',
+  'scripts',
   'scrape-config',
   'log-patterns',
   'remote-write-filter',
 ]);
+
+/** An empty value switches --scripts off. */
+const isPath = (flag: string, value: string): boolean =>
+  flag === 'disks' ? value.includes('/') : PATHS.has(flag) && (value !== '' || flag !== 'scripts');
 
 export async function openService(role: Role): Promise<Service> {
   const command = await COMMANDS[role]();
@@ -55,7 +60,7 @@ export async function openService(role: Role): Promise<Service> {
     const chosen = new Map<string, string>();
     for (const [name, { default: preset }] of Object.entries(flags)) {
       const value = values.optional(name);
-      if (value !== undefined && value !== preset) chosen.set(name, PATHS.has(name) ? resolve(value) : value);
+      if (value !== undefined && value !== preset) chosen.set(name, isPath(name, value) ? resolve(value) : value);
     }
     return chosen;
   }

@@ -3,6 +3,7 @@ import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { isSystemdRunning } from '../../actors/transports/systemd.ts';
 import { VedetteError } from '../../core/errors.ts';
 import type { Command } from '../common/flags.ts';
+import { removeDisksTimer } from './disks-timer.ts';
 import { installedRoles, installedSettings, isArchiveInstalled } from './installed.ts';
 import { keepFlags, keptFile } from './kept.ts';
 import {
@@ -56,7 +57,7 @@ async function uninstall(part: Part, keepsFlags: boolean): Promise<void> {
   if (part === 'dashboard') await forgetDashboards();
   const flags = keepsFlags ? settings : undefined;
   if (flags !== undefined) keepFlags(part, flags);
-  const relays = part === 'agent' ? removeRelays() : [];
+  const helpers = part === 'agent' ? [...removeRelays(), ...removeDisksTimer()] : [];
   const removed = [unitFile(part), configFile(part), isBackup ? TIMER_FILE : tokenFileOf(part)];
   // The program is removed with the last service, unless it came from npm or a checkout. Of a package, only the link is.
   const isLast = installedRoles().join() === part;
@@ -71,5 +72,5 @@ async function uninstall(part: Part, keepsFlags: boolean): Promise<void> {
     settings?.['certs'],
     flags && `the flags in ${keptFile(part)}`,
   ];
-  process.stdout.write(`removed ${[...existing, ...relays].join(', ')}\nkept ${kept.filter(Boolean).join(', ')}\n`);
+  process.stdout.write(`removed ${[...existing, ...helpers].join(', ')}\nkept ${kept.filter(Boolean).join(', ')}\n`);
 }

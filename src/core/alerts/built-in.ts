@@ -76,7 +76,9 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     why: 'The sender, such as Prometheus, is down or cut off, so no other alert about these jobs can fire. If a job is gone on purpose, end this alert.',
   },
   ...HOST_RULES,
-  ...Object.fromEntries(Array.from(THING_RULES, ([name, { words: _words, ...json }]) => [name, json])),
+  ...Object.fromEntries(
+    Array.from(THING_RULES, ([name, { words: _words, reasons: _reasons, ...json }]) => [name, json]),
+  ),
   ...Object.fromEntries(Array.from(SERVICE_RULES, ([name, { json }]) => [name, json])),
   'check-down': {
     severity: 'critical',

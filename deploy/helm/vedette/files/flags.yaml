@@ -71,6 +71,8 @@ agent:
   - scrape-group
   - prometheus-version
   - textfile
+  - scripts
+  - disks
   - scrape-interval
   - run-checks
   - data

@@ -30,6 +30,9 @@ export interface ScrapeTarget {
   readonly url: string;
 }
 
+/** A page that the agent makes itself. */
+export type OwnPage = Pick<ScrapedTarget, 'job' | 'url' | 'intervalMs' | 'read'>;
+
 /** The services that the agent finds by itself (services/watch-services.ts). */
 export interface FoundTargets {
   targets(): readonly ScrapedTarget[];
@@ -51,6 +54,8 @@ export interface ScraperPorts
   /** Gives the pieces of a page of `targets`. Throws if the service does not respond in time. */
   readonly fetchPage: (url: string, signal: AbortSignal) => AsyncIterable<string>;
   readonly found?: FoundTargets | undefined;
+  /** Starts the pages of --scripts and --disks, and returns a function that stops them. A page may be added at any time. */
+  readonly startPages?: (add: (page: OwnPage) => void) => () => void;
   /** Starts `watchConfig` of config-targets.ts. It is a port, because that file loads the packages for YAML and patterns. */
   readonly watchConfig?: ((changed: (targets: readonly ScrapedTarget[]) => void) => ConfigTargets) | undefined;
 }
@@ -63,13 +68,20 @@ export interface Scraper extends AgentScraper, ScrapeTargets {
 /** The interval of the series about the configuration itself. */
 const CONFIG_SERIES_MS = 5_000;
 
+const ownTarget = (hostId: ScraperPorts['hostId'], page: OwnPage): ScrapedTarget => ({
+  ...page,
+  key: `${hostId}/${page.job}`,
+  namesError: true,
+  isLoopback: true,
+  labels: { instance: instanceName(hostId), job: page.job },
+  discoveredLabels: { job: page.job },
+  timeoutMs: limits.scrape.waitMs,
+});
+
 function ownTargets(ports: ScraperPorts): ScrapedTarget[] {
   const { hostId, intervalMs, textfiles } = ports;
-  const own = (job: string, url: string, read: ScrapedTarget['read']): ScrapedTarget => ({
-    ...{ key: `${hostId}/${job}`, job, url, read, namesError: true, isLoopback: true },
-    ...{ labels: { instance: instanceName(hostId), job }, discoveredLabels: { job } },
-    ...{ intervalMs, timeoutMs: limits.scrape.waitMs },
-  });
+  const own = (job: string, url: string, read: ScrapedTarget['read']): ScrapedTarget =>
+    ownTarget(hostId, { job, url, read, intervalMs });
   const targets = ports.targets.map(({ job, url }) =>
     own(job, withoutSecrets(url), (_, signal) => ports.fetchPage(url, signal)),
   );
@@ -149,6 +161,11 @@ export function startScraper(ports: ScraperPorts): Scraper {
 
   take(own);
   const config = ports.watchConfig?.((targets) => take([...own, ...targets]));
+  const stopPages = ports.startPages?.((page) => {
+    const target = ownTarget(hostId, page);
+    take([...given, target]);
+    own.push(target);
+  });
   ports.found?.follow(() => {
     const now = ports.found?.targets() ?? [];
     if (
@@ -200,6 +217,7 @@ export function startScraper(ports: ScraperPorts): Scraper {
     stop() {
       stopping.abort();
       config?.stop();
+      stopPages?.();
       for (const one of [...running.values(), aboutConfig]) one?.stop();
       queue.close();
     },

@@ -54,7 +54,10 @@ export function textfilePage(
 const escaped = (value: string): string => value.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n');
 
 /** @param room the bytes that the earlier files have left. */
-async function readTextfile(path: string, room: number): Promise<{ text: string; size: number; modifiedMs: number }> {
+export async function readTextfile(
+  path: string,
+  room: number,
+): Promise<{ text: string; size: number; modifiedMs: number }> {
   // Opening a named pipe would wait for a writer.
   const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {

@@ -4,6 +4,8 @@ import type { RuleJson } from '../rule.ts';
 export type Entry = RuleJson & {
   /** The condition as a sentence (built-in-words.ts). */
   readonly words: string;
+  /** The metric whose label `reason` is the text for `{reason}`. In the rule's own series, each new text would be another alert. */
+  readonly reasons?: string;
 };
 
 export type ServiceEntry = Entry & {

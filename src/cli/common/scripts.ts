@@ -1,0 +1,85 @@
+// Connects an agent with --scripts to the programs of its host. Only such an agent loads this file.
+import { spawnSync } from 'node:child_process';
+import { existsSync, realpathSync, statSync } from 'node:fs';
+import { delimiter, dirname, resolve } from 'node:path';
+import { type ScriptPorts, startScripts } from '../../actors/agent/scripts/run-scripts.ts';
+import { runProgram } from '../../actors/transports/run-program.ts';
+import { describeError, describeFileError, invalidArgument } from '../../core/errors.ts';
+import { limits } from '../../core/limits.ts';
+import { parseScripts, type Script } from '../../core/scripts/script-file.ts';
+import { serviceUser } from '../install/unit.ts';
+import { warn } from './log.ts';
+import { readTextFile } from './read-file.ts';
+import { readYaml } from './yaml.ts';
+
+const GROUP_MAY_WRITE = 0o020;
+const ALL_MAY_WRITE = 0o002;
+const STICKY = 0o1000;
+
+const parentsOf = (path: string): string[] => (path === '/' ? [] : [dirname(path), ...parentsOf(dirname(path))]);
+
+/** The file, and the directories in which somebody could replace it, or a link to it. */
+const placesOf = (path: string): string[] => [path, ...parentsOf(path), ...parentsOf(realpathSync(path))];
+
+function checkNotOpen(path: string): void {
+  for (const place of placesOf(path)) {
+    const stats = statSync(place);
+    if (stats.mode & ALL_MAY_WRITE && !(stats.isDirectory() && stats.mode & STICKY))
+      throw new Error(`everybody may write ${place}, and so run commands as the agent. Run: chmod o-w ${place}`);
+  }
+}
+
+/** @param owners the ids of the users who may choose the commands. */
+function checkPrivate(path: string, owners: readonly number[]): void {
+  checkNotOpen(path);
+  if (statSync(path).mode & GROUP_MAY_WRITE)
+    throw new Error(`its group may write it, and so run commands as the agent. Run: chmod g-w ${path}`);
+  const foreign = placesOf(path).find((place) => !owners.includes(statSync(place).uid));
+  if (foreign !== undefined)
+    throw new Error(
+      `${foreign} belongs to another user, who could run commands as the agent. Use a file of root, such as /etc/vedette/scripts.yaml`,
+    );
+}
+
+/** `vedette install` checks the file as root, but the agent reads it as its own user. */
+function ownersOf(isCheck: boolean): number[] {
+  const installed = isCheck ? spawnSync('id', ['-u', serviceUser('agent')], { encoding: 'utf8' }).stdout : '';
+  return [0, process.getuid?.() ?? 0, Number(installed)];
+}
+
+/** @throws Error if the program must not run, or does not exist. */
+function findProgram(program: string, directory: string): string {
+  const folders = program.includes('/') ? [''] : (process.env['PATH'] ?? '/usr/bin:/bin').split(delimiter);
+  const path = folders.map((folder) => resolve(directory, folder, program)).find((each) => existsSync(each));
+  if (path === undefined) throw new Error(`${program} is not found`);
+  checkNotOpen(path);
+  return path;
+}
+
+/** Returns null for a file without scripts. @throws VedetteError INVALID_ARGUMENT */
+export function loadScripts(given: string, isCheck: boolean) {
+  const path = resolve(given);
+  const directory = dirname(path);
+  const text = readTextFile(path, 'scripts');
+  let scripts: Script[];
+  try {
+    checkPrivate(path, ownersOf(isCheck));
+    scripts = parseScripts(readYaml(text) ?? {});
+  } catch (error) {
+    throw invalidArgument('scripts', `--scripts ${given}: ${describeError(error)}`);
+  }
+  // A missing program costs only its own script.
+  for (const { name, command } of isCheck ? scripts : [])
+    try {
+      findProgram(command[0] ?? '', directory);
+    } catch (error) {
+      warn(`the script ${name} cannot start: ${describeError(error)}`);
+    }
+  const run: ScriptPorts['run'] = async ([program = '', ...args], signal) => {
+    const options = { directory, bytesMax: limits.scripts.outputBytesMax, signal };
+    return runProgram([findProgram(program, directory), ...args], options).catch((error: unknown) => {
+      throw new Error(`it cannot start: ${describeFileError(program, error)}`);
+    });
+  };
+  return scripts.length === 0 ? null : (ports: Omit<ScriptPorts, 'run'>) => startScripts(scripts, { ...ports, run });
+}

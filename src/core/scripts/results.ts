@@ -1,0 +1,97 @@
+// Judges the runs of a script, and writes its series.
+//
+// Invariants
+//   1. Only two runs in a row change the level. An unknown result counts as a warning, but never lowers the level.
+//   2. A warning that has become critical stays, so that nobody hears of a recovery while things get worse.
+//   3. The reason changes only with the level. So an output with a time or a count in it makes no new series.
+import type { Millis } from '../ids.ts';
+import { limits } from '../limits.ts';
+import { plainText } from '../log-lines/lines.ts';
+import { objectOf, textOf } from '../loose-json.ts';
+import type { Page } from '../services/page.ts';
+import { type Figure, parsePluginOutput, type PluginOutput } from './plugin-output.ts';
+
+export const OK = 0;
+const WARNING = 1;
+const CRITICAL = 2;
+const UNKNOWN = 3;
+
+/** How a program has ended. */
+export interface Exit {
+  /** The exit code, or the name of a signal. */
+  readonly code: number | string;
+  readonly stdout: string;
+  readonly stderr: string;
+  /** True if the end of `stdout` is missing. */
+  readonly isCut: boolean;
+}
+
+export interface Result extends PluginOutput {
+  readonly status: number;
+}
+
+export interface Verdict {
+  /** OK, WARNING or CRITICAL. */
+  readonly level: number;
+  readonly warns: boolean;
+  readonly reason: string;
+  readonly sinceMs: Millis;
+}
+
+const shortened = (text: string): string => plainText(text, limits.scripts.reasonMax);
+
+export const unknownResult = (why: string): Result => ({
+  status: UNKNOWN,
+  firstLine: shortened(`its result is unknown: ${why}`),
+  figures: [],
+  unread: [],
+});
+
+export function resultOf({ code, stdout, stderr, isCut }: Exit): Result {
+  // The last figure may have lost digits.
+  const whole = isCut ? stdout.slice(0, Math.max(stdout.lastIndexOf(' '), stdout.lastIndexOf('\n'))) : stdout;
+  const output = parsePluginOutput(whole);
+  const words = output.firstLine || parsePluginOutput(stderr).firstLine;
+  if (code === OK || code === WARNING || code === CRITICAL)
+    return { ...output, status: code, firstLine: words || `exit code ${code}, without output` };
+  const end = typeof code === 'string' ? `killed by ${code}` : `exit code ${code}`;
+  const why = code === UNKNOWN ? words || end : [end, words].filter((part) => part !== '').join(', ');
+  return { ...output, status: UNKNOWN, firstLine: unknownResult(why).firstLine };
+}
+
+/** The level that this result alone would give. */
+export const levelFor = ({ level }: Verdict, status: number): number =>
+  status === UNKNOWN ? Math.max(level, WARNING) : status;
+
+/** @param before the status of the run before; undefined after the agent's start. Then one run can end a problem, which may be old. */
+export function judge(verdict: Verdict, before: number | undefined, result: Result, now: Millis): Verdict {
+  const levels = [levelFor(verdict, before ?? OK), levelFor(verdict, result.status)];
+  const level = Math.min(Math.max(verdict.level, Math.min(...levels)), Math.max(...levels));
+  if (level === verdict.level) return verdict;
+  const warns = level === WARNING || (level === CRITICAL && verdict.warns);
+  return { level, warns, reason: level === OK ? '' : result.firstLine, sinceMs: now };
+}
+
+/** Reads a verdict that the agent has saved. Anything else is a good one. */
+export function savedVerdict(saved: unknown): Verdict {
+  const { level, warns, reason, sinceMs } = objectOf(saved);
+  if (level !== WARNING && level !== CRITICAL) return { level: OK, warns: false, reason: '', sinceMs: 0 };
+  return { level, warns: warns === true, reason: shortened(textOf(reason)), sinceMs: Number(textOf(sinceMs)) };
+}
+
+export function addVerdict(page: Page, script: string, { level, warns, reason, sinceMs }: Verdict): void {
+  page.add('script_problem', Number(warns), { script, level: 'warning' });
+  page.add('script_problem', Number(level === CRITICAL), { script, level: 'critical' });
+  if (level !== OK) page.add('script_problem_reason', sinceMs / 1000, { script, reason });
+}
+
+export function addFigure(page: Page, script: string, figure: Figure): void {
+  const labels = { script, label: figure.label };
+  page.add('script_value', figure.value, labels);
+  if (Number.isFinite(figure.value)) page.add('script_value_info', 1, { ...labels, unit: figure.unit });
+  page.add('script_value_min', figure.min, labels);
+  page.add('script_value_max', figure.max, labels);
+  for (const level of ['warning', 'critical'] as const)
+    for (const [bound, value] of Object.entries(figure[level]))
+      page.add('script_threshold', value, { ...labels, level, bound });
+}

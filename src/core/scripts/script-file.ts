@@ -1,0 +1,66 @@
+// The file of `vedette agent --scripts`: the commands that the agent runs.
+import { didYouMean } from '../did-you-mean.ts';
+import { describeError, invalidArgument } from '../errors.ts';
+import type { Millis } from '../ids.ts';
+import { isObject } from '../is-object.ts';
+import { limits } from '../limits.ts';
+import { durationText, parseDuration } from '../units.ts';
+
+export interface Script {
+  readonly name: string;
+  /** The program and its arguments. */
+  readonly command: readonly string[];
+  readonly everyMs: Millis;
+  readonly timeoutMs: Millis;
+}
+
+const FLAG = 'scripts';
+const FIELDS = ['command', 'every', 'timeout'];
+const EXAMPLE = 'command: [/usr/lib/nagios/plugins/check_users, -w, 5, -c, 10]';
+const { max, everyMinMs, timeoutMinMs, durationMaxMs } = limits.scripts;
+
+/** An argument may be a password, so no message quotes one. */
+function commandOf(written: unknown): string[] {
+  if (!Array.isArray(written) || written.length === 0 || written[0] === '')
+    throw new Error(`command must be a list of the program and its arguments, because it gets no shell. ${EXAMPLE}`);
+  const wrong = written.findIndex((word) => typeof word !== 'string' || word.includes('\0'));
+  if (wrong >= 0) throw new Error(`item ${wrong + 1} of command is no text. Put it in quotes, such as "10:"`);
+  return written as string[];
+}
+
+function durationIn(written: unknown, field: string, leastMs: Millis): Millis {
+  if (typeof written !== 'string') throw new Error(`${field} must be a duration, such as 30s`);
+  const ms = parseDuration(written, field);
+  if (ms >= leastMs && ms <= durationMaxMs) return ms;
+  throw new Error(
+    `${field} must be between ${durationText(leastMs)} and ${durationText(durationMaxMs)}, not ${written}`,
+  );
+}
+
+function parseScript(name: string, written: unknown): Script {
+  if (!/^[^\p{C}]{1,100}$/u.test(name)) throw new Error('a name has 1 to 100 printable characters');
+  if (!isObject(written)) throw new Error(`write its fields below its name, such as ${EXAMPLE}`);
+  const unknown = Object.keys(written).find((field) => !FIELDS.includes(field));
+  if (unknown !== undefined)
+    throw new Error(`${JSON.stringify(unknown)} is not one of ${FIELDS.join(', ')}${didYouMean(unknown, FIELDS, '')}`);
+  return {
+    name,
+    command: commandOf(written['command']),
+    everyMs: durationIn(written['every'] ?? '1m', 'every', everyMinMs),
+    timeoutMs: durationIn(written['timeout'] ?? '10s', 'timeout', timeoutMinMs),
+  };
+}
+
+/** @param document YAML whose values have stayed texts. @throws VedetteError INVALID_ARGUMENT */
+export function parseScripts(document: unknown): Script[] {
+  if (!isObject(document)) throw invalidArgument(FLAG, `write an entry for each script, such as users: { ${EXAMPLE} }`);
+  const entries = Object.entries(document);
+  if (entries.length > max) throw invalidArgument(FLAG, `there are ${entries.length} scripts; the limit is ${max}`);
+  return entries.map(([name, written]) => {
+    try {
+      return parseScript(name, written);
+    } catch (error) {
+      throw invalidArgument(FLAG, `${JSON.stringify(name)}: ${describeError(error).replace(/^--/, '')}`);
+    }
+  });
+}
