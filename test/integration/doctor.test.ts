@@ -30,6 +30,7 @@ test('doctor names addresses at which no broker answers, and directories that do
   assert.is(wrong.code, 1, wrong.output);
   assert.match(wrong.output, `a broker does not answer at ${closed}`);
   assert.match(wrong.output, `${join(directory, 'b2')} does not exist`);
+  assert.match((await doctor(closed, 'b1')).output, 'backups and certificates were not checked: ');
   broker.child.kill('SIGKILL');
 });
 

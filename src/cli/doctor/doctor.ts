@@ -59,15 +59,21 @@ async function runDoctor(values: Values): Promise<number> {
     ...(certs === undefined ? [] : checkCertificates(certs)),
     ...(await checkBrokers(seeds, () => adminCredentialsOf(credentials), !isOnlyAgent)),
   ];
-  // An agent's token may not list receivers, and a broker that does not answer is named above.
+  // An agent's token may not list receivers.
   if (seeds.length > 0 && !isOnlyAgent) {
     const asking = findBrokers({ ...credentials, text: () => seeds.join() });
-    for (const check of [checkUpkeep, checkHeartbeat])
-      findings.push(...[await asking.then<Finding | Finding[]>(check).catch(() => [])].flat());
+    findings.push(
+      ...(await asking.then(checkUpkeep).catch((error) => [unchecked('upkeep', 'backups and certificates', error)])),
+      await asking.then(checkHeartbeat).catch((error) => unchecked('heartbeat', 'the receivers', error)),
+    );
   }
   if (values.switch('json')) process.stdout.write(jsonLine({ findings }));
   else process.stdout.write(findings.map(textOf).join(''));
   return findings.some(({ state }) => state === 'bad') ? 1 : 0;
+}
+
+function unchecked(about: string, what: string, error: unknown): Finding {
+  return { about, state: 'warning', text: `${what} were not checked: ${describeError(error)}` };
 }
 
 function readInstalled(): { readonly installed: readonly Settings[]; readonly problems: readonly Finding[] } {
