@@ -298,6 +298,8 @@ withLock(() => {
   step('types', "writing the client's types", client, ['dist/src/client/node.d.ts'], () =>
     compile('tsconfig.client.json'),
   );
-  const web = ['web', 'src/client', 'src/core/protocols/wire-reader.ts'].concat(SHARED_WITH_PAGES);
+  const web = ['web', 'docs', 'CHANGELOG.md', 'src/client', 'src/core/protocols/wire-reader.ts'].concat(
+    SHARED_WITH_PAGES,
+  );
   step('pages', 'building the pages', web.concat(tools), ['dist/web/index.html'], pages);
 });

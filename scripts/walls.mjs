@@ -142,7 +142,8 @@ function checkPackage(file, line, target) {
 
 function checkFile(file, line, target, isTypes) {
   const isShared = (isTypes && target === API_TYPES) || (target.startsWith(CLIENT) && target !== CLIENT_FOR_NODE);
-  if (file.startsWith('web/') && !target.startsWith('web/') && !isShared && !SHARED_WITH_PAGES.includes(target))
+  const isOfPages = target.startsWith('web/') || target.endsWith('.md?raw');
+  if (file.startsWith('web/') && !isOfPages && !isShared && !SHARED_WITH_PAGES.includes(target))
     complain(
       file,
       line,

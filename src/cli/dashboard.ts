@@ -109,12 +109,13 @@ const PAGES = [
   /^\/cluster$/,
   /^\/inspector$/,
   /^\/settings$/,
+  /^\/manual(?:\/.*)?$/,
 ];
 /** Connections for live data, over WebSocket and WebTransport. */
 const STREAM_PATH = '/api/v1/stream';
 
 /** A release accepted these as a base path, before the dashboard had them. They are then missing only behind a proxy that removes the path. */
-const NEWER_PATHS = new Set(['targets', 'ping', 'status', 'settings', 'mcp']);
+const NEWER_PATHS = new Set(['targets', 'ping', 'status', 'settings', 'mcp', 'manual']);
 
 const isOwnSegment = (segment: string): boolean =>
   segment === 'assets' ||

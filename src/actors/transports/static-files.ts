@@ -21,12 +21,14 @@ const TYPES: Record<string, string> = {
   '.css': 'text/css; charset=utf-8',
   '.svg': 'image/svg+xml',
   '.png': 'image/png',
+  '.webp': 'image/webp',
   '.woff2': 'font/woff2',
 };
 
 interface File {
   readonly bytes: Buffer;
-  readonly gzipped: Buffer;
+  /** Made at the first request, because most files are never asked for. */
+  gzipped?: Buffer;
   readonly type: string;
   readonly tag: string;
   /** True for files in assets/. Their names contain a hash of the content, so they never change. */
@@ -81,7 +83,6 @@ function load(path: string, urlPath: string, basePath: string): File {
   const bytes = extname(path) === '.html' ? Buffer.from(placePage(built.toString('utf8'), basePath)) : built;
   return {
     bytes,
-    gzipped: gzipSync(bytes),
     type: TYPES[extname(path)] ?? 'application/octet-stream',
     tag: `"${createHash('sha256').update(bytes).digest('base64url').slice(0, 16)}"`,
     immutable: urlPath.startsWith('/assets/'),
@@ -101,7 +102,7 @@ function respond(file: File, request: IncomingMessage, response: ServerResponse)
     return;
   }
   const gzip = /\bgzip\b/.test(String(request.headers['accept-encoding'] ?? ''));
-  const body = gzip ? file.gzipped : file.bytes;
+  const body = gzip ? (file.gzipped ??= gzipSync(file.bytes)) : file.bytes;
   response.setHeader('Content-Type', file.type);
   response.setHeader('Vary', 'Accept-Encoding');
   if (gzip) response.setHeader('Content-Encoding', 'gzip');

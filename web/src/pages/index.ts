@@ -8,6 +8,7 @@ import { hostPage } from './host/host-page.tsx';
 import { hostsPage } from './hosts/hosts-page.tsx';
 import { inspectorPage } from './inspector/inspector-page.ts';
 import { logsPage } from './logs/logs-page.ts';
+import { manualPage } from './manual/manual-page.ts';
 import type { Page } from './page.ts';
 import { settingsPage } from './settings/settings-page.ts';
 import { targetsPage } from './targets/targets-page.tsx';
@@ -29,4 +30,5 @@ export const pages: readonly Page[] = [
   clusterPage,
   inspectorPage,
   settingsPage,
+  manualPage,
 ];
