@@ -31,6 +31,7 @@ import { annotateFlag, changesOf } from './common/host-changes.ts';
 import { hostLabels } from './common/host-labels.ts';
 import { kubernetesNodeFlag, ownNodeOf } from './common/kubernetes-node.ts';
 import { logFlags, logsOf } from './common/logs.ts';
+import { nodeMetricsFlags, nodeMetricsFrom } from './common/node-metrics.ts';
 import { ownPagesFlags, ownPagesOf } from './common/own-pages.ts';
 import { scrapeConfigFlags, scrapeConfigOf, scrapeGroupOf } from './common/scrape-config.ts';
 import { serviceFlags, servicesOf } from './common/services.ts';
@@ -91,6 +92,7 @@ export const agentCommand: Command = {
     ...scrapeConfigFlags,
     textfile: { value: 'DIR', help: "add the metrics in the directory's *.prom files, as node_exporter does" },
     ...ownPagesFlags,
+    ...nodeMetricsFlags,
     'scrape-interval': {
       value: 'DURATION',
       default: '15s',
@@ -118,12 +120,14 @@ async function runAgent(values: Values): Promise<number> {
   const [group, watchConfig] = [scrapeGroupOf(values), await scrapeConfigOf(values)];
   const watchNode = await ownNodeOf(values);
   const services = await servicesOf(values);
+  const node = await nodeMetricsFrom(values);
   const disk = createNodeDisk();
   const directory = values.text('data');
   const scrapes = `${directory}/scrapes`;
   // Loaded on demand, because most agents scrape nothing. The scrapes of an earlier run are sent even without --scrape.
   const isScraping =
     services.isReading ||
+    node?.isScraped ||
     targets.length > 0 ||
     textfile !== undefined ||
     pages.hasScripts ||
@@ -134,23 +138,16 @@ async function runAgent(values: Values): Promise<number> {
   const journal = values.switch('journal') ? await loadJournal() : null;
   const startLogs = await logsOf(values);
   return runReporter(`agent ${hostId}`, values, (ports) => {
-    protectData(directory);
-    makeDataDirectory(disk, directory);
     const { clock, warn } = ports;
     // With many targets, the heap is large and V8 collects it by itself. A forced collection would pause the agent for seconds.
     if (watchConfig === null) keepHeapSmall(clock);
-    const waitingDisk = () => createWaitingDisk({ disk, clock, warn, failed: fail, waitsFor: isSystemError });
-    const queueIn = (path: string, warnOf = warn, on = waitingDisk()) =>
-      openQueue({ disk: on, directory: path, clock, crc32c, warn: warnOf, limits: limits.agent });
-    // The lock of this queue also covers the schemas and the counters.
-    const ownDisk = waitingDisk();
-    const queue = queueIn(`${directory}/queue`, warn, ownDisk);
-    const mayWrite = () => !ownDisk.isWaiting();
+    const { queueIn, ownDisk, queue, mayWrite } = openQueues(disk, directory, ports);
     const containers = hasContainers ? startContainers({ clock, warn, root: host.root, directory, mayWrite }) : null;
     const errorsFile = counterFileAt(`${directory}/unit-errors`, { mayWrite });
     const logs = startLogs?.({ clock, warn, containerLogs: containers?.logs });
     const naming = containers && { listContainers: containers.listContainers };
     const found = services.start({ hostId, clock, warn, intervalMs: scrapeMs, ...naming });
+    const { nodeMetrics, server } = node?.start({ hostId, clock, warn, ...host, ...naming }) ?? {};
     return createAgent({
       ...ports,
       hostId,
@@ -166,7 +163,7 @@ async function runAgent(values: Values): Promise<number> {
         ...host,
         hostNames: [values.text('host-id'), hostname()],
         isClockSynchronized,
-        watchers: [containers, logs?.counter, journal?.watchErrors(ports, errorsFile, host.root)].flatMap(
+        watchers: [containers, server, logs?.counter, journal?.watchErrors(ports, errorsFile, host.root)].flatMap(
           (one) => one ?? [],
         ),
         journalctl: journal?.journalctl,
@@ -176,7 +173,7 @@ async function runAgent(values: Values): Promise<number> {
       startScraper: (broker) =>
         pages.scraper(clock, loaded, loadScraping, (scraping) =>
           scraping.start(options, {
-            ...{ ...ports, hostId, broker, group, targets, found },
+            ...{ ...ports, hostId, broker, group, targets, found, nodeMetrics },
             ...(textfile !== undefined && { textfiles: { job: TEXTFILE_JOB, directory: resolve(textfile) } }),
             startPages: pages.starter({ clock, warn, directory, mayWrite }),
             intervalMs: scrapeMs,
@@ -201,6 +198,19 @@ async function runAgent(values: Values): Promise<number> {
       schemas: openSchemaTable(ownDisk, directory, warn),
     });
   });
+}
+
+/** Makes the data directory, and opens the queue of rows. `queueIn` opens further ones. */
+function openQueues(disk: Disk, directory: string, { clock, warn }: Pick<LastWordsPorts, 'clock' | 'warn'>) {
+  protectData(directory);
+  makeDataDirectory(disk, directory);
+  const waitingDisk = () => createWaitingDisk({ disk, clock, warn, failed: fail, waitsFor: isSystemError });
+  const queueIn = (path: string, warnOf = warn, on = waitingDisk()) =>
+    openQueue({ disk: on, directory: path, clock, crc32c, warn: warnOf, limits: limits.agent });
+  // The lock of this queue also covers the schemas and the counters.
+  const ownDisk = waitingDisk();
+  const queue = queueIn(`${directory}/queue`, warn, ownDisk);
+  return { queueIn, ownDisk, queue, mayWrite: () => !ownDisk.isWaiting() };
 }
 
 /** @throws VedetteError INVALID_ARGUMENT */

@@ -206,7 +206,7 @@ export function createProposer(ports: ProposerPorts): Proposer {
         continue;
       }
       const kind = kindAfter(ports.hosts.get(record.host), record.schema, ports.series().hostOf(record.host));
-      dependOnHost({ host: record.host, ...(kind && { kind }) });
+      dependOnHost({ host: record.host, ...kind });
       draft.addSamples(record, isLogged(record.schema));
       waitsFor.add(entry);
     }

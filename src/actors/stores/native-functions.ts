@@ -26,6 +26,30 @@ type NativeListSockets = (
 /** The addon is used for at least this many bytes. For fewer, the call costs more than it saves. */
 const NATIVE_BYTES_MIN = 128;
 
+/** The fields of adjtimex(2), and its result as `state`. */
+export type KernelClock = Readonly<
+  Record<
+    | 'state'
+    | 'offset'
+    | 'freq'
+    | 'maxerror'
+    | 'esterror'
+    | 'status'
+    | 'constant'
+    | 'tick'
+    | 'ppsfreq'
+    | 'jitter'
+    | 'shift'
+    | 'stabil'
+    | 'jitcnt'
+    | 'calcnt'
+    | 'errcnt'
+    | 'stbcnt'
+    | 'tai',
+    number
+  >
+>;
+
 interface Addon {
   crc32c(bytes: Uint8Array, seed: number): number;
   /** See native/reduce_binding.cc. */
@@ -47,6 +71,7 @@ interface Addon {
   readCached?: (descriptor: number, into: Uint8Array, position: number) => boolean;
   listSockets?: NativeListSockets;
   isClockSynchronized?: () => boolean | undefined;
+  kernelClock?: () => KernelClock | undefined;
   /** Missing without glibc. */
   trimMemory?: () => void;
 }
@@ -110,6 +135,9 @@ export const nativeListSockets: NativeListSockets | null = addon?.listSockets ??
 
 /** See native/clock.cc. Undefined without the addon; transports/systemd.ts then asks systemd. */
 export const nativeIsClockSynchronized = (): boolean | undefined => addon?.isClockSynchronized?.();
+
+/** See native/clock.cc. Undefined without the addon. */
+export const nativeKernelClock = (): KernelClock | undefined => addon?.kernelClock?.();
 
 /** See native/trim_memory.cc. Without the addon, free memory stays with the process, which uses it again. */
 export const trimMemory = (): void => addon?.trimMemory?.();

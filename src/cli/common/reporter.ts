@@ -41,7 +41,7 @@ export async function runReporter(
 ): Promise<number> {
   const brokers = parseAddresses(values.text('brokers'), 'brokers');
   const address = values.optional('http');
-  if (address !== undefined) checkAddress(values, parseAddress(address, 'http'));
+  if (address !== undefined) checkAddress(values, 'http', parseAddress(address, 'http'));
   const credentials = credentialsOf(values);
   if (credentials.certificates !== null && credentials.token === null)
     throw invalidArgument(
@@ -73,12 +73,12 @@ export async function runReporter(
 }
 
 /** An agent has no certificate, so by default only its own host may read its metrics. */
-function checkAddress(values: Values, address: string): void {
+export function checkAddress(values: Values, flag: string, address: string): void {
   if (values.switch('insecure') || isLocal(splitAddress(address).host)) return;
   throw new VedetteError(
     'FAILED_PRECONDITION',
-    `--http ${address} can be reached from other hosts: use 127.0.0.1, or add --insecure, if everybody may read the metrics of this agent`,
-    { field: 'http' },
+    `--${flag} ${address} can be reached from other hosts: use 127.0.0.1, or add --insecure, if everybody may read the metrics of this agent`,
+    { field: flag },
   );
 }
 

@@ -58,7 +58,7 @@ const CERTIFICATES: Readonly<Record<Role, readonly string[]>> = {
 };
 
 /** Flags with addresses that a service listens on. */
-export const LISTEN_FLAGS = ['grpc', 'http', 'listen', 'acme-listen'] as const;
+export const LISTEN_FLAGS = ['grpc', 'http', 'listen', 'acme-listen', 'node-metrics-listen'] as const;
 
 /** The directory from which services run the program. */
 export const homeOf = ({ root, node }: Program): string => (node === null ? root : PROGRAM_DIRECTORY);

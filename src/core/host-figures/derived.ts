@@ -10,6 +10,9 @@ import type { SeriesDefinition } from '../frame.ts';
 export const DERIVED_FROM = 'vedette.derived_from';
 export const DERIVED_FROM_IN_PROMQL = 'vedette_derived_from';
 
+/** A page with this series describes a host that has an agent, whose id is in the label `host`. So nothing is derived from it. */
+export const AGENT_INFO = 'vedette_agent_info';
+
 export type Source = 'node_exporter' | 'windows_exporter' | 'collector';
 
 export const isDerived = ({ labels }: Pick<SeriesDefinition, 'labels'>): boolean => Object.hasOwn(labels, DERIVED_FROM);

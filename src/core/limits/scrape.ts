@@ -20,6 +20,9 @@ export const scrape = {
   typesSizeMax: 16 * MIB,
   /** All files of --textfile together. One that does not fit is left out. */
   textfileBytesMax: 16 * MIB,
+  /** The containers that have cAdvisor's series with --node-metrics, and the files of sensors that each of its collectors reads. */
+  containersMax: 1_000,
+  sensorFilesMax: 2_000,
   /** A scrape fails if the agent has waited this long for the service. The time in which the agent reads the page does not count. */
   waitMs: 10_000,
   redirectsMax: 20,

@@ -73,6 +73,8 @@ agent:
   - textfile
   - scripts
   - disks
+  - node-metrics
+  - node-metrics-listen
   - scrape-interval
   - run-checks
   - data

@@ -23,7 +23,7 @@ export interface ContainerWatch {
 }
 
 /** The paths of the cgroup files, which differ between cgroup v1 and v2. */
-interface Hierarchy {
+export interface Hierarchy {
   /** The directory with all cgroups and their CPU times. */
   readonly cpuRoot: string;
   readonly memoryRoot: string;
@@ -57,7 +57,7 @@ interface SlowFigures extends Required<Pick<ContainerUsage, 'shares'>> {
 const SEARCH_EVERY_MS = 10_000;
 const DEPTH_MAX = 8;
 /** Version 1 of cgroups writes a huge number for no limit. */
-const NO_LIMIT = 2 ** 60;
+export const NO_LIMIT = 2 ** 60;
 const { containersMax, cgroupsMax } = limits.agent;
 
 /** @param root the directory with /sys. */
@@ -146,7 +146,7 @@ function readSlowFigures(hierarchy: Hierarchy, container: Watched, usedBytes: nu
   return { cacheBytes, shares: { memory: limit < NO_LIMIT ? neededBytes / limit : Number.NaN, pids } };
 }
 
-function findHierarchy(mount: string): Hierarchy | null {
+export function findHierarchy(mount: string): Hierarchy | null {
   if (existsSync(`${mount}/cgroup.controllers`))
     return {
       cpuRoot: mount,
@@ -172,7 +172,7 @@ function findHierarchy(mount: string): Hierarchy | null {
 }
 
 /** All containers, sorted by path. Skips cgroups inside of containers. */
-function findContainers(cpuRoot: string): { readonly path: string; readonly cgroup: ContainerCgroup }[] {
+export function findContainers(cpuRoot: string): { readonly path: string; readonly cgroup: ContainerCgroup }[] {
   const found: { path: string; cgroup: ContainerCgroup }[] = [];
   let visited = 0;
   const visit = (path: string, depth: number) => {

@@ -42,6 +42,14 @@ export interface FoundTargets {
   leaveOut(urls: readonly string[]): void;
 }
 
+/** The agent's stand-in for node_exporter (node-metrics/node-target.ts). */
+export interface NodeMetrics {
+  /** Missing if the agent serves the page instead. */
+  readonly read: ScrapedTarget['read'] | undefined;
+  /** Takes all targets, and returns those to run. */
+  beside(targets: readonly ScrapedTarget[]): ScrapedTarget[];
+}
+
 export interface ScraperPorts
   extends Omit<ScrapeSenderPorts, 'signal' | 'answered'>,
     Pick<RunningTargetPorts, 'owns' | 'recordsFailure' | 'options'> {
@@ -53,6 +61,7 @@ export interface ScraperPorts
   readonly intervalMs: Millis;
   /** Gives the pieces of a page of `targets`. Throws if the service does not respond in time. */
   readonly fetchPage: (url: string, signal: AbortSignal) => AsyncIterable<string>;
+  readonly nodeMetrics?: NodeMetrics | undefined;
   readonly found?: FoundTargets | undefined;
   /** Starts the pages of --scripts and --disks, and returns a function that stops them. A page may be added at any time. */
   readonly startPages?: (add: (page: OwnPage) => void) => () => void;
@@ -85,6 +94,9 @@ function ownTargets(ports: ScraperPorts): ScrapedTarget[] {
   const targets = ports.targets.map(({ job, url }) =>
     own(job, withoutSecrets(url), (_, signal) => ports.fetchPage(url, signal)),
   );
+  const node = ports.nodeMetrics?.read;
+  // Its own key leaves the name `node` to --scrape, too.
+  if (node !== undefined) targets.push({ ...own('node', '--node-metrics', node), key: `${hostId}/--node-metrics` });
   if (textfiles === undefined) return targets;
   const { job, directory } = textfiles;
   return [...targets, own(job, directory, textfilePage(directory, createProblemLog(directory, ports)))];
@@ -156,7 +168,8 @@ export function startScraper(ports: ScraperPorts): Scraper {
   function take(targets: readonly ScrapedTarget[]): void {
     if (targets !== given) ports.found?.leaveOut(targets.map(({ url }) => url));
     [given, found] = [targets, ports.found?.targets() ?? []];
-    running = follow(running, [...given, ...found], targetPorts);
+    const all = [...given, ...found];
+    running = follow(running, ports.nodeMetrics?.beside(all) ?? all, targetPorts);
   }
 
   take(own);

@@ -1,7 +1,7 @@
 // Tells a machine from any other source of samples (docs/decisions/0020-a-target-is-not-a-host.md).
 import { cached } from '../../../core/cached.ts';
 import type { HostKind, HostRecord, Schema, SeriesDefinition } from '../../../core/frame.ts';
-import { isDerived } from '../../../core/host-figures/derived.ts';
+import { AGENT_INFO, isDerived } from '../../../core/host-figures/derived.ts';
 import { sourceOf } from '../../../core/host-figures/sources.ts';
 import { NO_HOST, UNNAMED_RESOURCE } from '../../../core/instances.ts';
 import { VERBATIM } from '../../../core/names.ts';
@@ -22,19 +22,31 @@ function isMachine({ id, series }: SeriesHost): boolean {
   if (id === NO_HOST || id === UNNAMED_RESOURCE) return false;
   let [isMeasured, isNamed] = [false, false];
   for (const { definition } of series.keys()) {
+    if (definition.metric === AGENT_INFO) return false;
     if (definition.metric === 'target_info') isNamed ||= 'host.name' in definition.labels;
     else if (isOfMachine(definition)) [isMeasured, isNamed] = [true, isNamed || !isOfOtlpService(definition)];
-    if (isMeasured && isNamed) return true;
   }
-  return false;
+  return isMeasured && isNamed;
 }
 
 /** Only agents give their host labels. */
 export const hasAgentLabels = (record: HostRecord | undefined): boolean => Object.keys(record?.labels ?? {}).length > 0;
 
-/** The kind that samples with this schema give their source; undefined if it stays. A host never becomes a target again. */
-export function kindAfter(record: HostRecord | undefined, schema: Schema, host: SeriesHost): HostKind | undefined {
-  if (record?.kind === 'host' || hasAgentLabels(record)) return undefined;
-  if (record?.kind === 'target' && !hasMachineSeries(schema)) return undefined;
-  return isMachine(host) ? 'host' : 'target';
+const withAgentInfo = new WeakMap<Schema, boolean>();
+const namesAgent = (schema: Schema): boolean =>
+  cached(withAgentInfo, schema, () => schema.series.some(({ metric }) => metric === AGENT_INFO));
+
+/**
+ * The change that samples with this schema make to the kind of their source. A host becomes a target again only if its page says that an
+ * agent reports the same machine.
+ */
+export function kindAfter(
+  record: HostRecord | undefined,
+  schema: Schema,
+  host: SeriesHost,
+): { kind?: HostKind; isTwin?: boolean } {
+  if (hasAgentLabels(record)) return {};
+  if (namesAgent(schema)) return { kind: 'target', isTwin: true };
+  if (record?.kind === 'host' || (record?.kind === 'target' && !hasMachineSeries(schema))) return {};
+  return { kind: isMachine(host) ? 'host' : 'target' };
 }

@@ -7,11 +7,14 @@ import { type HostJob, sameJobs } from '../../../core/host-jobs.ts';
 import { isAheadOf } from '../../../core/trusted-time.ts';
 import { type HostService, type PortUnits, sameLists } from '../../../core/services/host-service.ts';
 import { sameAgents } from './host-agents.ts';
+import { hasAgentLabels } from './host-kind.ts';
 
 /** Changes of a host's record. Missing fields stay the same. */
 export interface HostUpdate {
   readonly host: HostId;
   readonly kind?: HostKind;
+  /** Lets a host become a target, because its machine is listed under the id of an agent. */
+  readonly isTwin?: boolean;
   readonly state?: HostState;
   readonly isKept?: boolean;
   readonly isDropped?: boolean;
@@ -50,12 +53,12 @@ export function createHostRecords<Entry>(
   const pending = new Map<HostId, { readonly entry: Entry; readonly record: HostChange }>();
   return {
     pendingEntry: (host) => pending.get(host)?.entry,
-    change({ host, isRepeated = false, ifUnknown = false, ...update }, now, entry) {
+    change({ host, isRepeated = false, ifUnknown = false, isTwin = false, ...update }, now, entry) {
       const committedRecord = committed.get(host);
       const proposed = pending.get(host)?.record;
       const before = proposed?.isDropped === true ? undefined : (proposed ?? committedRecord);
       if (ifUnknown && before !== undefined) return null;
-      if (before?.kind === 'host') delete update.kind;
+      if (before?.kind === 'host' && !(isTwin && !hasAgentLabels(before))) delete update.kind;
       const newHost = { host, state: 'unseen', labels: {}, firstSeenMs: now, lastSeenMs: now, clockSkewMs: 0 } as const;
       const hasReturned = before?.state === 'retired' && update.state !== undefined && update.state !== 'retired';
       // Queries hide what is older than `firstSeenMs`, so it must not stay in the future after a wrong clock.

@@ -1,0 +1,198 @@
+// The collectors for sensors and other hardware. A driver may take long to answer, or never do so. So what it measures is read in another process.
+import { realpathSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
+import { limits } from '../../../core/limits.ts';
+import { namesIn, readNumber, readText, readWord } from '../host/files.ts';
+import { readEvery } from '../host/less-often.ts';
+import { processorsIn } from './kernel.ts';
+import { ABSENT, type Collector, labelText, numberOf, Page, type SeriesType } from './page.ts';
+
+interface Sensor {
+  readonly path: string;
+  readonly name: string;
+  readonly labels: string;
+  /** The units of the file that make one of the metric. */
+  readonly divisor?: number;
+  readonly type?: SeriesType;
+}
+
+/** A driver may be loaded after the agent has started. */
+const SEARCH_EVERY_MS = 60_000;
+
+/** @param find lists the files with numbers, and adds the series that only describe them. */
+const sensors =
+  (find: (root: string, facts: Page) => Sensor[]): Collector =>
+  ({ root, monotonic, watchNumbers }) => {
+    const readNumbers = watchNumbers();
+    const search = readEvery(SEARCH_EVERY_MS, () => {
+      const facts = new Page();
+      const found = find(root, facts).slice(0, limits.scrape.sensorFilesMax);
+      return { facts, found, paths: found.map(({ path }) => Buffer.from(path).toString('latin1')) };
+    });
+    return async (page) => {
+      const { facts, found, paths } = search(monotonic());
+      if (found.length === 0) throw ABSENT;
+      const words = await readNumbers(paths);
+      page.include(facts);
+      found.forEach(({ name, labels, divisor = 1, type = 'gauge' }, at) =>
+        page.add(type, name, numberOf(words[at]) / divisor, labels),
+      );
+    };
+  };
+
+/** The kinds of sensors in the kernel's Documentation/hwmon/sysfs-interface.rst. */
+const SENSOR_FILE =
+  /^(vrm|beep_enable|update_interval|in|cpu|fan|pwm|temp|curr|power|energy|humidity|intrusion|freq)(\d*)(?:_(\w+))?$/;
+
+/** The first entry that matches `KIND_PROPERTY` gives the end of the metric's name, and the divisor. */
+const SENSOR_UNITS: readonly (readonly [files: RegExp, suffix: string, divisor: number])[] = [
+  [/^[a-z]+_(?:fault|alarm)$|^temp_type$/, '', 1],
+  [/^[a-z]+_beep$/, '_enabled', 1],
+  [/^(?:in|cpu)_/, '_volts', 1e3],
+  [/^temp_/, '_celsius', 1e3],
+  [/^curr_/, '_amps', 1e3],
+  [/^energy_/, '_joule_total', 1e6],
+  [/^update_interval_|^power_average_interval/, '_seconds', 1e3],
+  [/^power_accuracy$|^humidity_/, '', 1e6],
+  [/^power_/, '_watt', 1e6],
+  [/^fan_(?:input|min|max|target)$/, '_rpm', 1],
+  [/^freq_input$/, '_freq_mhz', 1e6],
+];
+
+const plainName = (text: string): string =>
+  text
+    .toLowerCase()
+    .replace(/[^a-z0-9:_]/g, '_')
+    .replace(/^_+|_+$/g, '');
+
+/** The numbers of the hwmon directories change with each boot, but the place of a device stays. */
+function chipOf(path: string, files: readonly string[]): string {
+  if (!files.includes('device')) return plainName(readWord(`${path}/name`)) || basename(path);
+  const device = realpathSync(`${path}/device`);
+  return `${plainName(basename(dirname(device)))}_${plainName(basename(device))}`;
+}
+
+function sensorsOfChip(path: string, facts: Page, taken: Set<string>): Sensor[] {
+  const own = namesIn(path);
+  const chip = chipOf(path, own);
+  const chipName = plainName(readWord(`${path}/name`));
+  const isNew = (series: string) => !taken.has(series) && Boolean(taken.add(series));
+  const ofChip = labelText({ chip, chip_name: chipName });
+  if (chipName !== '' && isNew(ofChip)) facts.gauge('node_hwmon_chip_names', 1, ofChip);
+  // Older drivers keep the files with the device.
+  const files = [...own, ...namesIn(`${path}/device`).map((name) => `device/${name}`)];
+  return files.flatMap((file) => {
+    const [, kind, number, property = ''] = SENSOR_FILE.exec(basename(file)) ?? [];
+    // `power` is also the directory for a device's sleep.
+    if (kind === undefined || basename(file) === 'power' || property === 'reset_history') return [];
+    const sensor = `${kind}${number || 0}`;
+    const label = () => readWord(`${path}/${file.replace(/_[a-z]+$/, '')}_label`);
+    if (property === 'label') {
+      if (isNew(`${chip} ${sensor}`))
+        facts.gauge('node_hwmon_sensor_label', 1, labelText({ chip, label: label(), sensor }));
+      return [];
+    }
+    const [, suffix = '', divisor = 1] = SENSOR_UNITS.find(([which]) => which.test(`${kind}_${property}`)) ?? [];
+    const name = `node_hwmon_${kind}${property === '' || property === 'input' ? '' : `_${property}`}${suffix}`;
+    const labels = labelText({ chip, sensor: (kind === 'freq' && plainName(label())) || sensor });
+    const type = name.endsWith('_total') ? 'counter' : 'gauge';
+    return isNew(name + labels) ? { path: `${path}/${file}`, name, labels, divisor, type } : [];
+  });
+}
+
+export const hwmon = sensors((root, facts) => {
+  const taken = new Set<string>();
+  return namesIn(`${root}/sys/class/hwmon`).flatMap((entry) =>
+    sensorsOfChip(`${root}/sys/class/hwmon/${entry}`, facts, taken),
+  );
+});
+
+export const thermal_zone = sensors((root) =>
+  namesIn(`${root}/sys/class/thermal`).flatMap((entry): Sensor[] => {
+    const path = `${root}/sys/class/thermal/${entry}`;
+    const [, kind, number = ''] = /^(thermal_zone|cooling_device)(\d+)$/.exec(entry) ?? [];
+    if (kind === undefined) return [];
+    const type = readWord(`${path}/type`);
+    if (kind === 'thermal_zone')
+      return [
+        {
+          path: `${path}/temp`,
+          name: 'node_thermal_zone_temp',
+          labels: labelText({ type, zone: number }),
+          divisor: 1e3,
+        },
+      ];
+    const labels = labelText({ name: number, type });
+    return ['cur_state', 'max_state'].map((file) => ({
+      path: `${path}/${file}`,
+      name: `node_cooling_device_${file}`,
+      labels,
+    }));
+  }),
+);
+
+export const powersupplyclass = sensors((root) =>
+  namesIn(`${root}/sys/class/power_supply`).flatMap((supply) =>
+    namesIn(`${root}/sys/class/power_supply/${supply}`)
+      .filter((file) => ['online', 'present', 'capacity'].includes(file))
+      .map((file) => ({
+        path: `${root}/sys/class/power_supply/${supply}/${file}`,
+        name: `node_power_supply_${file}`,
+        labels: labelText({ power_supply: supply }),
+      })),
+  ),
+);
+
+export const cpufreq = sensors((root, facts) =>
+  processorsIn(root).flatMap(({ cpu, path }) => {
+    const files = namesIn(`${path}/cpufreq`);
+    if (files.length === 0) return [];
+    const chosen = readWord(`${path}/cpufreq/scaling_governor`);
+    for (const governor of readText(`${path}/cpufreq/scaling_available_governors`).match(/\S+/g) ?? [])
+      facts.gauge('node_cpu_scaling_governor', Number(governor === chosen), labelText({ cpu, governor }));
+    return files.flatMap((file) => {
+      const [, source, bound] = /^(scaling|cpuinfo)_(cur|min|max)_freq$/.exec(file) ?? [];
+      // Only root may read cpuinfo_cur_freq.
+      if (source === undefined || file === 'cpuinfo_cur_freq') return [];
+      const name = `node_cpu${source === 'scaling' ? '_scaling' : ''}_frequency${bound === 'cur' ? '' : `_${bound}`}_hertz`;
+      const labels = labelText({ cpu });
+      if (bound === 'cur') return { path: `${path}/cpufreq/${file}`, name, labels, divisor: 1e-3 };
+      facts.gauge(name, readNumber(`${path}/cpufreq/${file}`) * 1e3, labels);
+      return [];
+    });
+  }),
+);
+
+export const edac: Collector =
+  ({ root }) =>
+  (page) => {
+    const directory = `${root}/sys/devices/system/edac/mc`;
+    const numbersIn = (path: string, prefix: string) =>
+      namesIn(path).flatMap((name) => new RegExp(`^${prefix}(\\d+)$`).exec(name)?.[1] ?? []);
+    for (const controller of numbersIn(directory, 'mc'))
+      for (const [file, kind] of Object.entries({ ce: 'correctable', ue: 'uncorrectable' })) {
+        const path = `${directory}/mc${controller}`;
+        page.counter(`node_edac_${kind}_errors_total`, readNumber(`${path}/${file}_count`), labelText({ controller }));
+        for (const csrow of [...numbersIn(path, 'csrow'), 'unknown']) {
+          const count = readNumber(
+            csrow === 'unknown' ? `${path}/${file}_noinfo_count` : `${path}/csrow${csrow}/${file}_count`,
+          );
+          page.counter(`node_edac_csrow_${kind}_errors_total`, count, labelText({ controller, csrow }));
+        }
+      }
+  };
+
+const DMI_FILE = /^(?:(?:bios|board|chassis|product)_(?!type$)\w+|sys_vendor)$/;
+
+export const dmi: Collector = ({ root }) => {
+  let labels: string | undefined;
+  function read(): string {
+    const files = namesIn(`${root}/sys/class/dmi/id`).filter((file) => DMI_FILE.test(file));
+    if (files.length === 0) throw ABSENT;
+    const label = (file: string) => (file === 'sys_vendor' ? 'system_vendor' : file);
+    return labelText(
+      Object.fromEntries(files.map((file) => [label(file), readWord(`${root}/sys/class/dmi/id/${file}`)])),
+    );
+  }
+  return (page) => page.gauge('node_dmi_info', 1, (labels ??= read()));
+};

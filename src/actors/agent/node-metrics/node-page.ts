@@ -1,0 +1,109 @@
+// The page of --node-metrics: the series of node_exporter's default collectors, and the common ones of cAdvisor. docs/node-metrics.md lists
+// what is left out.
+//
+// Invariant: a collector that fails costs only its own series, and none waits longer than a second.
+import { describeError } from '../../../core/errors.ts';
+import { AGENT_INFO } from '../../../core/host-figures/derived.ts';
+import type { HostId, Millis } from '../../../core/ids.ts';
+import { instanceName } from '../../../core/instances.ts';
+import { SLICE } from '../../../core/work.ts';
+import type { Clock } from '../../../streams/clock.ts';
+import type { Pace } from '../../../streams/run-work.ts';
+import type { IsolatedReads } from '../../stores/isolated-reads.ts';
+import { createProblemLog } from '../problem-log.ts';
+import { cadvisor } from './cadvisor.ts';
+import { nfs, nfsd, xfs, zfs } from './filesystem-kinds.ts';
+import { freshReads, waitAtMost } from './fresh-reads.ts';
+import { cpufreq, dmi, edac, hwmon, powersupplyclass, thermal_zone } from './hardware.ts';
+import { cpu, entropy, filefd, loadavg, meminfo, pressure, schedstat, stat, vmstat } from './kernel.ts';
+import { arp, bonding, conntrack, netclass, netdev, netstat, sockstat, softnet, udp_queues } from './network.ts';
+import { type Collector, type Host, labelText, Page } from './page.ts';
+import { diskstats, filesystem, mdadm, nvme } from './storage.ts';
+import { addOwnProcess, os, selinux, time, timex, uname } from './system.ts';
+
+/** The program whose series a collector gives. */
+export type Exporter = 'node_exporter' | 'cadvisor';
+
+/** Those that may wait come last, so that the counts are read at the time of the scrape. */
+const COLLECTORS: Readonly<Record<string, Collector>> = {
+  ...{ time, timex, cpu, stat, loadavg, schedstat, pressure, meminfo, vmstat, filefd, entropy },
+  ...{ netdev, netstat, sockstat, softnet, conntrack, arp, udp_queues, netclass, bonding },
+  ...{ diskstats, mdadm, nvme, xfs, zfs, nfs, nfsd, uname, os, selinux, dmi, edac },
+  ...{ cadvisor, filesystem, hwmon, thermal_zone, cpufreq, powersupplyclass },
+};
+
+export interface NodePagePorts extends Pick<Host, 'root' | 'kernelClock' | 'listContainers'> {
+  readonly hostId: HostId;
+  readonly version: string;
+  readonly clock: Clock;
+  readonly warn: (message: string) => void;
+  readonly reads: IsolatedReads;
+  /** True with --textfile, whose own page tells whether its files can be read. */
+  readonly hasTextfiles: boolean;
+}
+
+/** Gives the page in pieces. Read one page at a time. */
+export type NodePage = (pace: Pace, leavesOut?: (exporter: Exporter) => boolean) => AsyncIterable<string>;
+
+/** An engine that hangs must not hold up the page. */
+const ENGINE_WAIT_MS: Millis = 1_000;
+
+export const agentInfoOf = (hostId: HostId): string =>
+  `# TYPE ${AGENT_INFO} gauge\n${AGENT_INFO}${labelText({ host: instanceName(hostId) })} 1\n`;
+
+function hostOf({ root, clock, reads, kernelClock, listContainers }: NodePagePorts): Host {
+  let containers: Awaited<ReturnType<Host['listContainers']>> = [];
+  return {
+    root,
+    kernelClock,
+    now: () => clock.now(),
+    monotonic: () => clock.monotonic(),
+    watchSizes: () => freshReads(reads.sizes, clock),
+    watchNumbers: () => freshReads(reads.numbers, clock),
+    async listContainers() {
+      const listing = listContainers().then((listed) => (containers = listed));
+      await waitAtMost(clock, ENGINE_WAIT_MS, [listing]);
+      return containers;
+    },
+  };
+}
+
+export function createNodePage(ports: NodePagePorts): NodePage {
+  const { clock, root } = ports;
+  const host = hostOf(ports);
+  const report = createProblemLog('--node-metrics', ports);
+  const collectors = Object.entries(COLLECTORS).map(([name, start]) => ({
+    name,
+    exporter: name === 'cadvisor' ? ('cadvisor' as const) : ('node_exporter' as const),
+    labels: labelText({ collector: name }),
+    collect: start(host),
+  }));
+  return async function* (pace, leavesOut = () => false) {
+    yield agentInfoOf(ports.hostId);
+    const about = new Page();
+    const problems: string[] = [];
+    for (const { name, exporter, labels, collect } of collectors) {
+      if (leavesOut(exporter)) continue;
+      const page = new Page();
+      const began = clock.monotonic();
+      let hasWorked = true;
+      try {
+        await collect(page);
+      } catch (error) {
+        hasWorked = false;
+        if ((error as NodeJS.ErrnoException).code !== 'ENOENT') problems.push(`${name} fails: ${describeError(error)}`);
+      }
+      about.gauge('node_scrape_collector_duration_seconds', (clock.monotonic() - began) / 1000, labels);
+      about.gauge('node_scrape_collector_success', Number(hasWorked), labels);
+      const { text } = page;
+      if (text !== '') yield text;
+      await pace(SLICE);
+    }
+    report(problems.slice(0, 5).join('; '));
+    if (leavesOut('node_exporter')) return;
+    about.gauge('node_exporter_build_info', 1, labelText({ branch: 'vedette', version: ports.version }));
+    if (!ports.hasTextfiles) about.gauge('node_textfile_scrape_error', 0);
+    addOwnProcess(about, root);
+    yield about.text;
+  };
+}

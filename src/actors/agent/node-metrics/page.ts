@@ -1,0 +1,80 @@
+// What the collectors of --node-metrics share: the page that they write, and the host that they read.
+import { readFileSync } from 'node:fs';
+import type { Container } from '../../../core/containers/container.ts';
+import type { Millis } from '../../../core/ids.ts';
+import type { KernelClock } from '../../stores/native-functions.ts';
+import type { FreshReads } from './fresh-reads.ts';
+
+export type SeriesType = 'gauge' | 'counter' | 'untyped';
+
+/** Lines in Prometheus's text format, which wants those of one name together. */
+export class Page {
+  readonly #lines = new Map<string, string>();
+
+  /** Leaves out NaN, which stands for a value that the kernel does not have. @param labels a result of `labelText`. */
+  add(type: SeriesType, name: string, value: number | undefined, labels = ''): void {
+    if (value === undefined || !Number.isFinite(value)) return;
+    this.#lines.set(name, `${this.#lines.get(name) ?? `# TYPE ${name} ${type}\n`}${name}${labels} ${value}\n`);
+  }
+
+  gauge(name: string, value: number | undefined, labels = ''): void {
+    this.add('gauge', name, value, labels);
+  }
+
+  counter(name: string, value: number | undefined, labels = ''): void {
+    this.add('counter', name, value, labels);
+  }
+
+  /** @param other has other names. */
+  include(other: Page): void {
+    for (const [name, lines] of other.#lines) this.#lines.set(name, lines);
+  }
+
+  get text(): string {
+    return [...this.#lines.values()].join('');
+  }
+}
+
+export function labelText(labels: Readonly<Record<string, string | number>>): string {
+  const pairs: string[] = [];
+  for (const name in labels) pairs.push(`${name}="${escaped(String(labels[name]))}"`);
+  return `{${pairs.join()}}`;
+}
+
+const SPECIAL = /["\\\n]/g;
+const escaped = (value: string): string => value.replace(SPECIAL, (one) => (one === '\n' ? '\\n' : `\\${one}`));
+
+export interface Host {
+  /** The directory with /proc and /sys. */
+  readonly root: string;
+  readonly now: () => Millis;
+  readonly monotonic: () => Millis;
+  /** Each returns a function that remembers which of its paths hang, so each belongs to one collector. */
+  readonly watchSizes: () => FreshReads;
+  readonly watchNumbers: () => FreshReads;
+  readonly kernelClock: () => KernelClock | undefined;
+  readonly listContainers: () => Promise<readonly Container[]>;
+}
+
+/** Adds its series to the page. It throws if it cannot read its main file, or `ABSENT` if the host has no such thing. */
+export type Collect = (page: Page) => void | Promise<void>;
+export type Collector = (host: Host) => Collect;
+
+export const ABSENT = Object.assign(new Error('this host has none'), { code: 'ENOENT' });
+
+export const mustRead = (path: string): string => readFileSync(path, 'utf8');
+
+export const wordsOf = (line: string): string[] => line.trim().split(/\s+/);
+
+/** The words of each line that has any. */
+export const rowsOf = (text: string): string[][] => text.trim().split('\n').filter(Boolean).map(wordsOf);
+
+/** NaN for a missing or empty word. */
+export const numberOf = (word: string | null | undefined): number => Number(word || Number.NaN);
+
+/** The numbers of each line, by the line's first word. */
+export const numbersByName = (text: string): Map<string, number[]> =>
+  new Map(rowsOf(text).map(([name = '', ...words]) => [name, words.map(Number)]));
+
+/** A text of the kernel as a part of a metric's name. */
+export const namePart = (text: string): string => text.replace(/\W/g, '_');

@@ -1,0 +1,128 @@
+// The collectors that describe the host and its clock, and the series that an exporter has about itself.
+import { existsSync } from 'node:fs';
+import { machine } from 'node:os';
+import { namesIn, readNumber, readText, readWord } from '../host/files.ts';
+import { ABSENT, type Collector, labelText, mustRead, numberOf, type Page, wordsOf } from './page.ts';
+
+export const uname: Collector =
+  ({ root }) =>
+  (page) => {
+    const read = (name: string) => mustRead(`${root}/proc/sys/kernel/${name}`).trim();
+    const labels = {
+      domainname: read('domainname'),
+      machine: machine(),
+      nodename: read('hostname'),
+      release: read('osrelease'),
+      sysname: read('ostype'),
+      version: read('version'),
+    };
+    page.gauge('node_uname_info', 1, labelText(labels));
+  };
+
+const OS_FIELDS =
+  'build_id id id_like image_id image_version name pretty_name variant variant_id version version_codename version_id';
+
+export const os: Collector =
+  ({ root }) =>
+  (page) => {
+    const text = readText(`${root}/etc/os-release`) || mustRead(`${root}/usr/lib/os-release`);
+    const fields = new Map<string, string>();
+    for (const [, name = '', , value = ''] of text.matchAll(/^(\w+)=(["']?)(.*?)\2\s*$/gm))
+      fields.set(name.toLowerCase(), value.replace(/\\(.)/g, '$1'));
+    const labels = (names: string) =>
+      labelText(Object.fromEntries(names.split(' ').map((name) => [name, fields.get(name) ?? ''])));
+    page.gauge('node_os_info', 1, labels(OS_FIELDS));
+    page.gauge('node_os_version', Number.parseFloat(fields.get('version_id') ?? ''), labels('id id_like name'));
+    page.gauge('node_os_support_end_timestamp_seconds', Date.parse(fields.get('support_end') ?? '') / 1000);
+  };
+
+export const selinux: Collector =
+  ({ root }) =>
+  (page) => {
+    const enforces = readNumber(`${root}/sys/fs/selinux/enforce`);
+    page.gauge('node_selinux_enabled', Number(!Number.isNaN(enforces)));
+    if (Number.isNaN(enforces)) return;
+    const configured = /^SELINUX=(\w+)/m.exec(readText(`${root}/etc/selinux/config`))?.[1];
+    page.gauge('node_selinux_current_mode', enforces);
+    page.gauge('node_selinux_config_mode', configured === 'enforcing' ? 1 : configured === 'permissive' ? 0 : -1);
+  };
+
+export const time: Collector =
+  ({ root, now }) =>
+  (page) => {
+    page.gauge('node_time_seconds', now() / 1000);
+    const offset = 0 - new Date(now()).getTimezoneOffset() * 60;
+    page.gauge('node_time_zone_offset_seconds', offset, labelText({ time_zone: zoneName(root, offset) }));
+    const directory = `${root}/sys/devices/system/clocksource`;
+    for (const name of namesIn(directory).filter((one) => /^clocksource\d+$/.test(one)))
+      for (const kind of ['available', 'current'])
+        wordsOf(readText(`${directory}/${name}/${kind}_clocksource`)).forEach((clocksource) => {
+          const labels = labelText({ clocksource, device: name.slice('clocksource'.length) });
+          if (clocksource !== '') page.gauge(`node_time_clocksource_${kind}_info`, 1, labels);
+        });
+  };
+
+/** Finds the abbreviation for an offset in the last line of the zone's file, such as `CET-1CEST,M3.5.0,M10.5.0/3` (RFC 8536). */
+function zoneName(root: string, offset: number): string {
+  const rule = /\n<?([A-Z]{3,}|[+-]\d+)>?([+-]?)(\d+)(?::(\d+))?(?:<?([A-Z]{3,}|[+-]\d+)>?)?[^\n]*\n$/i;
+  const file = existsSync(`${root}/etc/localtime`) ? readText(`${root}/etc/localtime`, 'latin1') : '';
+  const [, standard = 'UTC', sign = '', hours = '0', minutes = '0', summer] = rule.exec(file) ?? [];
+  const usual = (sign === '-' ? 60 : -60) * (Number(hours) * 60 + Number(minutes));
+  return offset === usual ? standard : (summer ?? (offset === 0 ? 'UTC' : ''));
+}
+
+/** From adjtimex(2). */
+const TIME_ERROR = 5;
+const STA_NANO = 0x2000;
+/** Frequencies are parts per million, with a fraction of 16 bits. */
+const FREQUENCY_UNITS = 1e6 * 65_536;
+
+export const timex: Collector =
+  ({ kernelClock }) =>
+  (page) => {
+    const clock = kernelClock();
+    if (clock === undefined) throw ABSENT;
+    const perSecond = (clock.status & STA_NANO) === 0 ? 1e6 : 1e9;
+    page.gauge('node_timex_sync_status', Number(clock.state !== TIME_ERROR));
+    page.gauge('node_timex_offset_seconds', clock.offset / perSecond);
+    page.gauge('node_timex_frequency_adjustment_ratio', 1 + clock.freq / FREQUENCY_UNITS);
+    page.gauge('node_timex_maxerror_seconds', clock.maxerror / 1e6);
+    page.gauge('node_timex_estimated_error_seconds', clock.esterror / 1e6);
+    page.gauge('node_timex_status', clock.status);
+    page.gauge('node_timex_loop_time_constant', clock.constant);
+    page.gauge('node_timex_tick_seconds', clock.tick / 1e6);
+    page.gauge('node_timex_pps_frequency_hertz', clock.ppsfreq / FREQUENCY_UNITS);
+    page.gauge('node_timex_pps_jitter_seconds', clock.jitter / perSecond);
+    page.gauge('node_timex_pps_shift_seconds', clock.shift);
+    page.gauge('node_timex_pps_stability_hertz', clock.stabil / FREQUENCY_UNITS);
+    page.counter('node_timex_pps_jitter_total', clock.jitcnt);
+    page.counter('node_timex_pps_calibration_total', clock.calcnt);
+    page.counter('node_timex_pps_error_total', clock.errcnt);
+    page.counter('node_timex_pps_stability_exceeded_total', clock.stbcnt);
+    page.gauge('node_timex_tai_offset_seconds', clock.tai);
+  };
+
+/** Prometheus's libraries write this for a resource without a limit. */
+const UNLIMITED = 2 ** 64;
+
+/** Dashboards draw these as the exporter's cost, so they are those of the agent. */
+export function addOwnProcess(page: Page, root: string): void {
+  const own = `${root}/proc/self`;
+  // The name before these fields may have spaces.
+  const fields = wordsOf(readText(`${own}/stat`).replace(/^.*\)/s, '')).map(numberOf);
+  const field = (number: number) => fields[number - 3] ?? Number.NaN;
+  const limits = readText(`${own}/limits`);
+  const limit = (word: string | undefined) => (word === 'unlimited' ? UNLIMITED : numberOf(word));
+  page.counter('process_cpu_seconds_total', (field(14) + field(15)) / 100);
+  page.gauge('process_virtual_memory_bytes', field(23));
+  page.gauge('process_resident_memory_bytes', process.memoryUsage.rss());
+  page.gauge('process_start_time_seconds', bootSecondsOf(root) + field(22) / 100);
+  page.gauge('process_open_fds', namesIn(`${own}/fd`).length || Number.NaN);
+  page.gauge('process_max_fds', limit(/^Max open files +(\w+)/m.exec(limits)?.[1]));
+  page.gauge('process_virtual_memory_max_bytes', limit(/^Max address space +(\w+)/m.exec(limits)?.[1]));
+}
+
+export const bootSecondsOf = (root: string): number =>
+  numberOf(/^btime (\d+)/m.exec(readText(`${root}/proc/stat`))?.[1]);
+
+export const bootIdOf = (root: string): string => readWord(`${root}/proc/sys/kernel/random/boot_id`);

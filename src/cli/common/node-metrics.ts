@@ -1,0 +1,62 @@
+// The flags --node-metrics and --node-metrics-listen. The collectors are loaded only with one of them.
+import type { NodePagePorts } from '../../actors/agent/node-metrics/node-page.ts';
+import { createProblemLog } from '../../actors/agent/problem-log.ts';
+import type { NodeMetrics } from '../../actors/agent/scrape/scraper.ts';
+import type { Watcher } from '../../actors/agent/watcher.ts';
+import { isolatedReads } from '../../actors/stores/isolated-reads.ts';
+import { nativeKernelClock } from '../../actors/stores/native-functions.ts';
+import { parseAddress } from '../../core/units.ts';
+import { createPace } from '../../streams/run-work.ts';
+import type { Flags, Values } from './flags.ts';
+import { programVersion } from './process.ts';
+import { checkAddress } from './reporter.ts';
+
+export const nodeMetricsFlags: Flags = {
+  'node-metrics': { help: "also report node_exporter's series, and the common ones of cAdvisor, with job=node" },
+  'node-metrics-listen': {
+    value: 'HOST:PORT',
+    help: 'serve those series at /metrics instead, for an existing prometheus.yml; such as 127.0.0.1:9100',
+  },
+};
+
+type Ports = Pick<NodePagePorts, 'hostId' | 'clock' | 'warn'> & Partial<Pick<NodePagePorts, 'root' | 'listContainers'>>;
+
+interface Started {
+  readonly nodeMetrics: NodeMetrics;
+  /** It adds nothing to the rows, but stops with the agent. */
+  readonly server: Watcher | null;
+}
+
+/** Returns null without these flags. @throws VedetteError if the address is wrong. */
+export async function nodeMetricsFrom(
+  values: Values,
+): Promise<{ readonly isScraped: boolean; start(ports: Ports): Started } | null> {
+  const text = values.optional('node-metrics-listen');
+  const address = text === undefined ? null : parseAddress(text, 'node-metrics-listen');
+  if (address !== null) checkAddress(values, 'node-metrics-listen', address);
+  else if (!values.switch('node-metrics')) return null;
+  const { createNodePage } = await import('../../actors/agent/node-metrics/node-page.ts');
+  const { nodeMetricsOf } = await import('../../actors/agent/node-metrics/node-target.ts');
+  const { servePage } = await import('../../actors/transports/serve-page.ts');
+  function start({ root = '', listContainers = async () => [], ...ports }: Ports): Started {
+    const { hostId, clock } = ports;
+    const page = createNodePage({
+      ...ports,
+      root,
+      listContainers,
+      version: programVersion(),
+      reads: isolatedReads(),
+      kernelClock: nativeKernelClock,
+      hasTextfiles: values.optional('textfile') !== undefined,
+    });
+    if (address === null) return { nodeMetrics: nodeMetricsOf(hostId, root, page), server: null };
+    async function read(): Promise<string> {
+      let whole = '';
+      for await (const piece of page(createPace(clock))) whole += piece;
+      return whole;
+    }
+    const { stop } = servePage({ address, read, clock, report: createProblemLog('--node-metrics-listen', ports) });
+    return { nodeMetrics: nodeMetricsOf(hostId, root, undefined), server: { addTo() {}, stop } };
+  }
+  return { isScraped: address === null, start };
+}
