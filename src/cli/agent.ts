@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
-import { watchAddresses } from '../actors/agent/host/addresses.ts';
+import { hostFacts } from '../actors/agent/host/system.ts';
 import { type CounterFile, counterFileAt } from '../actors/agent/host/counter-file.ts';
 import { checkHostRoot } from '../actors/agent/host/host-root.ts';
 import type { LastWordsPorts } from '../actors/agent/last-words.ts';
@@ -155,7 +155,7 @@ async function runAgent(values: Values): Promise<number> {
       ...(watchNode && { changingLabels: watchNode(ports) }),
       intervalMs,
       ...(found && { services: found }),
-      addresses: watchAddresses(clock),
+      ...hostFacts(clock, host.root),
       collector: createProcCollector({
         clock,
         warn,

@@ -93,6 +93,8 @@ export interface HostRecord {
   readonly services?: readonly HostService[];
   readonly portUnits?: PortUnits;
   readonly addresses?: readonly string[];
+  readonly distribution?: string;
+  readonly kernel?: string;
   readonly agentVersion?: string;
   /** True if the host reports by remote write or OTLP, so that a forwarder sends its heartbeats. */
   readonly isForwarded?: boolean;

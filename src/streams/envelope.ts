@@ -77,6 +77,8 @@ export interface HostHeartbeat {
   readonly services?: readonly HostService[];
   readonly portUnits?: PortUnits;
   readonly addresses?: readonly string[];
+  readonly distribution?: string;
+  readonly kernel?: string;
   /** Missing if the host has no agent of its own. */
   readonly agentVersion?: string;
 }

@@ -250,4 +250,18 @@ test('a host is listed with the services of its agent, which change while it run
   );
 });
 
+test('a host is listed with its distribution and kernel, and without them after an older agent has taken over', async () => {
+  const cluster = await started(8, 3, 1);
+  const listed = async () => (await listHosts(cluster, 2, ['db'])).map((host) => [host.distribution, host.kernel]);
+  const { agent } = startAgent(cluster, 'db', 1, 1_000, { system: { distribution: 'Debian 12', kernel: '6.1.0-28' } });
+  await cluster.advance(8_000);
+  agent.stop();
+  await cluster.advance(30_000);
+  assert.equal(await listed(), [['Debian 12', '6.1.0-28']]);
+  const older = startAgent(cluster, 'db', 1, 1_000);
+  await cluster.advance(8_000);
+  assert.not.ok((await listed()).flat().some(Boolean));
+  older.agent.stop();
+});
+
 test.run();

@@ -4,7 +4,7 @@
 //   collector ─▶ recorder ─▶ queue on disk ─▶ batcher ─▶ broker link ─▶ broker
 import type { HostId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import type { HostService, PortUnits } from '../../core/services/host-service.ts';
+import type { HostService, HostSystem, PortUnits } from '../../core/services/host-service.ts';
 import { createBatcher } from './batcher.ts';
 import { type BrokerLinkStatus, openBrokerLink, type ReporterPorts } from './broker-link.ts';
 import type { Collector } from './collector.ts';
@@ -25,6 +25,7 @@ export interface AgentPorts extends ReporterPorts {
   readonly collector: Collector;
   readonly services?: AgentServices;
   readonly addresses?: () => readonly string[];
+  readonly system?: HostSystem;
   /** Starts the scraper of this host's services (scrape/scraper.ts). @param broker returns the address of the broker that has the session. */
   readonly startScraper?: (broker: () => string | null) => AgentScraper;
   /** Like `startScraper`, for the runner of checks (checks/runner.ts). */
@@ -100,9 +101,8 @@ export function createAgent(ports: AgentPorts): Agent {
     hostsAlive: () => [],
     services() {
       const services = ports.services === undefined ? [] : ports.services.list();
-      return (
-        services && { services, portUnits: ports.services?.portUnits?.() ?? {}, addresses: ports.addresses?.() ?? [] }
-      );
+      const portUnits = ports.services?.portUnits?.() ?? {};
+      return services && { services, portUnits, addresses: ports.addresses?.() ?? [], ...ports.system };
     },
     rows: {
       openBatcher: () => createBatcher(queue, schemas, options, noteLostRow),

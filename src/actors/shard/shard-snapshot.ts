@@ -112,7 +112,12 @@ function* pieces({ totals, stamps, schemas, hosts }: ShardParts, captured: reado
     const jobs = (record.jobs ?? []).reduce((sum, job) => sum + jobBytes(job), 0);
     const services = (record.services ?? []).reduce((sum, service) => sum + serviceBytes(service), 0);
     yield {
-      size: RECORD_BYTES + labels + jobs + services + JSON.stringify([record.portUnits, record.addresses]).length,
+      size:
+        RECORD_BYTES +
+        labels +
+        jobs +
+        services +
+        JSON.stringify([record.portUnits, record.addresses, record.distribution, record.kernel]).length,
       put: ({ state }) => void state.hosts.push(hostToProto(record)),
     };
   }

@@ -31,8 +31,14 @@ export interface HostService extends RunsIn {
 /** By port: the systemd unit that listens on it, or did a short while ago. */
 export type PortUnits = Readonly<Record<string, string>>;
 
+/** The operating system of a host. A field is missing or '' if it is not known. */
+export interface HostSystem {
+  readonly distribution?: string;
+  readonly kernel?: string;
+}
+
 /** What an agent has found on its host. */
-export interface ServiceList {
+export interface ServiceList extends HostSystem {
   readonly services?: readonly HostService[];
   readonly portUnits?: PortUnits;
   readonly addresses?: readonly string[];
@@ -64,7 +70,9 @@ const sameServices = (a: readonly HostService[] = [], b: readonly HostService[] 
 export const sameLists = (a: ServiceList, b: ServiceList = {}): boolean =>
   sameServices(a.services, b.services) &&
   sameLabels(a.portUnits ?? {}, b.portUnits ?? {}) &&
-  String(a.addresses ?? []) === String(b.addresses ?? []);
+  String(a.addresses ?? []) === String(b.addresses ?? []) &&
+  (a.distribution ?? '') === (b.distribution ?? '') &&
+  (a.kernel ?? '') === (b.kernel ?? '');
 
 function cut(text: string, max: number): string {
   const characters = Array.from(text.slice(0, 2 * max + 1));
@@ -93,7 +101,13 @@ export function servicesFromProto(services: readonly vedette.v1.IHostService[]):
     .filter((service) => (bytes += serviceBytes(service)) <= listBytesMax);
 }
 
-export function listFromProto({ services, portUnits, addresses }: vedette.v1.IServiceList): {
+export function listFromProto({
+  services,
+  portUnits,
+  addresses,
+  distribution,
+  kernel,
+}: vedette.v1.IServiceList): HostSystem & {
   services: HostService[];
   portUnits?: PortUnits;
   addresses?: string[];
@@ -106,6 +120,8 @@ export function listFromProto({ services, portUnits, addresses }: vedette.v1.ISe
     services: servicesFromProto(services ?? []),
     ...(valid.length > 0 && { portUnits: Object.fromEntries(valid.slice(0, portsMax)) }),
     ...(ips.length > 0 && { addresses: ips.slice(0, addressesMax) }),
+    ...(distribution ? { distribution: cut(distribution, runsInMax) } : {}),
+    ...(kernel ? { kernel: cut(kernel, runsInMax) } : {}),
   };
 }
 
@@ -113,8 +129,12 @@ export const listToProto = ({
   services = [],
   portUnits = {},
   addresses = [],
+  distribution,
+  kernel,
 }: ServiceList): vedette.v1.IServiceList => ({
   services: services.map(({ upstreams = [], ...service }) => ({ ...service, upstreams: [...upstreams] })),
   portUnits,
   addresses: addresses.slice(0, addressesMax),
+  ...(distribution ? { distribution } : {}),
+  ...(kernel ? { kernel } : {}),
 });

@@ -45,6 +45,8 @@ const Host = z.object({
     .describe('The services that its agent has found.'),
   portUnits: labels.exactOptional().describe('By port: the systemd unit that listens on it, or did a short while ago.'),
   addresses: texts.exactOptional().describe('Its IP addresses, as its agent sees them.'),
+  distribution: text.exactOptional().describe('The name of its Linux distribution, if its agent tells it.'),
+  kernel: text.exactOptional().describe('The release of its kernel, if its agent tells it.'),
   agentVersion: text.exactOptional().describe('The version of its agent, if it has one.'),
   duplicates: z
     .array(z.object({ agentId: text, address: text }))

@@ -30,6 +30,8 @@ export interface HostUpdate {
   readonly services?: readonly HostService[];
   readonly portUnits?: PortUnits;
   readonly addresses?: readonly string[];
+  readonly distribution?: string;
+  readonly kernel?: string;
   readonly agentVersion?: string;
   /** Writes an existing record to the log even if nothing has changed. */
   readonly isRepeated?: boolean;

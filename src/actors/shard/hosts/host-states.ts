@@ -92,8 +92,9 @@ function lostAtTimer(ports: HostStatesPorts, host: HostId, chart: HostChart | un
 
 /** What an agent says about itself and its host, as far as the record lacks it. */
 function* newsIn(beat: HostHeartbeat, record: HostRecord | undefined): Iterable<HostUpdate> {
-  const { host, services, portUnits = {}, addresses = [], agentVersion } = beat;
-  if (services !== undefined && !sameLists(beat, record)) yield { host, services, portUnits, addresses };
+  const { host, services, portUnits = {}, addresses = [], distribution = '', kernel = '', agentVersion } = beat;
+  if (services !== undefined && !sameLists(beat, record))
+    yield { host, services, portUnits, addresses, distribution, kernel };
   if (agentVersion !== undefined && agentVersion !== record?.agentVersion) yield { host, agentVersion };
 }
 

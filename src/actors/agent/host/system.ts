@@ -1,0 +1,28 @@
+// The distribution and the kernel of this host, for the header of its page. They are no labels, because each upgrade would change those.
+import { lstatSync, readFileSync, readlinkSync } from 'node:fs';
+import { release } from 'node:os';
+import { dirname, resolve } from 'node:path';
+import type { HostSystem } from '../../../core/services/host-service.ts';
+import type { Clock } from '../../../streams/clock.ts';
+import { watchAddresses } from './addresses.ts';
+
+function readBelow(root: string, path: string): string | undefined {
+  try {
+    // In a container, an absolute link would lead to the file of the image.
+    const target = lstatSync(root + path).isSymbolicLink() ? resolve(dirname(path), readlinkSync(root + path)) : path;
+    return readFileSync(root + target, 'utf8');
+  } catch {
+    return undefined;
+  }
+}
+
+function readSystem(root: string): HostSystem {
+  const text = readBelow(root, '/etc/os-release') ?? readBelow(root, '/usr/lib/os-release') ?? '';
+  const field = (name: string) =>
+    new RegExp(`^${name}=(["']?)(.*?)\\1\\s*$`, 'm').exec(text)?.[2]?.replace(/\\(["'$`\\])/g, '$1') ?? '';
+  const distribution = field('PRETTY_NAME') || `${field('NAME')} ${field('VERSION_ID')}`.trim();
+  return { distribution, kernel: release() };
+}
+
+/** @param root the directory at which the host's / is mounted; '' outside of a container. */
+export const hostFacts = (clock: Clock, root = '') => ({ addresses: watchAddresses(clock), system: readSystem(root) });
