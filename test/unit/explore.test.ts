@@ -1,6 +1,8 @@
 // The logic of Explore and its panels: names in PromQL, the builder, units, errors, and CSV.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { parseRule } from '../../src/core/alerts/rule.ts';
+import { ruleQuery } from '../../src/core/alerts/rule-query.ts';
 import { fillMacros } from '../../src/core/dashboards/variables.ts';
 import { hostMetrics } from '../../src/core/host-metrics.ts';
 import * as brokers from '../../src/core/prometheus/names.ts';
@@ -135,6 +137,14 @@ test('the metric of a rule becomes a query, with its globs and hosts', () => {
     parsePromql(
       hostValuesQuery({ metric: 'my.app,system.*', hosts: '', fn, seconds: 90, each: 'all', hasDerived: true }),
     );
+});
+
+test("a rule over all hosts combines them alike in its chart and in Prometheus's API", () => {
+  for (const fn of ['avg', 'min', 'max', 'sum', 'count', 'last', 'rate', 'increase', 'p50', 'p999']) {
+    const listed = ruleQuery(parseRule('r', { metric: 'load', fn, window: '1m', threshold: 1, together: true }));
+    const drawn = hostValuesQuery({ metric: 'load', hosts: '', fn, seconds: 60, each: 'all', hasDerived: false });
+    assert.equal(listed.split('(', 2), drawn.split('(', 2), fn);
+  }
 });
 
 test('the name of a host or a program is no glob', () => {

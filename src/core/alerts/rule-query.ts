@@ -4,6 +4,7 @@
 import { parseFunction } from '../compute/functions.ts';
 import { hostMetrics } from '../host-metrics.ts';
 import { parseSelector, splitSelectors } from '../names.ts';
+import { operatorAcross } from '../prometheus/across.ts';
 import { promqlLabel, promqlName } from '../prometheus/names.ts';
 import { durationText } from '../units.ts';
 import { type Rule, THRESHOLD_NONE } from './rule.ts';
@@ -36,7 +37,7 @@ function valueOf({ metric, fn, windowMs, hosts, labels, together, aheadMs }: Rul
       ? overWindow([])
       : `${overWindow([])} and on (instance) target_info{${wanted.join(',')}} or ${overWindow(wanted)}`;
   if (!together || aheadMs > 0) return wanted.length === 0 ? over : `(${over})`;
-  return `${isRate || kind === 'count' ? 'sum' : ['min', 'max', 'sum'].includes(kind) ? kind : 'avg'}(${over})`;
+  return `${operatorAcross(fn)}(${over})`;
 }
 
 /** A rule with an unknown function is stored with a warning, so it is listed, too. */

@@ -1,4 +1,5 @@
 // Writes PromQL for what the other pages ask in vedette's own terms: selectors with globs, hosts, and functions such as `p95`.
+import { operatorAcross } from '../../../src/core/prometheus/across.ts';
 import { anyNameOf, type Measure, promqlLabel, promqlName } from './promql-names.ts';
 
 /** A regular expression for exactly this text. */
@@ -89,11 +90,6 @@ export interface HostValues {
   readonly hasDerived: boolean;
 }
 
-/** The operator that combines the series of a host, for the functions that do not take their mean. */
-const OPERATORS = new Map(
-  Object.entries({ min: 'min', max: 'max', sum: 'sum', count: 'sum', rate: 'sum', irate: 'sum', increase: 'sum' }),
-);
-
 export function hostValuesQuery({ metric, measure, hosts, fn, seconds, each, hasDerived }: HostValues): string {
   const quantile = /^p(\d+)$/.exec(fn)?.[1];
   const parts = listIn(metric).map((written) => {
@@ -105,7 +101,7 @@ export function hostValuesQuery({ metric, measure, hosts, fn, seconds, each, has
     return `${/rate|increase/.test(fn) ? fn : `${fn}_over_time`}(${samples})`;
   });
   const ofSamples = /\.utilization\b/.test(metric) ? 'max' : 'sum';
-  const operator = fn === '' ? ofSamples : quantile === undefined ? (OPERATORS.get(fn) ?? 'avg') : 'max';
+  const operator = fn === '' ? ofSamples : operatorAcross(fn);
   const all = parts.join(' or ');
   return each === 'series' ? all : each === 'all' ? `${operator}(${all})` : `${operator} by (instance) (${all})`;
 }
