@@ -1,75 +1,139 @@
-// The dialog "Add a host": commands to copy, which install an agent on a host.
-import { createResource, createSignal, Match, onMount, Show, Switch } from 'solid-js';
+// The dialog "Add a host": choices for an agent, and the commands that install it.
+import { createMemo, createResource, createSignal, For, onMount, Show } from 'solid-js';
 import { Portal } from 'solid-js/web';
 import { dashboardUrl } from '../../frame/address.ts';
-import { request } from '../../parts/api.ts';
+import { messageOf, request } from '../../parts/api.ts';
 import { CopyCommand } from '../../parts/copy-command.tsx';
+import { Field, labelsIn } from '../../parts/form-dialog.tsx';
+import { day } from '../../parts/format.ts';
+import { ManualLink } from '../../parts/manual-link.tsx';
 import { may } from '../../store/session.ts';
-import { installScript } from './install-script.ts';
+import { agentFlags, BOXES } from './agent-choices.ts';
+import { type Install, installScript } from './install-script.ts';
 import './add-host.css';
 
 const isLocal = (address: string) => /^(127\.|localhost|\[::1\])/.test(address);
 
-export function AddHostSteps() {
-  const [install] = createResource(() => request('GET /api/v1/install'));
-  const [token, setToken] = createSignal('');
-  const [problem, setProblem] = createSignal('');
+/** The brokers refuse a longer name. */
+const TOKEN_NAME_MAX = 100;
 
-  async function createToken(): Promise<void> {
+const tokenNameOf = (host: string): string =>
+  host === '' ? `Agents of the hosts added on ${day(Date.now())}` : `Agent of ${host}`.slice(0, TOKEN_NAME_MAX);
+
+function Commands(props: { install: Install; name: string; flags: readonly string[] }) {
+  /** By the host's name, so that revoking the token of one host stops no other. */
+  const [tokens, setTokens] = createSignal<ReadonlyMap<string, string>>(new Map());
+  const token = () => tokens().get(props.name) ?? '';
+  const [problem, setProblem] = createSignal('');
+  let place!: HTMLDivElement;
+
+  async function createToken(name: string): Promise<void> {
     try {
-      setToken((await request('POST /api/v1/tokens', { body: { role: 'agent', name: 'Add a host' } })).token);
+      const created = await request('POST /api/v1/tokens', { body: { role: 'agent', name: tokenNameOf(name) } });
+      setTokens(new Map(tokens()).set(name, created.token));
       setProblem('');
+      place.querySelector<HTMLElement>('.command button')?.focus();
     } catch (error) {
-      setProblem((error as Error).message);
+      setProblem(messageOf(error));
     }
   }
 
+  const hasArchive = () => props.install.processors.length > 0;
+  const script = () => installScript(props.install, token(), dashboardUrl, props.flags);
   return (
-    <Switch>
-      <Match when={install.error}>
-        <p class="notice">{(install.error as Error).message}</p>
-      </Match>
-      <Match when={install()}>
-        {(info) => (
+    <div class="add-host-steps" ref={place}>
+      <Show
+        when={props.install.authority === null || token() !== ''}
+        fallback={
           <>
-            <Show
-              when={info().authority === null || token() !== ''}
-              fallback={
-                <>
-                  <p class="muted">
-                    Agents need a token; one is enough for all of them. Create it to see the commands that install an
-                    agent.
-                  </p>
-                  <Show when={may('admin')} fallback={<p class="muted">Only an admin can do that.</p>}>
-                    <button type="button" class="primary" onClick={() => void createToken()}>
-                      Create a token
-                    </button>
-                  </Show>
-                </>
-              }
-            >
-              <p class="muted">
-                {info().processors.length > 0
-                  ? 'Run this on each host that you want to watch. It downloads vedette, and installs an agent as a service.'
-                  : 'Run this in a checkout of vedette, on the host that you want to watch.'}
-              </p>
-              <CopyCommand text={installScript(info(), token(), dashboardUrl)} />
-            </Show>
-            <Show when={problem()}>
-              <p class="notice" role="alert">
-                {problem()}
-              </p>
-            </Show>
-            <Show when={info().brokers.every(isLocal)}>
-              <p class="muted small">
-                The brokers listen only on this host. To watch others, start the brokers with addresses that those can
-                reach.
-              </p>
+            <p class="muted">
+              The commands need a token. Under Settings, it will be called “<bdi>{tokenNameOf(props.name)}</bdi>”.
+            </p>
+            <Show when={may('admin')} fallback={<p class="muted">Only an admin can create one.</p>}>
+              <button type="button" class="primary" onClick={() => void createToken(props.name)}>
+                Create a token
+              </button>
             </Show>
           </>
-        )}
-      </Match>
-    </Switch>
+        }
+      >
+        <p class="muted">
+          {hasArchive()
+            ? 'Copy the commands, and paste them into a shell on the host. They download vedette, and install an agent as a service.'
+            : 'Run this in a checkout of vedette, on the host that you want to watch.'}
+        </p>
+        <CopyCommand text={script()} summary={script().includes('\n') ? 'Show the commands' : ''} />
+      </Show>
+      <Show when={problem()}>
+        <p class="notice" role="alert">
+          {problem()}
+        </p>
+      </Show>
+    </div>
+  );
+}
+
+export function AddHostSteps() {
+  const [install] = createResource(() => request('GET /api/v1/install'));
+  const [name, setName] = createSignal('');
+  const [labels, setLabels] = createSignal('');
+  const [ticked, setTicked] = createSignal(BOXES.flatMap(({ id, off }) => (off === undefined ? [] : id)));
+  const tick = (id: string, isOn: boolean) =>
+    setTicked(isOn ? [...ticked(), id] : ticked().filter((one) => one !== id));
+  const chosen = createMemo(() => {
+    try {
+      return { flags: agentFlags({ name: name().trim(), labels: labelsIn(labels()), ticked: ticked() }), problem: '' };
+    } catch (error) {
+      return { flags: [], problem: messageOf(error) };
+    }
+  });
+  return (
+    <Show
+      when={!install.error && install()}
+      fallback={install.error && <p class="notice">{messageOf(install.error)}</p>}
+    >
+      {(info) => (
+        <div class="add-host-steps fields">
+          <div class="pair">
+            <Field label="Name" hint="the host's own name" value={name()} onInput={setName} />
+            <Field label="Labels" hint="none; or role=db, env=prod" value={labels()} onInput={setLabels} />
+          </div>
+          <fieldset>
+            <legend class="unseen">What the agent does</legend>
+            <For each={BOXES}>
+              {({ id, label, about }) => (
+                <label>
+                  <input
+                    type="checkbox"
+                    checked={ticked().includes(id)}
+                    onChange={(event) => tick(id, event.currentTarget.checked)}
+                  />
+                  <div>
+                    {label} <span class="muted">· {about}</span>
+                  </div>
+                </label>
+              )}
+            </For>
+          </fieldset>
+          <Show when={chosen().problem}>
+            <p class="notice" role="status">
+              {chosen().problem}
+            </p>
+          </Show>
+          {/* It stays mounted, because it has the tokens. */}
+          <div hidden={chosen().problem !== ''}>
+            <Commands install={info()} name={name().trim()} flags={chosen().flags} />
+          </div>
+          <p class="muted small">
+            <Show when={info().brokers.every(isLocal)}>
+              The brokers listen only on this host. To watch others, start the brokers with addresses that those can
+              reach.{' '}
+            </Show>
+            <ManualLink page="install#agents" />
+          </p>
+        </div>
+      )}
+    </Show>
   );
 }
 
@@ -92,7 +156,7 @@ function AddHostDialog(props: { onClose: () => void }) {
   onMount(() => dialog.showModal());
   return (
     <Portal>
-      <dialog class="add-host" ref={dialog} onClose={() => props.onClose()}>
+      <dialog class="add-host" aria-label="Add a host" ref={dialog} onClose={() => props.onClose()}>
         <h2>Add a host</h2>
         <AddHostSteps />
         <div class="choices-row">

@@ -8,9 +8,15 @@ export type Install = Json<'Install'>;
  * error, and remove their temporary files. These are not in /tmp, because it may be mounted with noexec. The token is never an argument of
  * a process, because other users of the host can see arguments.
  * @param origin the address of the dashboard.
+ * @param more further flags of the agent, already quoted for the shell.
  */
-export function installScript({ brokers, processors, authority }: Install, token: string, origin: string): string {
-  const agent = `agent --brokers ${brokers.join()}`;
+export function installScript(
+  { brokers, processors, authority }: Install,
+  token: string,
+  origin: string,
+  more: readonly string[] = [],
+): string {
+  const agent = [`agent --brokers ${brokers.join()}`, ...more].join(' ');
   const secrets = (directory: string) =>
     authority === null
       ? []

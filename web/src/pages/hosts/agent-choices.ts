@@ -1,0 +1,39 @@
+// The boxes of "Add a host", and the flags that they stand for.
+import { isLabelName } from '../../../../src/core/names.ts';
+import { shellWord } from '../../../../src/core/services/shell.ts';
+
+/** `on` has the flags of a ticked box, and `off` those of an empty one. A box with `off` is ticked at first. */
+export const BOXES: readonly Box[] = [
+  { id: 'services', label: 'Services', about: 'read PostgreSQL, MySQL, Redis and nginx', on: '--services auto' },
+  { id: 'containers', label: 'Containers', about: 'watch Docker and Podman', off: '--containers off' },
+  { id: 'journal', label: 'Log lines in alerts', about: 'they reach the receivers, too', on: '--journal' },
+  { id: 'logs', label: 'Log search', about: 'admins and operators may read all logs', on: "--logs '*'" },
+];
+
+interface Box {
+  readonly id: string;
+  readonly label: string;
+  readonly about: string;
+  readonly on?: string;
+  readonly off?: string;
+}
+
+export interface AgentChoices {
+  /** '' for the host's own name. */
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
+  /** The ids of the ticked boxes. */
+  readonly ticked: readonly string[];
+}
+
+/** Returns words for a shell. @throws Error if a label has a name that the agent would refuse. */
+export function agentFlags({ name, labels, ticked }: AgentChoices): string[] {
+  const wrong = Object.keys(labels).find((label) => !isLabelName(label));
+  if (wrong !== undefined)
+    throw new Error(`Labels has the name “${wrong}”. Begin with a letter, and use a-z, A-Z, 0-9 and _ . : / -`);
+  return [
+    ...(name === '' ? [] : [`--host-id=${shellWord(name)}`]),
+    ...Object.entries(labels).map(([label, value]) => `--label ${shellWord(`${label}=${value}`)}`),
+    ...BOXES.flatMap(({ id, on, off }) => (ticked.includes(id) ? on : off) ?? []),
+  ];
+}
