@@ -30,6 +30,7 @@ export function HeatChart(props: {
   rows: readonly HeatRow[];
   view: TimeView;
   explore?: PanelSpec | undefined;
+  onAlert?: () => void;
 }) {
   let canvas!: HTMLCanvasElement;
   const [size, setSize] = createSignal(0);
@@ -101,7 +102,7 @@ export function HeatChart(props: {
     </div>
   );
   return (
-    <ChartFrame title={props.title} view={props.view} explore={props.explore} legend={legend()}>
+    <ChartFrame title={props.title} view={props.view} explore={props.explore} onAlert={props.onAlert} legend={legend()}>
       <canvas ref={canvas} />
     </ChartFrame>
   );

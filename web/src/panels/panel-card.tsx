@@ -29,6 +29,8 @@ export interface PanelProps extends PanelSettings {
   readonly view: TimeView;
   readonly threshold?: Threshold | undefined;
   readonly alerts?: readonly AlertMark[];
+  /** Gives a chart a bell. */
+  readonly onAlert?: () => void;
   /** True if the caller shows the errors of the queries itself. */
   readonly hidesProblems?: boolean;
   readonly isInExplore?: boolean;
@@ -175,6 +177,7 @@ export function Card(props: { panel: PanelProps; results: readonly Result[]; ans
           view={panel.view}
           threshold={panel.threshold}
           alerts={panel.alerts}
+          onAlert={panel.onAlert}
           explore={explore()}
           about={about()}
           notes={<Notes notes={notes()} />}

@@ -80,7 +80,12 @@ function hostsOf(series: readonly Series[], ofPage: readonly string[]): string[]
 }
 
 export function PanelChart(
-  props: OverTime & { isStacked: boolean; threshold: Threshold | undefined; alerts: readonly AlertMark[] | undefined },
+  props: OverTime & {
+    isStacked: boolean;
+    threshold: Threshold | undefined;
+    alerts: readonly AlertMark[] | undefined;
+    onAlert: (() => void) | undefined;
+  },
 ) {
   const times = createMemo(() => timesOf(props.grid));
   const numbers = createMemo((before: ReadonlyMap<string, number>) => numbered(props.series, before), new Map());
@@ -144,6 +149,7 @@ export function PanelChart(
       lines={lines()}
       view={props.view}
       alerts={props.alerts ?? marks()}
+      onAlert={props.onAlert}
       explore={props.explore}
       hosts={hosts()}
       about={props.about}

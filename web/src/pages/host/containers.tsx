@@ -1,62 +1,64 @@
 // The containers of a host by project, with their states and the resources that they use.
 import { createMemo, createSignal, For, Show } from 'solid-js';
 import { Sparkline } from '../../charts/sparkline.tsx';
-import type { TimeView } from '../../charts/time-view.ts';
 import { ExploreLink, whenOf } from '../../panels/explore-link.tsx';
 import { bytes, count, percent } from '../../parts/format.ts';
-import type { Table } from '../../store/host-rows.ts';
 import { newest } from '../../store/points.ts';
-import { type Container, containersIn, CORES } from './container-list.ts';
-import type { WriteQuery } from './host-queries.ts';
+import { type Container, CORES } from './container-list.ts';
+import { AlertRows, LogsLink } from './lists/thing-list.tsx';
+import { isBroken } from './lists/things.ts';
+import type { ShownHost } from './shown-host.ts';
 
-const SHOWN_AT_FIRST = 8;
+const SHOWN_AT_FIRST = 30;
 const RUNS = /^(?:|running|starting|healthy|unhealthy)$/;
 
-function Row(props: {
-  container: Container | undefined;
-  hasStates: boolean;
-  highest: number;
-  table: Table;
-  view: TimeView;
-}) {
+function Row(props: { container: Container | undefined; hasStates: boolean; highest: number; host: ShownHost }) {
+  const { table, view } = props.host;
+  const name = () => props.container?.name ?? '';
   const cpu = () => props.container?.cpu ?? [];
   return (
-    <tr>
-      <td class="name" title={props.container?.name}>
-        {props.container?.name}
-      </td>
-      <Show when={props.hasStates}>
-        <td>
-          <Show when={props.container?.state}>
-            <span class="pill" data-tone={props.container?.tone}>
-              {props.container?.state}
-            </span>
+    <>
+      <tr>
+        <td class="name" title={props.container?.name}>
+          {props.container?.name}
+        </td>
+        <Show when={props.hasStates}>
+          <td>
+            <Show when={props.container?.state}>
+              <span class="pill" data-tone={props.container?.tone}>
+                {props.container?.state}
+              </span>
+            </Show>
+          </td>
+          <td class="number optional">{props.container?.restarts}</td>
+          <td class="name muted optional" title={props.container?.image}>
+            {props.container?.image}
+          </td>
+        </Show>
+        <td class="number">{percent(newest(cpu()))}</td>
+        <td class="bar-cell">
+          <Show when={cpu().length > 0}>
+            <Sparkline
+              data={() => ({ times: table().times, values: cpu(), end: view.range()[1] })}
+              seconds={view.range()[1] - view.range()[0]}
+              top={props.highest}
+              label={`CPU of ${props.container?.name}`}
+            />
           </Show>
         </td>
-        <td class="number optional">{props.container?.restarts}</td>
-        <td class="name muted optional" title={props.container?.image}>
-          {props.container?.image}
+        <td class="number memory">{bytes(props.container?.memory)}</td>
+        <td class="number">
+          <LogsLink host={props.host} of="container" name={name()} />
         </td>
-      </Show>
-      <td class="number">{percent(newest(cpu()))}</td>
-      <td class="bar-cell">
-        <Show when={cpu().length > 0}>
-          <Sparkline
-            data={() => ({ times: props.table.times, values: cpu(), end: props.view.range()[1] })}
-            seconds={props.view.range()[1] - props.view.range()[0]}
-            top={props.highest}
-            label={`CPU of ${props.container?.name}`}
-          />
-        </Show>
-      </td>
-      <td class="number memory">{bytes(props.container?.memory)}</td>
-    </tr>
+      </tr>
+      <AlertRows hostId={props.host.id} labels={{ 'container.name': name() }} columns={8} />
+    </>
   );
 }
 
-export function Containers(props: { table: Table; view: TimeView; write: WriteQuery }) {
+export function Containers(props: { host: ShownHost }) {
+  const { containers, table, view, write } = props.host;
   const [showsAll, setShowsAll] = createSignal(false);
-  const containers = createMemo(() => containersIn(props.table));
   const shown = createMemo(() => (showsAll() ? containers() : containers().slice(0, SHOWN_AT_FIRST)));
   /** One scale for all, so that they can be compared. */
   const highest = createMemo(() => {
@@ -66,12 +68,15 @@ export function Containers(props: { table: Table; view: TimeView; write: WriteQu
   const containerNamed = (name: string) => containers().find((container) => container.name === name);
   const hasStates = createMemo(() => containers().some(({ state }) => state !== ''));
   const running = () => containers().filter(({ state }) => RUNS.test(state));
-  /** Those of no project come first, because they have no heading. */
-  const projects = createMemo(() => [...new Set(shown().map(({ project }) => project))].sort());
+  /** Those with a broken container come first. */
+  const projects = createMemo(() => {
+    const namesOf = (some: readonly Container[]) => some.map(({ project }) => project).sort();
+    return [...new Set([...namesOf(shown().filter(isBroken)), ...namesOf(shown())])];
+  });
   const namesIn = (wanted: string) => shown().flatMap(({ name, project }) => (project === wanted ? name : []));
   function shares(): string {
-    const cpus = props.write('avg', 'container.cpu.usage');
-    return props.table.columns.has(CORES) ? `${cpus} / scalar(${props.write('avg', CORES)})` : cpus;
+    const cpus = write()('avg', 'container.cpu.usage');
+    return table().columns.has(CORES) ? `${cpus} / scalar(${write()('avg', CORES)})` : cpus;
   }
   return (
     <Show when={containers().length > 0}>
@@ -84,7 +89,7 @@ export function Containers(props: { table: Table; view: TimeView; write: WriteQu
           </span>
           <ExploreLink
             spec={{ queries: [{ promql: shares(), name: '{{container_name}}' }], unit: '1' }}
-            when={whenOf(props.view)}
+            when={whenOf(view)}
             about="Containers"
           />
         </header>
@@ -97,26 +102,32 @@ export function Containers(props: { table: Table; view: TimeView; write: WriteQu
                 <th class="number optional">Restarts</th>
                 <th class="optional">Image</th>
               </Show>
-              <th class="number" title={props.table.columns.has(CORES) ? 'Of the whole host' : 'Of one core'}>
+              <th class="number" title={table().columns.has(CORES) ? 'Of the whole host' : 'Of one core'}>
                 CPU
               </th>
               <td class="bar-cell" />
               <th class="number memory">Memory</th>
+              <td />
             </tr>
           </thead>
           <For each={projects()}>
             {(project) => (
               <tbody>
-                <Show when={project !== ''}>
+                <Show when={project !== '' || projects().length > 1}>
                   <tr>
-                    <th class="project" scope="rowgroup" colSpan={7}>
-                      {project}
+                    <th class="project" scope="rowgroup" colSpan={8}>
+                      {project || 'No project'}
                     </th>
                   </tr>
                 </Show>
                 <For each={namesIn(project)}>
                   {(name) => (
-                    <Row {...props} container={containerNamed(name)} hasStates={hasStates()} highest={highest()} />
+                    <Row
+                      host={props.host}
+                      container={containerNamed(name)}
+                      hasStates={hasStates()}
+                      highest={highest()}
+                    />
                   )}
                 </For>
               </tbody>

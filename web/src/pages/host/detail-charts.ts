@@ -1,4 +1,6 @@
-// The charts below the main ones: every further metric of an agent (docs/protocol.md), with a plain title and unit.
+// The further charts of an agent's metrics, by the tab or group that shows them. States are in lists instead (lists/).
+//
+// They are no panels, because a panel has no bands, and costs the brokers more.
 import {
   byteRateScale,
   byteScale,
@@ -11,7 +13,7 @@ import { shortNumber } from '../../parts/format.ts';
 import type { Column } from '../../store/host-rows.ts';
 import type { Series } from '../../stream/rows.ts';
 import type { WriteQuery } from './host-queries.ts';
-import { mean, type NameOf } from './metric-lines.ts';
+import type { NameOf } from './metric-lines.ts';
 import type { StepFunction } from './past.ts';
 
 export interface DetailChart {
@@ -22,12 +24,10 @@ export interface DetailChart {
   readonly scale: ValueScale;
   readonly top?: number;
   readonly nameOf: NameOf;
-  /** Computes the columns to draw. Then no rule can be made from the chart. */
+  /** Computes the columns to draw. Then a rule for the chart watches its query. */
   readonly compute?: (columns: readonly Column[]) => readonly Column[];
   /** The query that draws the same in Explore, unless that is `fn` of the first metric. */
   readonly query?: (write: WriteQuery) => string;
-  /** Chooses the lines if there are too many. By default, the highest values win. */
-  readonly weightOf?: (column: Column) => number;
   /** The metric with the limit of the values, for the title. */
   readonly limit?: string;
 }
@@ -41,11 +41,6 @@ const withUnit = (unit: string, factor = 1, least = 1): ValueScale => ({
 const shareOfTime: ValueScale = { ...shareScale, roundUp: (value) => Math.min(1, decimal(value)) };
 const perSecond = withUnit('/s');
 const milliseconds = withUnit(' ms', 1000, 0.001);
-const yesOrNo: ValueScale = {
-  format: (value) => (value === null || value === undefined ? '–' : value === 0 ? 'no' : value === 1 ? 'yes' : ''),
-  roundUp: () => 1,
-  least: 1,
-};
 
 const WORDS = new Map(
   Object.entries({ receive: 'in', transmit: 'out', time_wait: 'closing', io: 'disks', cpu: 'CPU' }),
@@ -60,13 +55,6 @@ const DISK = 'system.device';
 const INTERFACE = 'network.interface.name';
 const ofDisk = by(DISK, 'disk.io.direction');
 const ofInterface = by(INTERFACE, 'network.io.direction');
-
-const where = (label: string, isWanted: (value: string) => boolean) => (columns: readonly Column[]) =>
-  columns.filter(({ series }) => isWanted(series.labels[label] ?? ''));
-
-/** Puts the states that mean trouble first, if they have occurred. */
-const troubleFirst = (label: string) => (column: Column) =>
-  mean(column) * (/^(?:failed|missing|down)$/.test(column.series.labels[label] ?? '') ? 1e9 : 1);
 
 function latencies(columns: readonly Column[]): Column[] {
   const isCount = ({ series }: Column) => series.metric === 'system.disk.operations';
@@ -88,108 +76,69 @@ const levels = (title: string, metric: string, nameOf: NameOf, scale = countScal
   metrics: [metric],
   fn: 'avg',
 });
-/** A step shows a problem if it had one at any moment. */
-const problems = (title: string, metric: string, nameOf: NameOf, scale = yesOrNo): DetailChart => ({
-  ...levels(title, metric, nameOf, scale),
-  fn: 'max',
-});
 
-export const detailCharts: readonly DetailChart[] = [
-  rates(
-    'Time in which tasks wait (pressure)',
-    ['system.pressure.time'],
-    (series: Series) =>
-      by('system.pressure.resource')(series) + (series.labels['system.pressure.kind'] === 'full' ? ', all tasks' : ''),
-    shareOfTime,
-  ),
-  rates('Time in which disks are busy', ['system.disk.io_time'], by(DISK), shareOfTime),
-  {
-    ...rates('Disk latency', ['system.disk.operation_time', 'system.disk.operations'], ofDisk, milliseconds),
-    compute: latencies,
-    query: (write) =>
-      `${write('rate', 'system.disk.operation_time')} / clamp_min(${write('rate', 'system.disk.operations')}, 1e-9)`,
-  },
-  rates('Requests at each disk', ['system.disk.weighted_io_time'], by(DISK), countScale),
-  rates('Disk operations', ['system.disk.operations'], ofDisk),
-  rates('Traffic of each disk', ['system.disk.io'], ofDisk, byteRateScale),
-  {
-    ...levels('Inodes in use', 'system.filesystem.inodes.utilization', by('system.filesystem.mountpoint'), shareScale),
-    top: 1,
-  },
-  {
-    ...problems('Degraded or failed arrays and pools', 'hw.status', by('hw.id', 'hw.state')),
-    compute: where('hw.state', (state) => state !== 'ok'),
-    query: (write) => write('max', 'hw.status', 'hw_state!="ok"'),
-  },
-  {
-    ...levels('Disks in RAID', 'system.raid.disks', by(DISK, 'system.raid.disk.state')),
-    weightOf: troubleFirst('system.raid.disk.state'),
-  },
-  {
-    ...levels('Progress of a RAID rebuild or check', 'system.raid.sync.progress', by(DISK), shareScale),
-    top: 1,
-    weightOf: (column) => -mean(column),
-  },
-  rates('Traffic of each interface', ['system.network.io'], ofInterface, byteRateScale),
-  rates('Packets', ['system.network.packet.count'], ofInterface),
-  rates('Network errors', ['system.network.errors'], ofInterface),
-  rates('Dropped packets', ['system.network.packet.dropped'], ofInterface),
-  {
-    ...levels('Links that are down', 'hw.network.up', by(INTERFACE), yesOrNo),
-    fn: 'min',
-    compute: (columns) => columns.map(({ series, values }) => ({ series, values: values.map((up) => 1 - up) })),
-    query: (write) => `1 - ${write('min', 'hw.network.up')}`,
-  },
-  {
-    ...problems(
-      'Ports of bonds',
-      'system.network.bond.ports',
-      by(INTERFACE, 'system.network.bond.port.state'),
-      countScale,
+export const DETAIL_CHARTS = {
+  disks: [
+    rates('Time in which disks are busy', ['system.disk.io_time'], by(DISK), shareOfTime),
+    {
+      ...rates('Disk latency', ['system.disk.operation_time', 'system.disk.operations'], ofDisk, milliseconds),
+      compute: latencies,
+      query: (write) =>
+        `${write('rate', 'system.disk.operation_time')} / clamp_min(${write('rate', 'system.disk.operations')}, 1e-9)`,
+    },
+    rates('Requests at each disk', ['system.disk.weighted_io_time'], by(DISK), countScale),
+    rates('Disk operations', ['system.disk.operations'], ofDisk),
+    rates('Traffic of each disk', ['system.disk.io'], ofDisk, byteRateScale),
+    {
+      ...levels(
+        'Inodes in use',
+        'system.filesystem.inodes.utilization',
+        by('system.filesystem.mountpoint'),
+        shareScale,
+      ),
+      top: 1,
+    },
+  ],
+  network: [
+    rates('Traffic of each interface', ['system.network.io'], ofInterface, byteRateScale),
+    rates('Packets', ['system.network.packet.count'], ofInterface),
+    rates('Network errors', ['system.network.errors'], ofInterface),
+    rates('Dropped packets', ['system.network.packet.dropped'], ofInterface),
+    levels('TCP connections', 'system.network.connection.count', by('network.connection.state')),
+    rates('TCP segments', ['system.network.tcp.segments'], by('network.io.direction')),
+    rates('TCP retransmissions', ['system.network.tcp.retransmits'], called('segments')),
+    {
+      ...levels('Tracked connections', 'system.network.conntrack.count', called('entries')),
+      limit: 'system.network.conntrack.max',
+    },
+  ],
+  kernel: [
+    rates(
+      'Time in which tasks wait (pressure)',
+      ['system.pressure.time'],
+      (series: Series) =>
+        by('system.pressure.resource')(series) +
+        (series.labels['system.pressure.kind'] === 'full' ? ', all tasks' : ''),
+      shareOfTime,
     ),
-    weightOf: troubleFirst('system.network.bond.port.state'),
-  },
-  levels('TCP connections', 'system.network.connection.count', by('network.connection.state')),
-  rates('TCP segments', ['system.network.tcp.segments'], by('network.io.direction')),
-  rates('TCP retransmissions', ['system.network.tcp.retransmits'], called('segments')),
-  {
-    ...levels('Tracked connections', 'system.network.conntrack.count', called('entries')),
-    limit: 'system.network.conntrack.max',
-  },
-  { ...levels('File handles', 'system.file_handle.count', called('open')), limit: 'system.file_handle.limit' },
-  levels('Available memory', 'system.memory.linux.available', called('available'), byteScale),
-  levels('Cache of ZFS', 'system.memory.zfs.arc', called('size'), byteScale),
-  rates('Swapped pages', ['system.paging.operations'], by('system.paging.direction')),
-  rates('Major page faults', ['system.paging.faults{system.paging.fault.type=major}'], called('read from disk')),
-  { ...levels('Processes ended for lack of memory', 'system.memory.oom_kills', called('ended')), fn: 'increase' },
-  levels('Processes', 'system.process.count', by('process.state')),
-  rates('New processes', ['system.process.created'], called('started')),
-  {
-    ...problems(
-      'Failed systemd units',
-      'systemd.unit.failed',
-      ({ labels }) => labels['systemd.unit.name'] ?? 'all',
-      countScale,
+    { ...levels('File handles', 'system.file_handle.count', called('open')), limit: 'system.file_handle.limit' },
+    levels('Available memory', 'system.memory.linux.available', called('available'), byteScale),
+    levels('Cache of ZFS', 'system.memory.zfs.arc', called('size'), byteScale),
+    rates('Swapped pages', ['system.paging.operations'], by('system.paging.direction')),
+    rates('Major page faults', ['system.paging.faults{system.paging.fault.type=major}'], called('read from disk')),
+    { ...levels('Processes ended for lack of memory', 'system.memory.oom_kills', called('ended')), fn: 'increase' },
+    levels('Processes', 'system.process.count', by('process.state')),
+    rates('New processes', ['system.process.created'], called('started')),
+  ],
+  units: [rates('Disk I/O of units', ['systemd.unit.disk.io'], by('systemd.unit', 'disk.io.direction'), byteRateScale)],
+  containers: [
+    rates(
+      'Disk I/O of containers',
+      ['container.disk.io'],
+      (series) => by('k8s.namespace.name', 'container.name', 'disk.io.direction')(series).trimStart(),
+      byteRateScale,
     ),
-    metrics: ['systemd.unit.failed', 'systemd.unit.state'],
-    query: (write) => `${write('max', 'systemd.unit.failed')} or ${write('max', 'systemd.unit.state')}`,
-  },
-  { ...levels('Clock is synchronized', 'system.clock.synchronized', called('by NTP or PTP'), yesOrNo), fn: 'min' },
-  problems('Series that the agent leaves out', 'vedette.agent.series.omitted', called('see its log'), countScale),
-  {
-    title: 'Disk I/O of units',
-    metrics: ['systemd.unit.disk.io'],
-    fn: 'rate',
-    scale: byteRateScale,
-    nameOf: by('systemd.unit', 'disk.io.direction'),
-  },
-  {
-    title: 'Disk I/O of containers',
-    metrics: ['container.disk.io'],
-    fn: 'rate',
-    scale: byteRateScale,
-    nameOf: (series) => by('k8s.namespace.name', 'container.name', 'disk.io.direction')(series).trimStart(),
-  },
-];
+  ],
+} satisfies Record<string, readonly DetailChart[]>;
 
 export const metricIn = (selector: string): string => selector.split('{')[0] ?? '';

@@ -22,11 +22,11 @@ export type NameOf = (series: Series) => string;
 export interface MetricLines {
   readonly lines: readonly Line[];
   readonly bands: readonly Band[];
-  /** The total number of series. Only those with the highest weights get a line. */
+  /** The total number of series. Only those with the highest values get a line. */
   readonly series: number;
 }
 
-export function mean({ values }: Column): number {
+function mean({ values }: Column): number {
   const present = values.filter((value) => !Number.isNaN(value));
   return present.reduce((sum, value) => sum + Math.abs(value), 0) / Math.max(1, present.length);
 }
@@ -42,9 +42,8 @@ export function metricLines(
   columns: readonly Column[],
   extremes: readonly [low: Table, high: Table] | null,
   nameOf = byDifferingLabels(columns),
-  weightOf = mean,
 ): MetricLines {
-  const highest = columns.length <= LINES_MAX ? columns : columns.toSorted((a, b) => weightOf(b) - weightOf(a));
+  const highest = columns.length <= LINES_MAX ? columns : columns.toSorted((a, b) => mean(b) - mean(a));
   const shown = highest.slice(0, LINES_MAX).map((column) => [nameOf(column.series), gauge(column.values)] as const);
   // Quantiles and buckets are numbers.
   const inOrder = shown.toSorted(([a], [b]) => Number(a) - Number(b) || a.localeCompare(b, 'en', { numeric: true }));

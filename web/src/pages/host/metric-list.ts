@@ -4,7 +4,7 @@ import type { TimeView } from '../../charts/time-view.ts';
 import { isForeign } from '../../store/agent-series.ts';
 import { OTHER, PROGRAM_METRICS, PROGRAM_NAME } from '../../store/programs.ts';
 import { serverNow } from '../../stream/connection.ts';
-import { detailCharts, metricIn } from './detail-charts.ts';
+import { DETAIL_CHARTS, type DetailChart, metricIn } from './detail-charts.ts';
 import { CHARTED } from './host-charts.ts';
 import { askLast, askMetricNames } from './past.ts';
 
@@ -15,16 +15,27 @@ const RELOAD_MS = 60_000;
 const ROUND_TO_SECONDS = 10 * 60;
 const LIKE_AGENTS = `system.*,systemd.*,hw.*,vedette.agent.*,container.disk.io,process.*.usage{${PROGRAM_NAME}=${OTHER}}`;
 
+/** The metrics whose last values fill the lists (lists/). */
+export const LISTED: readonly string[] = [
+  ...['state', 'terminated', 'problem', 'restarts'].map((part) => `systemd.unit.${part}`),
+  ...['forced_readonly', 'unreadable', 'damaged'].map((part) => `system.filesystem.${part}`),
+  ...['hw.status', 'system.raid.disks', 'system.raid.sync.progress', 'hw.network.up', 'system.network.bond.ports'],
+  ...['process.stuck', 'system.clock.synchronized', 'log.patterns.ok', 'container.engine.ok'],
+  ...['vedette.agent.series.omitted', 'vedette.agent.dropping'],
+];
+
+const DETAILS: readonly DetailChart[] = Object.values(DETAIL_CHARTS).flat();
+
 /** The metrics that are in a chart with a title, in a table or in the header, or that only repeat those in another form. */
 const SHOWN = new Set([
-  'container.engine.ok',
+  ...LISTED,
+  'systemd.unit.failed',
+  'check.up',
   'system.network.peer.connections',
   'vedette.agent.sockets',
-  ...[...CHARTED, ...detailCharts.flatMap(({ metrics, limit }) => [...metrics, limit ?? ''])].map(metricIn),
+  ...[...CHARTED, ...DETAILS.flatMap(({ metrics, limit }) => [...metrics, limit ?? ''])].map(metricIn),
   ...['memory', 'paging', 'network.conntrack', 'file_handle'].map((part) => `system.${part}.utilization`),
-  ...['utilization', 'usage', 'limit', 'inodes.usage', 'readonly', 'forced_readonly', 'unreadable'].map(
-    (part) => `system.filesystem.${part}`,
-  ),
+  ...['utilization', 'usage', 'limit', 'inodes.usage', 'readonly'].map((part) => `system.filesystem.${part}`),
 ]);
 
 export interface HostMetrics {
@@ -32,6 +43,7 @@ export interface HostMetrics {
   readonly own: ReadonlyMap<string, number>;
   /** The metrics that the page shows nowhere else. */
   readonly others: ReadonlySet<string>;
+  readonly hasLists: boolean;
 }
 
 async function askMetrics(hostId: string, end: number | null, within: number): Promise<HostMetrics> {
@@ -47,6 +59,7 @@ async function askMetrics(hostId: string, end: number | null, within: number): P
     : [];
   return {
     own: new Map(series.flatMap((one) => (isForeign(one) ? [] : [[one.metric, one.value]]))),
+    hasLists: names.some((name) => LISTED.includes(name)),
     others: new Set(names.filter((name) => (!SHOWN.has(name) && !programs.includes(name)) || foreign.has(name))),
   };
 }

@@ -12,6 +12,8 @@ const ABOUT_EXPORTER = /^(?:go|process|promhttp|scrape)_/;
 
 /** More metrics than these are folded, unless the page has nothing else. The kubelet and cAdvisor alone bring hundreds. */
 const UNFOLDED_MAX = 40;
+/** The series of node_exporter and cAdvisor mostly repeat the other charts, so they are folded first. */
+const REPEATS_AGENT = /^(?:node|container|machine|cadvisor)_/;
 
 type MetricList = ReadonlySet<string>;
 
@@ -23,7 +25,8 @@ function isTotal(metric: string, names: MetricList): boolean {
 
 export function OtherMetrics(props: {
   hostId: string;
-  title: 'Other metrics' | 'All metrics';
+  /** '' in a group that has the title. */
+  title: 'Other metrics' | 'All metrics' | '';
   metrics: MetricList;
   view: TimeView;
   onAlert: (start: RuleDraft) => void;
@@ -32,16 +35,22 @@ export function OtherMetrics(props: {
   const names = createMemo(() =>
     [...props.metrics].sort().sort((a, b) => Number(ABOUT_EXPORTER.test(a)) - Number(ABOUT_EXPORTER.test(b))),
   );
+  const [isOpened, setOpened] = createSignal(false);
+  const canFold = () => props.title !== 'All metrics' && names().length > UNFOLDED_MAX && search().trim() === '';
   const shown = createMemo(() => {
+    if (canFold() && !isOpened()) {
+      const few = names().filter((name) => !REPEATS_AGENT.test(name));
+      return few.length > UNFOLDED_MAX ? [] : few;
+    }
     const words = search().toLowerCase().split(/\s+/);
     return names().filter((name) => words.every((word) => name.toLowerCase().includes(word)));
   });
-  const [isOpened, setOpened] = createSignal(false);
-  const canFold = () => props.title === 'Other metrics' && names().length > UNFOLDED_MAX && search().trim() === '';
   return (
     <section class="other-metrics">
       <header>
-        <h2>{props.title}</h2>
+        <Show when={props.title}>
+          <h2>{props.title}</h2>
+        </Show>
         <span class="muted small">
           {shown().length < names().length ? `${shown().length} of ${names().length}` : names().length}
         </span>
@@ -58,7 +67,7 @@ export function OtherMetrics(props: {
           onInput={(event) => setQuery({ metric: event.currentTarget.value }, 'replace')}
         />
       </header>
-      <Show when={shown().length === 0}>
+      <Show when={shown().length === 0 && !canFold()}>
         <p class="muted">
           No metric matches. {count(names().length, 'metric is', 'metrics are')} hidden by the search.{' '}
           <button type="button" onClick={() => setQuery({ metric: null })}>
@@ -67,7 +76,7 @@ export function OtherMetrics(props: {
         </p>
       </Show>
       <div class="metric-charts">
-        <For each={canFold() && !isOpened() ? [] : shown()}>
+        <For each={shown()}>
           {(name) => (
             <MetricChart
               hostId={props.hostId}

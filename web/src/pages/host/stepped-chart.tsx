@@ -49,12 +49,12 @@ export function SteppedChart(props: {
   unit?: string | undefined;
   measure?: Measure;
   nameOf?: NameOf | undefined;
-  weightOf?: ((column: Column) => number) | undefined;
   scale: ValueScale;
   top?: number | undefined;
   view: TimeView;
   alerts: readonly AlertMark[];
-  onAlert?: (() => void) | undefined;
+  /** Gets the chart's query. */
+  onAlert: (spec: PanelSpec) => void;
 }) {
   let place!: HTMLDivElement;
   const [isVisible, setVisible] = createSignal(false);
@@ -69,7 +69,7 @@ export function SteppedChart(props: {
   const columns = createMemo(() => props.columns([...(answer()?.table.columns.values() ?? [])]));
   const shown = createMemo(() => {
     const { table = NO_TABLE, extremes = null } = answer() ?? {};
-    return metricLines(table.times, columns(), extremes, props.nameOf, props.weightOf);
+    return metricLines(table.times, columns(), extremes, props.nameOf);
   });
   const title = () => {
     const { lines, series } = shown();
@@ -113,7 +113,7 @@ export function SteppedChart(props: {
           bands={shown().bands}
           view={props.view}
           alerts={props.alerts}
-          onAlert={props.onAlert}
+          onAlert={() => props.onAlert(explore())}
           explore={explore()}
         />
       </Show>

@@ -18,7 +18,7 @@ export interface Stepped<Answer> {
 }
 
 export function useStepped<Answer>(
-  view: TimeView,
+  view: Pick<TimeView, 'range'>,
   isWanted: Accessor<boolean>,
   ask: (range: PastRange) => Promise<Answer>,
   leastStep = STEP,

@@ -5,7 +5,7 @@ import { query, setQuery } from '../../frame/address.ts';
 import { count, dayAndSecond } from '../../parts/format.ts';
 import { Segmented } from '../../parts/segmented.tsx';
 import { may, ownToken } from '../../store/session.ts';
-import { findLines, type Line } from './found-lines.ts';
+import { findLines, type FoundLines, type Line } from './found-lines.ts';
 import { LineList } from './line-list.tsx';
 import './logs.css';
 
@@ -45,7 +45,7 @@ export function Logs() {
   );
 }
 
-function Filters(props: { onRepeat: () => void }) {
+export function Filters(props: { hasHost: boolean; onRepeat: () => void }) {
   function submit(form: HTMLFormElement): void {
     const before = location.search;
     setQuery(Object.fromEntries(new FormData(form)) as Record<string, string>);
@@ -59,7 +59,7 @@ function Filters(props: { onRepeat: () => void }) {
         submit(event.currentTarget);
       }}
     >
-      <For each={FIELDS}>
+      <For each={FIELDS.filter(([name]) => props.hasHost || name !== 'host')}>
         {([name, placeholder]) => (
           <input
             type="search"
@@ -136,15 +136,24 @@ function Search() {
           </button>
         </div>
       </div>
-      <Filters onRepeat={() => setRepeats(repeats() + 1)} />
-      <Show when={found().problem}>
+      <Filters hasHost onRepeat={() => setRepeats(repeats() + 1)} />
+      <Found found={found()} isFollowing={isFollowing()} onEarlier={() => showEarlier(lines())} />
+    </>
+  );
+}
+
+export function Found(props: { found: FoundLines; isFollowing: boolean; onEarlier: () => void }) {
+  const lines = () => props.found.lines ?? [];
+  return (
+    <>
+      <Show when={props.found.problem}>
         <p class="notice" data-tone="bad" role="alert">
-          {found().problem}
+          {props.found.problem}
         </p>
       </Show>
-      <Show when={found().warnings.length > 0}>
+      <Show when={props.found.warnings.length > 0}>
         <ul class="notice log-warnings" role="status">
-          <For each={found().warnings}>{(warning) => <li>{warning}</li>}</For>
+          <For each={props.found.warnings}>{(warning) => <li>{warning}</li>}</For>
         </ul>
       </Show>
       <Switch>
@@ -153,24 +162,24 @@ function Search() {
             lines={lines()}
             text={query('text') ?? ''}
             before={
-              found().hasMore && (
-                <button type="button" onClick={() => showEarlier(lines())}>
+              props.found.hasMore && (
+                <button type="button" onClick={() => props.onEarlier()}>
                   Show earlier lines
                 </button>
               )
             }
           />
         </Match>
-        <Match when={found().lines !== null}>
+        <Match when={props.found.lines !== null}>
           <div class="card empty">
-            <h2>{isFollowing() ? 'Waiting for lines' : 'No lines found'}</h2>
+            <h2>{props.isFollowing ? 'Waiting for lines' : 'No lines found'}</h2>
             <p class="muted">An agent searches only the units and containers that its flag --logs allows.</p>
-            <Show when={found().warnings.some((warning) => warning.includes('no --logs'))}>
+            <Show when={props.found.warnings.some((warning) => warning.includes('no --logs'))}>
               <code>sudo vedette install agent --logs '*'</code>
             </Show>
           </div>
         </Match>
-        <Match when={found().problem === ''}>
+        <Match when={props.found.problem === ''}>
           <p class="muted">Searching …</p>
         </Match>
       </Switch>

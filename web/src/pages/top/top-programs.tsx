@@ -23,6 +23,11 @@ import {
 import { refreshMs } from './top-data.ts';
 import { chosenLabels, LabelChooser, LabelNotice, labelsParameter } from './top-labels.tsx';
 
+function programsPath(hostId: string): string {
+  const path = rankedHostPath(hostId);
+  return `${path}${path.includes('?') ? '&' : '?'}tab=programs`;
+}
+
 const GROUPINGS = [
   ['false', 'On each host'],
   ['true', 'Total'],
@@ -153,7 +158,7 @@ export function TopPrograms() {
             <Index each={programs()}>
               {(program, at) => (
                 <li>
-                  <a class="lane" href={link(rankedHostPath(program().hostId))}>
+                  <a class="lane" href={link(programsPath(program().hostId))}>
                     <span class="rank">{at + 1}</span>
                     <b title={names(program()).join(' ')}>
                       {names(program())[0]} <span class="muted small">{names(program())[1]}</span>

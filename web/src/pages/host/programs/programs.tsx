@@ -7,17 +7,24 @@ import type { TimeView } from '../../../charts/time-view.ts';
 import { byteScale, decimal, type ValueScale } from '../../../charts/value-scale.ts';
 import type { PanelSpec } from '../../../panels/panel-spec.ts';
 import { bytes, day, duration, timeOfDay } from '../../../parts/format.ts';
+import type { RuleDraft } from '../../../parts/rule-dialog.tsx';
 import { usualStep } from '../../../store/gaps.ts';
 import { cores, OTHER, PROGRAM_METRICS, PROGRAM_NAME, type Resource, RESOURCES } from '../../../store/programs.ts';
 import type { HostSource } from '../host-data.ts';
 import { queryWriter } from '../host-queries.ts';
+import { draftOf } from '../shown-host.ts';
 import { useStepped } from '../stepped.ts';
 import { askPrograms, NO_PROGRAMS, OTHER_KEY, type ProgramLine, programsIn } from './program-data.ts';
 import { type ProgramTable, stackOf } from './program-data.ts';
 
 const coreScale: ValueScale = { format: cores, roundUp: decimal, least: 0.1 };
 
-export function Programs(props: { hostId: string; source: HostSource; view: TimeView }) {
+export function Programs(props: {
+  hostId: string;
+  source: HostSource;
+  view: TimeView;
+  onAlert: (start: RuleDraft) => void;
+}) {
   const { source, view } = props;
   const isPast = createMemo(() => source.isPast(view.range()));
   const past = useStepped(view, isPast, (range) => askPrograms(props.hostId, range), 1);
@@ -42,11 +49,10 @@ export function Programs(props: { hostId: string; source: HostSource; view: Time
   }
   return (
     <Show when={table().programs.length > 0 || problem()}>
-      <section class="details programs">
-        <header>
-          <h2>Programs</h2>
-          <span class="muted small">{problem()}</span>
-        </header>
+      <section class="programs">
+        <Show when={problem()}>
+          <p class="notice">{problem()}</p>
+        </Show>
         <div class="metric-charts">
           <div class="stacks">
             <LineChart
@@ -57,6 +63,7 @@ export function Programs(props: { hostId: string; source: HostSource; view: Time
               loaded={loaded()}
               lines={cpu()}
               explore={explore('cpu')}
+              onAlert={() => props.onAlert(draftOf(explore('cpu')))}
               view={view}
             />
             <LineChart
@@ -67,6 +74,7 @@ export function Programs(props: { hostId: string; source: HostSource; view: Time
               loaded={loaded()}
               lines={memory()}
               explore={explore('memory')}
+              onAlert={() => props.onAlert(draftOf(explore('memory')))}
               view={view}
             />
           </div>

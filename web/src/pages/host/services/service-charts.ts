@@ -1,7 +1,7 @@
 // The charts of PostgreSQL, Redis and nginx. They draw the series of the usual exporters, which the agent's readers also give.
 import { now, rate, SERVER, type ServiceChart, total } from './chart-queries.ts';
 import { MYSQL } from './mysql-charts.ts';
-import type { Service } from './service-list.ts';
+import { SERVICES, type Service } from './service-list.ts';
 
 const share = (part: string, rest: string) => `${rate(part)} / (${rate(part)} + ${rate(rest)} > 0)`;
 const sessions = (state: string) => total(now('pg_stat_activity_count', `state=~"${state}"`));
@@ -174,3 +174,9 @@ export const CHARTS: Readonly<Record<Service['name'], readonly ServiceChart[]>> 
 };
 
 export const metricsIn = (query: string): string[] => query.match(/\w+(?=\{\$host)/g) ?? [];
+
+/** The metrics that the tab "Services" shows. */
+export const SHOWN: ReadonlySet<string> = new Set([
+  ...SERVICES.map(({ prefix }) => `${prefix}up`),
+  ...Object.values(CHARTS).flatMap((charts) => charts.flatMap(({ lines }) => Object.values(lines).flatMap(metricsIn))),
+]);

@@ -1,4 +1,4 @@
-// The services that have a section on the page of a host. The sections themselves are loaded on demand.
+// The services that have charts on the page of a host. The charts themselves are loaded on demand.
 
 export const SERVICES = [
   { name: 'postgresql', title: 'PostgreSQL', prefix: 'pg_' },
@@ -8,3 +8,5 @@ export const SERVICES = [
 ] as const;
 
 export type Service = (typeof SERVICES)[number];
+
+export const isOfService = (metric: string): boolean => SERVICES.some(({ prefix }) => metric.startsWith(prefix));

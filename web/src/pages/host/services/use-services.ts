@@ -1,21 +1,14 @@
-// Loads the sections of services when a host turns out to have their series.
+// Tells which metrics the tab "Services" draws. It loads the list of them only when a host has series of a service.
 import { type Accessor, createMemo, createResource } from 'solid-js';
-import { SERVICES } from './service-list.ts';
+import { isOfService } from './service-list.ts';
 
-const isOfService = (metric: string): boolean => SERVICES.some(({ prefix }) => metric.startsWith(prefix));
-
-/** @param metrics those that the page shows nowhere else. */
-export function useServices(metrics: Accessor<ReadonlySet<string> | undefined>) {
+/** Returns those of the metrics that are in no chart of a service. */
+export function useUnchartedMetrics(metrics: Accessor<ReadonlySet<string> | undefined>): Accessor<Set<string>> {
   const [code] = createResource(
     createMemo(() => [...(metrics() ?? [])].some(isOfService)),
     // After an upgrade of the dashboard, the file may be gone. Then the metrics stay under "Other metrics".
-    () => import('./service-sections.tsx').catch(() => undefined),
+    () => import('./service-charts.ts').catch(() => undefined),
   );
   const isShown = (metric: string) => (code.loading ? isOfService(metric) : code()?.SHOWN.has(metric));
-  return {
-    /** Undefined until it is loaded. */
-    sections: () => (code.loading ? undefined : code()?.ServiceSections),
-    /** The metrics that are not in a section. */
-    rest: createMemo(() => new Set([...(metrics() ?? [])].filter((metric) => !isShown(metric)))),
-  };
+  return createMemo(() => new Set([...(metrics() ?? [])].filter((metric) => !isShown(metric))));
 }

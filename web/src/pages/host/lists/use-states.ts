@@ -1,0 +1,43 @@
+// The states of a host's parts at the end of the visible range. The tabs need them for their marks, so they are always loaded.
+import { type Accessor, createMemo } from 'solid-js';
+import type { TimeView } from '../../../charts/time-view.ts';
+import { isForeign } from '../../../store/agent-series.ts';
+import { PROGRAM_METRICS } from '../../../store/programs.ts';
+import { type HostMetrics, LISTED } from '../metric-list.ts';
+import { askLast, type LastValue } from '../past.ts';
+import { useStepped } from '../stepped.ts';
+import { arraysOf, brokenMountsOf, drivesOf, poolsOf } from './disks.ts';
+import { scriptsOf } from './scripts.ts';
+import { kernelStatesOf, linksOf, stuckProgramsOf } from './system.ts';
+import { unitsOf } from './units.ts';
+
+/** Requests the last values of about a minute, which is the longest interval of an agent. */
+function useLast(hostId: string, view: TimeView, isWanted: Accessor<boolean>, metrics: readonly string[]) {
+  // The link in a message may end in the future.
+  const end = () => Math.min(view.range()[1], view.end());
+  const { answer, problem } = useStepped({ range: () => [end() - 10, end()] }, isWanted, (range) =>
+    askLast(hostId, metrics.join(), range),
+  );
+  const values = (): LastValue[] => (answer() ?? []).filter((one) => !isForeign(one) && Number.isFinite(one.value));
+  return { values, problem };
+}
+
+export function useStates(hostId: string, view: TimeView, metrics: Accessor<HostMetrics | null>) {
+  const { values, problem } = useLast(hostId, view, () => metrics()?.hasLists === true, LISTED);
+  const things = createMemo(() => {
+    const all = values();
+    return {
+      units: unitsOf(all),
+      stuck: stuckProgramsOf(all),
+      mounts: brokenMountsOf(all),
+      arrays: arraysOf(all),
+      drives: drivesOf(all),
+      pools: poolsOf(all),
+      scripts: scriptsOf(all),
+      links: linksOf(all),
+      kernel: kernelStatesOf(all),
+    };
+  });
+  const usePrograms = () => useLast(hostId, view, () => true, Object.values(PROGRAM_METRICS)).values;
+  return { values, things, problem, usePrograms };
+}

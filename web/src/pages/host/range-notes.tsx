@@ -1,0 +1,35 @@
+// Notes about the data of the visible range.
+import { Show } from 'solid-js';
+import { bytes, wholeDuration } from '../../parts/format.ts';
+import { type Retention, retention } from '../../store/cluster.ts';
+import type { ShownHost } from './shown-host.ts';
+
+/** In ranges longer than this, the page explains the bands that metric-chart.tsx draws around gauges. */
+const BANDS_SECONDS = 2 * 3600;
+
+function keptText(retention: Retention | null): string {
+  if (retention === null) return '';
+  const [samples, minutes] = [retention.samplesMs, retention.minutesMs].map(wholeDuration);
+  const limit = retention.bytesMax > 0 ? `, or less if the files exceed ${bytes(retention.bytesMax)}` : '';
+  return `An agent's samples are kept for ${samples}. Their summaries of each minute, and the samples of exporters, are kept for ${minutes}${limit}.`;
+}
+
+export function RangeNotes(props: { host: ShownHost; hasBands: boolean }) {
+  const { source, states, seen, metrics, view } = props.host;
+  const isLong = () => view.range()[1] - view.range()[0] > BANDS_SECONDS;
+  return (
+    <>
+      <Show when={source.delay()}>
+        {(reason) => <p class="muted small kept">Earlier rows are missing: {reason()}. Trying again …</p>}
+      </Show>
+      <Show when={states.problem()}>
+        {(reason) => <p class="muted small kept">The lists and their marks may be out of date: {reason()}</p>}
+      </Show>
+      <Show when={props.hasBands && (seen().extremes.length > 0 || (metrics()?.others.size && isLong()))}>
+        <p class="muted small kept">
+          Lines are averages. The pale bands reach from the lowest to the highest value. {keptText(retention())}
+        </p>
+      </Show>
+    </>
+  );
+}
