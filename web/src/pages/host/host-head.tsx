@@ -5,7 +5,6 @@ import { HostChanges } from '../../explain/alert-changes.tsx';
 import { go, hostPath, link } from '../../frame/address.ts';
 import { DeleteHost } from '../../parts/delete-host.tsx';
 import { duplicatesText, rejectionText, StateMark, stateOf, stateText, toneOf } from '../../parts/host-state.tsx';
-import { ManualLink } from '../../parts/manual-link.tsx';
 import { hostName } from '../../store/host.ts';
 import { AlertsHere } from '../alerts/alerts-here.tsx';
 import { HostSilence } from '../alerts/host-silence.tsx';
@@ -59,7 +58,6 @@ export function HostHead(props: { host: ShownHost }) {
                     Delete
                   </DeleteHost>
                 </Show>
-                <ManualLink page="agent#a-hosts-page" />
               </div>
             </>
           )}

@@ -8,6 +8,7 @@ export const hostPage: Page = {
   path: /^\/hosts\/([^/]+)$/,
   section: 'Hosts',
   title: hostName,
+  manual: 'agent#the-page-of-a-host',
   keys: [['/', 'search'], ...TIME_KEYS],
   view: lazy(async () => ({ default: (await import('./host-view.tsx')).HostView })),
 };

@@ -3,13 +3,14 @@ import { createMemo, lazy, Show } from 'solid-js';
 import { Containers } from './containers.tsx';
 import { Details } from './details.tsx';
 import { FileSystems } from './file-systems.tsx';
-import { ScriptCharts } from './lists/script-charts.tsx';
 import { ThingList } from './lists/thing-list.tsx';
-import { DRIVE_COLUMNS, POOL_COLUMNS } from './lists/disks.ts';
+import { DRIVE_COLUMNS, POOL_COLUMNS, POOL_USE } from './lists/disks.ts';
 import { UNIT_COLUMNS, withRunningUnits } from './lists/units.ts';
+import { MetricChart } from './metric-chart.tsx';
 import { Programs } from './programs/programs.tsx';
 import type { ShownHost } from './shown-host.ts';
 
+const ScriptCharts = lazy(async () => ({ default: (await import('./lists/script-charts.tsx')).ScriptCharts }));
 const Peers = lazy(async () => ({ default: (await import('./peers.tsx')).Peers }));
 
 export const ProgramsTab = ({ host }: { host: ShownHost }) => (
@@ -57,6 +58,18 @@ export const DisksTab = ({ host }: { host: ShownHost }) => (
     <ThingList host={host} title="Drives" head="Drive" columns={DRIVE_COLUMNS} things={host.states.things().drives} />
     <ThingList host={host} title="Arrays and ZFS pools" head="Name" things={host.states.things().arrays} />
     <ThingList host={host} title="Thin pools" head="Pool" columns={POOL_COLUMNS} things={host.states.things().pools} />
+    <Show when={host.states.things().pools.length > 0}>
+      <div class="metric-charts">
+        <MetricChart
+          hostId={host.id}
+          name={POOL_USE}
+          title="Use of thin pools"
+          isTotal={false}
+          view={host.view}
+          onAlert={(fn) => host.setDraft({ metric: POOL_USE, fn })}
+        />
+      </div>
+    </Show>
     <Details host={host} group="disks" />
   </>
 );

@@ -10,6 +10,7 @@ import { askLines, NO_TABLE, SteppedChart, type SteppedLines } from './stepped-c
 export function MetricChart(props: {
   hostId: string;
   name: string;
+  title?: string;
   /** True if its name shows that it is a counter, whatever its kind says. */
   isTotal: boolean;
   view: TimeView;
@@ -31,7 +32,7 @@ export function MetricChart(props: {
     <SteppedChart
       hostId={props.hostId}
       metric={props.name}
-      title={props.name}
+      title={props.title ?? props.name}
       ask={ask}
       columns={(all) => all.filter(({ series }) => !isDerived(series))}
       query={(write) => write(fn(), props.name)}

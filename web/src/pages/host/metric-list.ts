@@ -15,20 +15,33 @@ const RELOAD_MS = 60_000;
 const ROUND_TO_SECONDS = 10 * 60;
 const LIKE_AGENTS = `system.*,systemd.*,hw.*,vedette.agent.*,container.disk.io,process.*.usage{${PROGRAM_NAME}=${OTHER}}`;
 
-/** The metrics whose last values fill the lists (lists/). */
-export const LISTED: readonly string[] = [
+/** The metrics that are only in lists (lists/). */
+const STATES = [
   ...['state', 'terminated', 'problem', 'restarts'].map((part) => `systemd.unit.${part}`),
   ...['forced_readonly', 'unreadable', 'damaged'].map((part) => `system.filesystem.${part}`),
   ...['hw.status', 'system.raid.disks', 'system.raid.sync.progress', 'hw.network.up', 'system.network.bond.ports'],
   ...['process.stuck', 'system.clock.synchronized', 'log.patterns.ok', 'container.engine.ok'],
   ...['vedette.agent.series.omitted', 'vedette.agent.dropping'],
+  ...['smartctl_device', 'smartctl_device_smart_status', 'smartctl_device_problem', 'smartctl_device_capacity_bytes'],
+  ...['disks_problem', 'disks_problem_reason', 'lvm_thin_pool_used_ratio', 'lvm_thin_pool_size_bytes'],
 ];
+
+/** The metrics whose last values fill the lists. */
+export const LISTED: readonly string[] = [
+  ...STATES,
+  ...['script_status', 'script_value_info'],
+  ...['errors', 'percentage_used', 'temperature'].map((part) => `smartctl_device_${part}`),
+];
+
+/** The tab "Scripts" stands for these, if they are from an agent. Exporters use some of the names, too. */
+const OF_SCRIPTS = /^script_(?:status|value|threshold|problem)/;
 
 const DETAILS: readonly DetailChart[] = Object.values(DETAIL_CHARTS).flat();
 
 /** The metrics that are in a chart with a title, in a table or in the header, or that only repeat those in another form. */
 const SHOWN = new Set([
-  ...LISTED,
+  ...STATES,
+  'smartctl_device_problem_reason',
   'systemd.unit.failed',
   'check.up',
   'system.network.peer.connections',
@@ -57,10 +70,12 @@ async function askMetrics(hostId: string, end: number | null, within: number): P
   const programs: readonly string[] = series.some(({ labels }) => labels[PROGRAM_NAME] === OTHER)
     ? Object.values(PROGRAM_METRICS)
     : [];
+  const hasScripts = names.includes('script_problem');
+  const isShown = (name: string) => SHOWN.has(name) || programs.includes(name) || (hasScripts && OF_SCRIPTS.test(name));
   return {
     own: new Map(series.flatMap((one) => (isForeign(one) ? [] : [[one.metric, one.value]]))),
     hasLists: names.some((name) => LISTED.includes(name)),
-    others: new Set(names.filter((name) => (!SHOWN.has(name) && !programs.includes(name)) || foreign.has(name))),
+    others: new Set(names.filter((name) => !isShown(name) || foreign.has(name))),
   };
 }
 

@@ -31,7 +31,7 @@ export function tabPath(hostId: string, tab: Tab, more: Readonly<Record<string, 
 const BY_METRIC: readonly (readonly [Tab, RegExp])[] = [
   ['containers', /\bcontainer[._]/],
   ['units', /\bsystemd[._]unit/],
-  ['disks', /\b(?:system[._](?:filesystem|disk|raid)|hw[._]status|smart|lvm)/],
+  ['disks', /\b(?:system[._](?:filesystem|disk|raid)|hw[._]status|smartctl_|lvm_|disks_problem)/],
   ['scripts', /\bscript_/],
   ['programs', /\b(?:process\.|system\.network\.listen)/],
 ];

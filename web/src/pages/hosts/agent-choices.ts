@@ -8,6 +8,12 @@ export const BOXES: readonly Box[] = [
   { id: 'containers', label: 'Containers', about: 'watch Docker and Podman', off: '--containers off' },
   { id: 'journal', label: 'Log lines in alerts', about: 'they reach the receivers, too', on: '--journal' },
   { id: 'logs', label: 'Log search', about: 'admins and operators may read all logs', on: "--logs '*'" },
+  {
+    id: 'node',
+    label: "node_exporter's series",
+    about: "for Grafana's dashboards and Prometheus's rules",
+    on: '--node-metrics',
+  },
 ];
 
 interface Box {

@@ -54,3 +54,7 @@ export function groupsOf(values: readonly LastValue[], metrics: RegExp, label: s
       series.flatMap((one) => (one.metric === metric && one.value > 0 ? (one.labels[key] ?? '') : [])),
   }));
 }
+
+/** The value of a series with a reason is the time of that reason, so the highest one is the newest. */
+export const newestReason = (series: readonly LastValue[], metric: string): string =>
+  series.filter((one) => one.metric === metric).sort((a, b) => b.value - a.value)[0]?.labels['reason'] ?? '';
