@@ -163,7 +163,7 @@ test('this host appears as online, with its CPU usage', async (context) => {
 test('the charts of a host are drawn and move', async ({ page, host, problems }) => {
   await page.locator(`[data-host="${host}"]`).click();
   await page.locator('.charts canvas').first().waitFor({ timeout: TIMEOUT });
-  for (const name of ['CPU', 'Memory', 'Load', 'File systems'])
+  for (const name of ['CPU', 'Memory', 'Load'])
     await page.locator('.charts').getByRole('heading', { name, exact: true }).waitFor();
   const before = await newestOn(page);
   await until('newer rows arrive', async () => (await newestOn(page)) >= before + 2);

@@ -521,6 +521,7 @@ test('a failing rule shows its error, and a new silence says which alerts it mat
 
 test('the bell on the chart of a counter creates a rule for its rate', async ({ page, url }) => {
   await page.goto(`${url}/hosts/db-1`);
+  await page.getByText('Memory and kernel').click();
   // Charts below the screen are not drawn yet.
   await page.locator('[data-metric="system.process.created"]').scrollIntoViewIfNeeded();
   await page.getByRole('button', { name: 'Alert me about New processes' }).click();

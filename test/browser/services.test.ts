@@ -2,19 +2,22 @@
 // watchdog: 240s
 // needs: chromium
 /// <reference lib="dom" />
-// The services on the page of a host, in a real browser. Their series are made up, and so is the agent's list.
+// The tabs of a host's page, in a real browser. Their series are made up, and so is the agent's list.
 import type { Browser, Page } from 'playwright-core';
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Json } from '../../src/actors/api/table/json.ts';
+import { linkMark } from '../../src/core/alerts/link-mark.ts';
 import { parseSelector } from '../../src/core/names.ts';
 import { prometheus } from '../../src/core/proto.ts';
 import type { HostService } from '../../src/core/services/host-service.ts';
+import { expectAccessible } from '../support/accessible.ts';
 import { launchBrowser, query, watchProblems } from '../support/browser.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
 import { until } from '../support/until.ts';
 
-const test = suite('services on the page of a host');
+const test = suite('the tabs of a host');
 
 /** The value of a gauge, or `[rate]` for a counter. */
 type Series = Readonly<Record<string, number | readonly [number]>>;
@@ -33,6 +36,31 @@ const DATABASE: Series = {
   'redis_commands_processed_total{port=6380}': [8],
   redis_memory_used_bytes: 2 ** 20,
   redis_memory_max_bytes: 0,
+};
+
+const FACTS = {
+  addresses: ['fd00::1', '10.0.1.12'],
+  distribution: 'Debian <12>',
+  kernel: '6.1.0-28',
+  agentVersion: '0.4.0',
+};
+
+const TROUBLE: Series = {
+  'systemd_unit_state{systemd_unit_name=apt.service}': 0,
+  'systemd_unit_state{systemd_unit_name=backup.service}': 1,
+  'script_status{script=disk}': 0,
+  'script_status{script=queue}': 2,
+  'script_problem{script=queue,level=critical}': 0,
+  'script_value{script=queue,label=age}': 90,
+  'script_value_info{script=queue,label=age,unit=seconds}': 1,
+  'smartctl_device{device=sda,model_name=Solid,serial_number=S1}': 1,
+  'smartctl_device_smart_status{device=sda}': 1,
+  'smartctl_device_percentage_used{device=sda}': 7,
+  'smartctl_device{device=sdb,model_name=Spinner,serial_number=Z1}': 1,
+  'smartctl_device_smart_status{device=sdb}': 0,
+  'smartctl_device_errors{device=sdb,kind=pending}': 9,
+  'lvm_thin_pool_used_ratio{pool=pve/data,part=data}': 0.25,
+  'lvm_thin_pool_used_ratio{pool=pve/data,part=metadata}': 0.1,
 };
 
 let cluster: ClusterProcess;
@@ -75,7 +103,7 @@ test.before(async () => {
   page.on('request', (request) => request.resourceType() === 'script' && scripts.push(request.url()));
   await page.route('**/api/v1/hosts/web-1', async (route) => {
     const host = (await cluster.json('/api/v1/hosts/web-1')) as object;
-    await route.fulfill({ json: { ...host, services } });
+    await route.fulfill({ json: { ...host, ...FACTS, services } });
   });
 });
 
@@ -95,12 +123,27 @@ async function hasLegend(service: string, title: string, expected: string): Prom
   );
 }
 
+const tab = (name: string) => page.getByRole('navigation', { name: 'Parts of this host' }).getByRole('link', { name });
+
+async function rowsOf(list: string): Promise<string[]> {
+  const rows = page.getByRole('region', { name: list, exact: true }).locator('tbody tr:not(.thing-alert)');
+  await rows.first().waitFor();
+  return (await rows.allInnerTexts()).map((text) => text.replace(/[\s–]+/g, ' ').trim());
+}
+
 const hints = () => page.locator('.service-hint').allTextContents();
 
 test('a host without services loads no code for them', async () => {
   await page.goto(`${cluster.url}/hosts/web-1`);
   await page.locator('.other-metrics [data-metric="queue_length"]').waitFor();
   assert.not.match(scripts.join(), /service-/);
+});
+
+test('the header has the facts of the host', async () => {
+  assert.match(
+    (await page.locator('.host-facts').textContent()) ?? '',
+    'Address 10.0.1.12, fd00::1System Debian <12>Kernel 6.1.0-28Agent 0.4.0',
+  );
 });
 
 test('hints follow the agent without a reload, and a step for several services is shown once', async () => {
@@ -110,28 +153,73 @@ test('hints follow the agent without a reload, and a step for several services i
     { name: 'redis', port: 6380, ...found },
     { name: 'nginx', port: 80, ...found },
   ];
+  await tab('Services').click();
   await page.locator('.service-hint').waitFor();
   assert.equal(await hints(), ['Redis 6379, Redis 6380, and nginx run here. vedette agent --services autoCopy']);
   services = [{ name: 'nginx', port: 80, state: 'refused', reason: 'It says <b>404</b>.', remedy: 'a <i>\n  b' }];
   await page.locator('.service-hint[data-state="refused"]').waitFor();
   assert.equal(await hints(), ['nginx cannot be read. It says <b>404</b>.a <i>\n  bCopy']);
   services = [{ name: 'nginx', port: 80, state: 'read' }];
-  await page.getByRole('navigation', { name: 'Services' }).getByRole('button', { name: 'nginx' }).waitFor();
+  await page.locator('.service-hint').waitFor({ state: 'detached' });
   await write('web-1', { nginx_up: 1, nginx_http_requests_total: [12] });
   await hasLegend('nginx', 'Requests', 'requests 12/s');
   assert.equal(await hints(), []);
 });
 
-test('a stopped exporter has its hint, although it has no section', async () => {
+test('a stopped exporter comes first with its reason, and marks the tab', async () => {
   const reason =
     'It has stopped; if it was removed on purpose, delete /var/lib/vedette/agent/services/mysqld_exporter-9104.';
   services = [
     { name: 'nginx', port: 80, state: 'read', reason: 'nginx_exporter reads it.' },
     { name: 'nginx_exporter', port: 9113, state: 'read' },
-    { name: 'mysqld_exporter', port: 9104, state: 'read', reason },
+    { name: 'mysqld_exporter', port: 9104, state: 'read', down: true, reason },
   ];
   await page.getByText(reason).waitFor();
-  assert.equal(await page.locator('.service-note').allTextContents(), [`mysqld_exporter: ${reason}`]);
+  assert.is((await rowsOf('Services'))[0], `mysqld_exporter ${reason} down 9104`);
+  await tab('Services has a problem').waitFor();
+});
+
+test('units, drives and scripts are lists with the broken ones first, and none of their states is a chart', async () => {
+  await write('nas-1', TROUBLE);
+  await page.goto(`${cluster.url}/hosts/nas-1?window=900`);
+  await tab('Units has a problem').press('Enter');
+  assert.equal(await rowsOf('Units'), ['backup.service failed', 'apt.service no problem']);
+  assert.is(await page.locator(':focus').innerText(), 'Units');
+  await tab('Disks has a problem').click();
+  assert.equal(await rowsOf('Drives'), [
+    'sdb Spinner, serial number Z1 · pending sectors: 9 SMART failed',
+    'sda Solid, serial number S1 · 7 % worn SMART passed',
+  ]);
+  assert.equal(await rowsOf('Thin pools'), ['pve/data 25 % of its data, 10 % of its metadata ok']);
+  await tab('Scripts has a problem').click();
+  assert.equal(await rowsOf('Scripts'), ['queue critical', 'disk ok']);
+  await page.getByRole('button', { name: 'Alert me about queue: age' }).waitFor();
+  await expectAccessible(page);
+  await tab('Charts').click();
+  assert.equal(await page.locator('.other-metrics figure h2').allTextContents(), [
+    'smartctl_device_errors',
+    'smartctl_device_percentage_used',
+  ]);
+  assert.is(await query(page, 'window'), '900');
+});
+
+test('the link of an old message opens the tab of its alert', async () => {
+  const rule = { metric: 'systemd.unit.state', each: 'series', fn: 'last', threshold: 0.5, for: '0s' };
+  const headers = { 'content-type': 'application/json' };
+  await fetch(`${cluster.url}/api/v1/alerts/rules/unit`, { method: 'PUT', headers, body: JSON.stringify(rule) });
+  let id = '';
+  await until(
+    'the alert fires',
+    async () => {
+      const { alerts } = (await cluster.json('/api/v1/alerts')) as Json<'AlertList'>;
+      id = alerts.find((alert) => alert.rule === 'unit' && alert.state === 'firing')?.id ?? '';
+      return id !== '';
+    },
+    60_000,
+  );
+  const nowMs = Date.now();
+  await page.goto(`${cluster.url}/hosts/nas-1?from=${nowMs - 900_000}&to=${nowMs + 300_000}&mark=${linkMark(id)}`);
+  await page.locator('tr:has-text("backup.service") + .thing-alert').waitFor();
 });
 
 test('each service has the charts whose series exist, and these are not shown again', async () => {
@@ -139,12 +227,24 @@ test('each service has the charts whose series exist, and these are not shown ag
   await hasLegend('postgresql', 'Connections', 'active 7 limit 100');
   await hasLegend('postgresql', 'Transactions', 'commits 25/s');
   await hasLegend('postgresql', 'Blocks found in the cache', 'hits 90 %');
+  assert.is(await page.locator('.service figure').count(), 3);
+  await page.getByRole('link', { name: 'Redis' }).click();
   await hasLegend('redis', 'Commands', 'commands · 6379 7/s commands · 6380 8/s');
   await hasLegend('redis', 'Memory', 'used 1.0 MiB');
-  assert.equal(await page.locator('.service > header h2').allTextContents(), ['PostgreSQL', 'Redis']);
-  assert.is(await page.locator('.service figure').count(), 5);
+  assert.is(await page.locator('.service figure').count(), 2);
   assert.is(await page.locator('.service .result-notes p').count(), 0);
+  await expectAccessible(page);
+  await tab('Charts').click();
+  await page.locator('.other-metrics').waitFor();
   assert.equal(await page.locator('.other-metrics figure h2').allTextContents(), ['pg_settings_work_mem_bytes']);
+});
+
+test('an old anchor opens its service, and the bell of a chart offers its query', async () => {
+  await page.goto(`${cluster.url}/hosts/db-1#service-redis`);
+  await page.getByRole('button', { name: 'Alert me about Memory' }).click();
+  assert.is(await page.getByLabel('PromQL').inputValue(), 'redis_memory_used_bytes{instance="db-1"}');
+  await page.keyboard.press('Escape');
+  await page.getByRole('link', { name: 'PostgreSQL' }).click();
 });
 
 test('a chart zooms the page, and opens in Explore', async () => {

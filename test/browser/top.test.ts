@@ -167,6 +167,8 @@ test('the busiest programs lead to their host, whose table follows the cursor in
   await page.getByRole('button', { name: '1 h' }).click();
   await time.filter({ hasText: 'Mean of' }).waitFor();
   await first.filter({ hasText: /php-fpm|convert/ }).waitFor();
+  await page.goto(`${cluster.url}/hosts/web-3?metric=process`);
+  await page.getByText('Memory and kernel').waitFor();
   assert.is(await page.locator('.other-metrics [data-metric^="process."]').count(), 0);
 });
 
@@ -486,6 +488,8 @@ test('workloads have their own ranking, and the many metrics of a node are folde
   let requests = 0;
   page.on('request', (request) => (requests += Number(request.url().includes('kubelet_'))));
   await page.locator('.race li', { hasText: /shop\/checkout java\s*web-1/ }).click();
+  await page.getByRole('link', { name: /^Charts/ }).click();
+  await page.getByText('Other metrics').click();
   const others = page.locator('.other-metrics');
   await others.getByRole('button', { name: 'Show all' }).scrollIntoViewIfNeeded();
   assert.equal([await others.locator('.metric').count(), requests], [0, 0]);

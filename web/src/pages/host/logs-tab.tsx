@@ -1,7 +1,6 @@
 // The log lines of a host in the visible range. While that is live, new lines are added.
 import { createMemo, createSignal, Show } from 'solid-js';
 import { query } from '../../frame/address.ts';
-import { hostName } from '../../store/host.ts';
 import { may } from '../../store/session.ts';
 import { findLines } from '../logs/found-lines.ts';
 import { Filters, Found } from '../logs/logs.tsx';
@@ -18,7 +17,7 @@ function Lines({ host: { id, view } }: { host: ShownHost }) {
     createMemo(() => {
       repeats();
       const filters = ['text', 'unit', 'container', 'priority'].map((name) => [name, query(name) ?? '']);
-      return { ...Object.fromEntries(filters), ...range(), host: hostName(id) };
+      return { ...Object.fromEntries(filters), ...range(), host: id };
     }),
   );
   /** The range ends with the oldest line, unless all lines are of one millisecond. */

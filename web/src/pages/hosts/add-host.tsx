@@ -18,7 +18,7 @@ const isLocal = (address: string) => /^(127\.|localhost|\[::1\])/.test(address);
 const TOKEN_NAME_MAX = 100;
 
 const tokenNameOf = (host: string): string =>
-  host === '' ? `Agents of the hosts added on ${day(Date.now())}` : `Agent of ${host}`.slice(0, TOKEN_NAME_MAX);
+  host === '' ? `agents of the hosts added on ${day(Date.now())}` : `agent of ${host}`.slice(0, TOKEN_NAME_MAX);
 
 function Commands(props: { install: Install; name: string; flags: readonly string[] }) {
   /** By the host's name, so that revoking the token of one host stops no other. */

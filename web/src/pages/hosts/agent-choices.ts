@@ -6,7 +6,7 @@ import { shellWord } from '../../../../src/core/services/shell.ts';
 export const BOXES: readonly Box[] = [
   { id: 'services', label: 'Services', about: 'read PostgreSQL, MySQL, Redis and nginx', on: '--services auto' },
   { id: 'containers', label: 'Containers', about: 'watch Docker and Podman', off: '--containers off' },
-  { id: 'journal', label: 'Log lines in alerts', about: 'they reach the receivers, too', on: '--journal' },
+  { id: 'journal', label: 'Log lines in alerts', about: 'the last ones before a failure', on: '--journal' },
   { id: 'logs', label: 'Log search', about: 'admins and operators may read all logs', on: "--logs '*'" },
   {
     id: 'node',

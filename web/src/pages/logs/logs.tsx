@@ -152,7 +152,7 @@ export function Found(props: { found: FoundLines; isFollowing: boolean; onEarlie
         </p>
       </Show>
       <Show when={props.found.warnings.length > 0}>
-        <ul class="notice log-warnings" role="status">
+        <ul class="notice log-warnings" aria-live="polite">
           <For each={props.found.warnings}>{(warning) => <li>{warning}</li>}</For>
         </ul>
       </Show>
