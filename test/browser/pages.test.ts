@@ -585,7 +585,7 @@ test('a range on a chart says what has changed, and its address opens the same a
   const plot = chart(page, 'Load').locator('.plot');
   await plot.waitFor();
   const { x = 0, y = 0, width = 0 } = (await plot.boundingBox()) ?? {};
-  await page.mouse.move(x + 0.75 * width, y + 50);
+  await page.mouse.move(x + 0.77 * width, y + 50);
   await page.mouse.down();
   await page.mouse.move(x + width - 5, y + 50, { steps: 3 });
   await page.mouse.up();

@@ -4,6 +4,7 @@ import { createPageView } from '../charts/time-controls.tsx';
 import { hasDerived } from '../panels/derived.ts';
 import { Panel } from '../panels/panel.tsx';
 import { hostValuesQuery, like } from '../panels/write-query.ts';
+import { hostName } from '../store/host.ts';
 import { secondsOf } from './format.ts';
 import type { Json } from './api.ts';
 import { Segmented } from './segmented.tsx';
@@ -27,7 +28,7 @@ function queryOf({
   const values = {
     metric,
     fn,
-    hosts: like('instance', hosts),
+    hosts: like('instance', hosts.map(hostName)),
     seconds: secondsOf(window) || 60,
     hasDerived: hasDerived(),
   };

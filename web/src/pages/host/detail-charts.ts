@@ -1,6 +1,6 @@
 // The further charts of an agent's metrics, by the tab or group that shows them. States are in lists instead (lists/).
 //
-// They are no panels, because a panel has no bands, and costs the brokers more.
+// They are no panels, because a panel has no bands, and asks the brokers more often.
 import {
   byteRateScale,
   byteScale,

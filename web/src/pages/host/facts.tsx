@@ -2,7 +2,7 @@
 import { Index } from 'solid-js';
 import { bytes, count, longDuration } from '../../parts/format.ts';
 import type { Table } from '../../store/host-rows.ts';
-import type { Host } from '../../store/host.ts';
+import { brokerOf, type Host } from '../../store/host.ts';
 import { newest } from '../../store/points.ts';
 
 /** Each network of containers adds one. */
@@ -24,7 +24,7 @@ function factsOf(host: Host, table: Table): { name: string; text: string; title?
     { name: 'Kernel', text: host.kernel ?? '' },
     { name: 'Size', text: joined(cores, figure('system.memory.limit', bytes)) },
     { name: 'Up', text: figure('system.uptime', (seconds) => longDuration(seconds * 1000)) },
-    { name: 'Agent', text: host.agentVersion ?? '' },
+    { name: brokerOf(host.hostId) === '' ? 'Agent' : 'Version', text: host.agentVersion ?? '' },
     { name: 'Shard', text: String(host.shard) },
   ].filter(({ text }) => text !== '');
 }

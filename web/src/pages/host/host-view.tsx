@@ -35,7 +35,8 @@ function TabBar(props: { host: ShownHost; tab: Tab }) {
   );
   /** A link within a tab goes away with it. */
   function keepFocus(): void {
-    if (document.activeElement === document.body) bar.querySelector<HTMLElement>('[aria-current]')?.focus();
+    if (document.activeElement === document.body)
+      bar.querySelector<HTMLElement>('[aria-current]')?.focus({ preventScroll: true });
   }
   createEffect(on(() => props.tab, keepFocus, { defer: true }));
   return (

@@ -16,9 +16,11 @@ import { useMetricList } from './metric-list.ts';
 
 export type ShownHost = ReturnType<typeof createShownHost>;
 
-/** A rule watches one query, so the bell of a chart with several offers the first. */
+/** A rule watches one query, so the bell of a chart with several offers the first. A range of a few seconds would make the rule flap. */
 export const draftOf = ({ queries }: Pick<PanelSpec, 'queries'>): RuleDraft => ({
-  promql: withoutSteps(queries[0]?.promql ?? ''),
+  promql: withoutSteps(queries[0]?.promql ?? '')
+    .replace(/\}\[[1-5]?\ds\]/g, '}[1m]')
+    .replace(/\birate\(/g, 'rate('),
 });
 
 export function createShownHost(id: string) {
