@@ -8,6 +8,7 @@ export const SHARED_WITH_PAGES = [
   'src/core/alerts/tested-text.ts',
   'src/core/cached.ts',
   'src/core/checks/guess.ts',
+  'src/core/checks/history-words.ts',
   'src/core/checks/job-command.ts',
   'src/core/dashboards/backtracking.ts',
   'src/core/dashboards/grafana/json.ts',

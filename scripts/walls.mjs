@@ -58,6 +58,8 @@ const ADAPTERS = [
   // The runner measures its real speed.
   'scenarios/engine/sim/main.ts',
   'scenarios/engine/sim/fuzz/fuzz-command.ts',
+  // Its text runs in browsers.
+  'src/actors/status-pages/script.ts',
   // The only place of the simulated world that waits for real promises.
   'scenarios/engine/world/promises.ts',
 ];

@@ -7,7 +7,7 @@ import { shortList } from '../core/units.ts';
 import { print, timeText } from './alerts/output.ts';
 import { brokersFlag } from './cluster/ask-cluster.ts';
 import { runAction } from './common/actions.ts';
-import { findBrokers } from './common/ask-brokers.ts';
+import { type AskBrokers, findBrokers } from './common/ask-brokers.ts';
 import { credentialFlags } from './common/connect.ts';
 import { documentActions } from './common/document-actions.ts';
 import type { Command, Values } from './common/flags.ts';
@@ -62,13 +62,21 @@ function show(pages: readonly Json<'StatusPage'>[]): void {
   for (const { name, warnings } of pages) warnAbout(name, warnings);
 }
 
+/** The title is copied, so that a later change of it does not become public by itself. */
+async function publicNameIn(word: string, ask: AskBrokers): Promise<[shown: string, check: string]> {
+  if (word.includes('=')) return word.split(/\s*=\s*(?=[^=]*$)/) as [string, string];
+  const { title } = await ask('GET /api/v1/checks/{name}', { params: { name: checkName(word) } });
+  if (title !== undefined) return [title, word];
+  throw invalidArgument('words', `the check ${word} has no title: write "PUBLIC NAME=${word}"`);
+}
+
 async function add(values: Values, [name, ...pairs]: Words): Promise<number> {
-  if (name === undefined || pairs.length === 0 || !pairs.every((pair) => pair.includes('=')))
-    throw usage('add NAME "PUBLIC NAME=CHECK"…');
-  const checks = Object.fromEntries(pairs.map((pair) => pair.split(/\s*=\s*(?=[^=]*$)/) as [string, string]));
+  if (name === undefined || pairs.length === 0) throw usage('add NAME "PUBLIC NAME=CHECK"…');
+  const ask = await findBrokers(values);
+  const checks = Object.fromEntries(await Promise.all(pairs.map((pair) => publicNameIn(pair, ask))));
   if (Object.keys(checks).length < pairs.length)
     throw invalidArgument('words', 'two checks have the same public name; rename one');
-  const [ask, body] = [await findBrokers(values), { title: values.optional('title') ?? name, checks, version: 0 }];
+  const body = { title: values.optional('title') ?? name, checks, version: 0 };
   if ((await ask('GET /api/v1/status-pages'))['status-pages'].some((page) => page.name === name))
     throw new VedetteError('ALREADY_EXISTS', `there is already a status page ${name}; change it with export and apply`);
   const page = await ask('PUT /api/v1/status-pages/{name}', { params: { name: checkName(name) }, body });
@@ -106,7 +114,7 @@ export const statusPagesCommand: Command = {
   name: 'status-pages',
   summary: SUMMARIES['status-pages'],
   words:
-    'list | add NAME PUBLIC=CHECK… | note NAME TEXT | end-note NAME ID | delete-note NAME ID | export [NAME…] | check FILE… | apply FILE… | delete NAME',
+    'list | add NAME [PUBLIC=]CHECK… | note NAME TEXT | end-note NAME ID | delete-note NAME ID | export [NAME…] | check FILE… | apply FILE… | delete NAME',
   details: 'Everybody who reaches the dashboard can open a page, at /status/NAME.',
   flags: {
     brokers: brokersFlag,

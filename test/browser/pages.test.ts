@@ -11,6 +11,7 @@ import * as assert from 'uvu/assert';
 import { createFleet } from '../../bench/support/fleet.ts';
 import { openForwarder } from '../../bench/support/forwarder.ts';
 import { createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
+import { expectAccessible } from '../support/accessible.ts';
 import { launchBrowser, query, systemMenu, watchProblems } from '../support/browser.ts';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { startSite } from '../support/probe-servers.ts';
@@ -657,6 +658,7 @@ test('a check is added from an address, changed and deleted, and a job gets its 
   await site.getByRole('img', { name: 'up', exact: true }).first().waitFor();
   await site.getByRole('link', { name: 'checker' }).waitFor();
   assert.not.match(await page.content(), 'ops:secret');
+  await site.getByRole('button', { name: `Web site on 127.0.0.1:${port}` }).waitFor();
 
   async function expect(field: string, value: string, shown: string): Promise<void> {
     await site.getByRole('button', { name: 'Edit' }).click();
@@ -668,6 +670,9 @@ test('a check is added from an address, changed and deleted, and a job gets its 
     await site.getByText(shown).first().waitFor();
   }
   await expect('Expected status', '204, 400 - 499', 'down: status 200');
+  await site.getByRole('table', { name: 'Outages' }).getByText('status 200').waitFor();
+  await expectAccessible(page);
+  await expect('Title', '<b>Echo</b>', '<b>Echo</b>');
   await expect('Body to send', 'key=1', 'POST with a body');
   await expect('Forbidden text', 'error', 'forbids “error” · POST with a body');
   // The site still gets the password that the page never saw.
@@ -680,10 +685,15 @@ test('a check is added from an address, changed and deleted, and a job gets its 
 
   await page.getByRole('button', { name: 'Watch a job' }).click();
   await page.getByLabel('Name').fill('backup');
+  await expectAccessible(page);
   await page.getByRole('button', { name: 'Save check' }).click();
   const command = await page.locator('[data-check="backup"] code').innerText();
   assert.ok((await fetch(command.split(' ').at(-1)?.replace('$?', '0') ?? '')).ok);
   await page.locator('[data-check="backup"][data-state="up"]').waitFor();
+  await page.getByRole('table', { name: 'Runs' }).getByText('success').waitFor();
+  await page.getByRole('button', { name: 'Pause' }).press('Enter');
+  await page.locator(':focus', { hasText: 'Resume' }).waitFor();
+  await expectAccessible(page);
 });
 
 test('the page Targets shows what an agent scrapes and drops, and the other sources keep their address', async (context) => {

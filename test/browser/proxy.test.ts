@@ -14,6 +14,7 @@ import { build, type Rolldown } from 'vite';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import type * as BrowserClient from '../../src/client/browser.ts';
 import { type ApiError, connect, type Json } from '../../src/client/node.ts';
+import { expectAccessible } from '../support/accessible.ts';
 import { launchBrowser, systemMenu, watchProblems } from '../support/browser.ts';
 import { type Changes, documentedServer, startNginx } from '../support/nginx.ts';
 import { tempDirectory } from '../support/temp.ts';
@@ -220,8 +221,11 @@ test('an admin publishes a status page with a note, and its own proxy exposes no
   const press = (name: string) => page.getByRole('button', { name, exact: true }).click();
   await press('Log in');
   await press('New status page');
-  for (const [label, text] of Object.entries({ Title: 'Acme', 'Name, as in': 'acme', backup: 'Export' }))
+  for (const [label, text] of Object.entries({ Title: 'Acme', 'Name, as in': 'acme' }))
     await page.getByRole('dialog').getByLabel(label).fill(text);
+  await page.getByRole('checkbox', { name: 'backup' }).check();
+  await page.getByLabel('Public name of backup').fill('Export');
+  await expectAccessible(page);
   await press('Publish');
   await press('Add note');
   await page.getByLabel('Text for everybody').fill('<b>Slow</b>');
@@ -245,6 +249,22 @@ test('an admin publishes a status page with a note, and its own proxy exposes no
     await visitor.getByRole('link', { name: 'JSON' }).click();
     await visitor.getByText('"title":"Acme"').waitFor();
   }
+  assert.match((await (await visitor.goto(`https://localhost:${port}/`))?.text()) ?? '', / UTC<\/time>/);
+  const abroad = await browser.newPage({ ignoreHTTPSErrors: true, timezoneId: 'Asia/Tokyo' });
+  await abroad.clock.install();
+  await abroad.goto(`https://localhost:${port}/`);
+  await expectAccessible(abroad);
+  const updated = abroad.locator('header time');
+  const inTokyo = new Date(Date.parse((await updated.getAttribute('datetime')) ?? '') + 9 * 3_600_000);
+  assert.match(await updated.innerText(), `${inTokyo.toISOString().slice(11, 16)} GMT+9`);
+  await abroad.getByRole('link', { name: 'JSON' }).focus();
+  await connect(urlOf('documented'), { token, ca }).request('POST /api/v1/status-pages/{name}/notes', {
+    params: { name: 'acme' },
+    body: { text: 'A second note' },
+  });
+  await abroad.clock.fastForward(60_000);
+  await abroad.getByText('A second note').waitFor();
+  assert.is(await abroad.locator(':focus').innerText(), 'JSON');
   for (const path of [
     '/healthz',
     '/status/../healthz',
@@ -258,6 +278,9 @@ test('an admin publishes a status page with a note, and its own proxy exposes no
     assert.is(await status, 404, path);
   }
   own.stop();
+  await abroad.context().setOffline(true);
+  await abroad.clock.fastForward(60_000);
+  await abroad.getByText('This page is out of date').waitFor();
 });
 
 test.run();

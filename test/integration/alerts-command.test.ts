@@ -294,13 +294,16 @@ test('`checks` adds, applies, lists and deletes checks, and prints no secret', a
   const advice = (await checks('add', 'backup', '--heartbeat', '25h')).output;
   assert.match(advice, `${(await checks('url', 'backup')).output.trim()}/$?`);
   assert.is((await checks('pause', check.name)).output, '127.0.0.1-1 is paused\n');
+  assert.is(check.title, 'Web site on 127.0.0.1:1');
+  assert.is((await checks('title', check.name, 'Echo')).output, '127.0.0.1-1 has the title "Echo"\n');
+  assert.match((await checks('history', 'backup')).output, 'Nothing is recorded yet');
   assert.is((await checks('apply', file)).output, 'backup is stored already\ndb is stored\n');
   assert.is((await checks('add', 'db', '127.0.0.1:2')).code, 1);
   assert.is((await checks('delete', 'db')).output, 'db is deleted\n');
   const { output } = await checks();
   assert.match(
     output,
-    /\nunknown +127.0.0.1-1 +http:\/\/…@127.*\nunknown +backup +job, due every 25h.*first call.*\n$/,
+    /\nunknown +127.0.0.1-1 +Echo +http:\/\/…@127.*\nunknown +backup +– +job, due every 25h.*first call.*\n$/,
   );
   assert.not.match(output, 'secret');
 });

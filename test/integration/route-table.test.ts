@@ -255,6 +255,8 @@ async function manageChecks({ call }: Client): Promise<void> {
   const { pingUrl } = await call('POST /api/v1/checks/{name}/ping-url', { params });
   const ofPing = { params: { ...params, secret: pingUrl.slice(-32), result: '0' } };
   for (const key of routeKeys) if (entryOf(key).answer === 'Ping') await call(key, ofPing as Call<RouteKey>);
+  for (const action of ['resume', 'pause'] as const) await call(`POST /api/v1/checks/{name}/${action}`, { params });
+  await call('GET /api/v1/checks/{name}/history', { params });
   await call('DELETE /api/v1/checks/{name}', { params });
   assert.not.match(JSON.stringify(await broker.call('GET /api/v1/audit')), 'secret');
 }

@@ -438,6 +438,15 @@ test('only admins see the secret URL of a job, which needs no token; a cookie ne
         await statusOf(`https://${address}${path}/ping`, method, { Cookie: `vedette-session=${admin.token}` }),
         401,
       );
+    assert.is((await ask(operator.token, address, path, 'PUT', { title: 'Mine' })).status, 403);
+    for (const action of ['pause', 'resume']) {
+      const answer = await ask(operator.token, address, `${path}/${action}`, 'POST', {});
+      assert.is(answer.status, 200);
+      assert.not.match(JSON.stringify(answer), '/ping/');
+      const isAudited = async () =>
+        (await read(operator.token, address, '/api/v1/audit')).includes(`${action}d the check nightly`);
+      await until('the audit log has it', isAudited);
+    }
     assert.is((await ask(operator.token, address, `${path}/ping-url`, 'POST', {})).status, 403);
     await ask(admin.token, address, `${path}/ping-url`, 'POST', {});
     assert.is(await statusOf(url), 404);

@@ -171,7 +171,7 @@ test('a minority is named, a tie is up, a silent agent has no vote, and a majori
   await cluster.advance(3_000);
   service.status = 502;
   await cluster.advance(15_000);
-  assert.deepEqual(told, ['web firing: Check shop is down: status 502']);
+  assert.deepEqual(told, ['web firing: Check shop is down: status 502 (https://shop.test/health)']);
   for (const one of [a, b]) one.crash();
   await cluster.advance(25_000);
   assert.deepEqual([(await get()).reason, told.length], ['no agent with --run-checks is online', 1]);
@@ -193,7 +193,7 @@ test('one bad answer is a sample and no alert, unless the check has no retries',
   }
   assert.deepEqual(await answer([502, 200, 200, 502]), []);
   assert.deepEqual(await query('count_over_time(check_up[5m]) - sum_over_time(check_up[5m])'), { 'shop a': 2 });
-  const alert = ['web firing: Check shop is down: status 502'];
+  const alert = ['web firing: Check shop is down: status 502 (https://shop.test/health)'];
   assert.deepEqual(await answer([502, 502]), alert);
   assert.deepEqual(await answer([502], { retries: 0 }), alert);
   assert.deepEqual(await answer([502, 502, 502], { retries: '3' }), []);
@@ -300,7 +300,7 @@ test('a check that nobody can run is one alert, until an agent runs it; a job th
   await put('shop', { ...SHOP, from: { zone: 'moon' } });
   await put('backup', { heartbeat: '1h' });
   await cluster.advance(20_000);
-  const text = 'Check shop does not run: no agent with --run-checks matches zone=moon';
+  const text = 'Check shop does not run: no agent with --run-checks matches zone=moon (https://shop.test/health)';
   assert.deepEqual(told, [`web firing: ${text}`]);
   agent('b', { zone: 'moon' });
   await cluster.advance(15_000);
@@ -318,7 +318,9 @@ test('the alert about a certificate outlasts an outage, and ends with a new cert
   await cluster.advance(15_000);
   service.answers = 'refusal';
   await cluster.advance(15_000);
-  assert.deepEqual(told, ['web firing: The certificate of shop expires in 9 days, on 2026-01-11 00:00 UTC']);
+  assert.deepEqual(told, [
+    'web firing: The certificate of shop expires in 9 days, on 2026-01-11 00:00 UTC (https://shop.test/health)',
+  ]);
   Object.assign(service, HEALTHY);
   await cluster.advance(75_000);
   assert.deepEqual(
@@ -338,7 +340,9 @@ test('the alert about a certificate does not end while the agent that sees it is
   await cluster.advance(11_000);
   cut.lift();
   await cluster.advance(12_000);
-  assert.deepEqual(told, ['web firing: The certificate of shop expires in 9 days, on 2026-01-11 00:00 UTC']);
+  assert.deepEqual(told, [
+    'web firing: The certificate of shop expires in 9 days, on 2026-01-11 00:00 UTC (https://shop.test/health)',
+  ]);
 });
 
 test('servers that are renewed one by one cause one alert, which ends when the old certificate stays away', async () => {
@@ -352,7 +356,7 @@ test('servers that are renewed one by one cause one alert, which ends when the o
     Object.assign(service, HEALTHY);
     await cluster.advance(absentMs);
   }
-  const text = 'The certificate of shop expires in 9 days, on 2026-01-11 00:00 UTC';
+  const text = 'The certificate of shop expires in 9 days, on 2026-01-11 00:00 UTC (https://shop.test/health)';
   assert.deepEqual(told, [`web firing: ${text}`]);
   await cluster.advance(45_000);
   assert.deepEqual(told, [`web firing: ${text}`, `web ended: ${text}`]);
@@ -388,7 +392,7 @@ test('escalations, reminders and the end give the reason of the first message', 
   const messages = ['boss ended', 'boss firing', 'web ended', 'web firing', 'web firing'];
   assert.deepEqual(
     told.sort(),
-    messages.map((start) => `${start}: Check shop is down: status 502`),
+    messages.map((start) => `${start}: Check shop is down: status 502 (https://shop.test/health)`),
   );
 });
 
@@ -536,22 +540,88 @@ test('during an outage, the URL of a job tells a stranger nothing about the brok
 });
 
 test('a paused check does not run and has no alert, and a resumed job has time for its next call', async () => {
-  const { cluster, told, service, put, agent, receive } = await started();
+  const { cluster, told, service, call, put, agent, receive } = await started();
+  const act = (path: string) => call<Json<'Check'>>(`/api/v1/checks/${path}`, 'POST', { url: 'https://other.test' });
   const { runs } = agent('a');
   await receive('ops');
   service.status = 502;
   await put('shop', SHOP);
   await put('backup', { heartbeat: '10s' });
   await cluster.advance(20_000);
-  for (const name of ['shop', 'backup']) assert.equal((await put(name, { paused: true })).reason, 'paused');
+  for (const name of ['shop', 'backup']) assert.equal((await act(`${name}/pause`)).reason, 'paused');
+  await assert.rejects(act('other/pause'), /there is no check "other"/);
   await cluster.advance(5_000);
   const before = runs.length;
   await cluster.advance(15_000);
   assert.deepEqual([runs.length, told.filter((text) => text.includes('ended')).length], [before, 2]);
-  assert.equal((await put('shop', { paused: false })).every, '2s');
-  assert.equal((await put('backup', { paused: false })).state, 'unknown');
+  assert.equal((await act('shop/resume')).url, SHOP.url);
+  assert.equal((await act('backup/resume')).state, 'unknown');
   await cluster.advance(25_000);
   assert.equal(told.filter((text) => text.includes('firing')).length, 4);
+});
+
+test('a message has the title and the URL without secrets, and outages keep their reasons under a new title', async () => {
+  const { cluster, told, service, call, put, agent, receive } = await started();
+  const history = () => call<Json<'CheckHistory'>>('/api/v1/checks/shop/history');
+  agent('a');
+  await receive('ops');
+  await put('shop', { url: 'https://ops:secret@shop.test/hooks/secret?secret', every: '10s', title: 'Web {shop}' });
+  await cluster.advance(70_000);
+  assert.deepEqual((await history()).outages, []);
+  service.status = 502;
+  await cluster.advance(120_000);
+  assert.deepEqual(told, ['ops firing: Check Web {shop} is down: status 502 (https://…@shop.test/hooks/…?…)']);
+  await put('shop', { title: 'Shop' });
+  await cluster.advance(10_000);
+  service.status = 200;
+  await cluster.advance(7 * 60_000);
+  assert.equal(told.length, 2);
+  service.status = 500;
+  await cluster.advance(16_000);
+  const { outages, complete, moreOutages } = await history();
+  assert.deepEqual([complete, moreOutages], [true, false]);
+  assert.deepEqual(
+    outages.map(({ startMs, endMs, reason }) => [(startMs - NOW) / 60_000 >= 10, endMs && endMs - startMs, reason]),
+    [
+      [true, null, 'status 500'],
+      [false, 180_000, 'status 502'],
+    ],
+  );
+  assert.ok(Math.abs((outages[1]?.downMs ?? 0) - 130_000) <= 20_000);
+});
+
+test('a job lists its last runs, with a duration only if the start is clear', async () => {
+  const { cluster, call, put } = await started();
+  const history = () => call<Json<'CheckHistory'>>('/api/v1/checks/backup/history');
+  async function callAt(seconds: number, result: number): Promise<void> {
+    await cluster.advance(NOW + seconds * 1_000 - cluster.clock.now());
+    await call(`/api/v1/checks/backup/ping/${result}`);
+  }
+  await put('backup', { cron: '* * * * *', grace: '30s' });
+  await callAt(72, 0);
+  // By hand, then after a missed start, then too late.
+  await callAt(80, 0);
+  await callAt(185, 3);
+  await callAt(280, 0);
+  const { runs, moreRuns } = await history();
+  assert.deepEqual(
+    [moreRuns, runs.map(({ durationMs, failure }) => [durationMs && Math.round(durationMs / 1_000), failure])],
+    [
+      false,
+      [
+        [undefined, undefined],
+        [5, 'the job has failed with exit code 3'],
+        [undefined, undefined],
+        [12, undefined],
+      ],
+    ],
+  );
+  for (let run = 0; run < limits.checks.runsKept; run++) await callAt(282 + 2 * run, 0);
+  const cut = await history();
+  assert.deepEqual([cut.runs.length, cut.moreRuns], [limits.checks.runsKept, true]);
+  await call('/api/v1/checks/backup', 'DELETE');
+  await put('backup', { heartbeat: '1h' });
+  assert.deepEqual((await history()).runs, []);
 });
 
 test('a title can be changed alone, and needs its format', async () => {

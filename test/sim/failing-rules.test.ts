@@ -76,6 +76,7 @@ test('if the hosts cannot be listed, the rules about them fail, and the log says
     ...{ others: () => [], runs: () => [], receivers: () => new Map(), outcomes: () => new Map() },
     ...{
       verdicts: () => new Map(),
+      checks: () => new Map(),
       upkeep: {} as never,
       rules: () => builtInRules,
       alerts: () => ({ active: new Map(), past: [] }),

@@ -91,6 +91,8 @@ const EXCEPTIONS: Record<string, string[]> = {
     'PUT /api/v1/dashboards/{name}',
     'DELETE /api/v1/dashboards/{name}',
     'DELETE /api/v1/annotations/{id}',
+    'POST /api/v1/checks/{name}/pause',
+    'POST /api/v1/checks/{name}/resume',
     'POST /api/v1/status-pages/{name}/notes',
     'POST /api/v1/status-pages/{name}/notes/{id}/end',
     'DELETE /api/v1/status-pages/{name}/notes/{id}',

@@ -111,6 +111,7 @@ async function firedIn(samples: Samples, { hasTooManySeries = false, points = 13
       receivers: () => new Map(),
       outcomes: () => new Map(),
       verdicts: () => new Map(),
+      checks: () => new Map(),
       upkeep: { dashboards: () => new Map(), backups: () => new Map(), lastOutage: () => undefined },
       runs: () => [],
       rules: () => builtInRules,

@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import { checkFormat } from '../../src/cli/checks/check-files.ts';
 import { readEntries } from '../../src/cli/common/named-entries.ts';
 import { checkName } from '../../src/core/alerts/rule.ts';
-import { completeUrl, nameFor } from '../../src/core/checks/guess.ts';
+import { completeUrl, nameFor, titleFor } from '../../src/core/checks/guess.ts';
 import { fc } from '../support/fast-check.ts';
 import { tempDirectory } from '../support/temp.ts';
 
@@ -60,6 +60,20 @@ test('a file keeps texts as they are written, and each mistake has its line', ()
     [':7: shop: expect.status is', ':8: bare: url must', ':10: home: an earlier'],
   );
   assert.doesNotMatch(problems.join(), /secret/);
+});
+
+test('a suggested title says what is checked, and has no secret', () => {
+  for (const [typed, title] of Object.entries({
+    'example.com': '',
+    'ops:secret@example.com:8443/secret?secret': 'example.com:8443',
+    '10.77.0.2': 'Web site on 10.77.0.2',
+    'ping://10.77.0.2': 'Ping to 10.77.0.2',
+    'db:5432': 'PostgreSQL on db',
+    '[::1]:9999': 'Port 9999 on [::1]',
+    'smtp://mail:587': 'SMTP on mail:587',
+    'dns://10.0.0.53/example.com?type=MX': 'DNS of example.com',
+  }))
+    assert.equal(titleFor(completeUrl(typed), nameFor(completeUrl(typed), [])), title);
 });
 
 test.run();

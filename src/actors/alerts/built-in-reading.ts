@@ -1,6 +1,7 @@
 // The metrics about hosts, brokers, receivers, rules, checks and the cluster that the leader computes for alert rules (core/alerts/built-in.ts).
 import type { BuiltInMetric } from '../../core/alerts/built-in.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
+import type { StoredCheck } from '../../core/checks/stored-check.ts';
 import type { Verdict } from '../../core/checks/vote.ts';
 import type { ControlState } from '../../core/control/control-state.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
@@ -39,6 +40,7 @@ export interface BuiltInPorts extends TargetReadingsPorts, BlindPorts {
   readonly runs: () => readonly RuleRuns[];
   /** The verdict about each check. */
   readonly verdicts: () => ReadonlyMap<string, Verdict>;
+  readonly checks: () => ReadonlyMap<string, StoredCheck>;
   readonly upkeep: UpkeepState;
 }
 
@@ -53,6 +55,11 @@ const { deadlineMs } = limits.queries;
 const agentsOf = ({ state, duplicates }: HostAnswer) => (state === 'offline' ? null : Math.max(1, duplicates.length));
 const rejectionOf = ({ state, rejection }: HostAnswer) =>
   state === 'offline' && rejection === '' ? null : Number(rejection !== '');
+
+const withChecks = (reading: Reading, { checks }: BuiltInPorts): Reading => ({
+  ...reading,
+  checkOf: (name) => checks().get(name)?.check,
+});
 
 const clusterReading = (value: number): Reading => ({ values: new Map([['cluster', value]]), isGone: () => false });
 
@@ -208,11 +215,11 @@ export function createBuiltInReading(
       case 'vedette.rule.blind':
         return blindReading(alerted);
       case 'vedette.check.down':
-        return downReading(rule, ports.verdicts());
+        return withChecks(downReading(rule, ports.verdicts()), ports);
       case 'vedette.check.not_run':
-        return notRunReading(rule, ports.verdicts());
+        return withChecks(notRunReading(rule, ports.verdicts()), ports);
       case 'vedette.check.certificate_days':
-        return certificateReading(rule, ports.verdicts(), clock.now());
+        return withChecks(certificateReading(rule, ports.verdicts(), clock.now()), ports);
       case 'vedette.cluster.elections':
         return electionReading(ports);
       case 'vedette.cluster.leaderless_shards':

@@ -4,6 +4,7 @@ import { isBuiltInMetric } from '../../core/alerts/built-in.ts';
 import { levelOf, worseOf } from '../../core/alerts/level.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { TREND_STEPS, valueAhead } from '../../core/alerts/trend.ts';
+import type { Check } from '../../core/checks/check.ts';
 import type { Millis } from '../../core/ids.ts';
 import { findLabel, type Labels, labelsOfHost, matchValues } from '../../core/labels.ts';
 import { limits } from '../../core/limits.ts';
@@ -28,6 +29,8 @@ export interface Reading {
   readonly values: ReadonlyMap<string, number>;
   /** Known reasons, for the placeholder {reason} of messages. */
   readonly reasons?: ReadonlyMap<string, string>;
+  /** Only for subjects that are checks. */
+  readonly checkOf?: (subject: string) => Check | undefined;
   /** The series behind the value of a subject. They may be missing if the value is normal. */
   readonly series?: SeriesByHost;
   /** Further labels of the alerts of a subject, for silences and receivers. */

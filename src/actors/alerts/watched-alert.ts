@@ -174,7 +174,9 @@ export function updateAlert(alert: WatchedAlert, rule: Rule, finding: Finding, r
   const toldOf = hasFired(alert) && hasReason(rule) ? alert.failing.marks().join() : null;
   const failing = isWhole ? alert.failing.update(rule, finding.series, at, mode) : finding.series;
   const reason = reading.reasons?.get(finding.subject) ?? '';
-  const described = levelOf(rule, finding.value) === 'breached' ? describe(rule, finding, failing, reason) : null;
+  const check = reading.checkOf?.(finding.owner);
+  const described =
+    levelOf(rule, finding.value) === 'breached' ? describe(rule, finding, failing, reason, check) : null;
   const series = Object.keys(described?.labels ?? {}).length > 0 ? [] : failing.length > 0 ? failing : finding.series;
   // The series of a host cannot always be read. Then the alert keeps their labels.
   const seriesLabels = reading.labels?.get(finding.owner) ?? (series.length > 0 ? seriesLabelsOf(series) : undefined);

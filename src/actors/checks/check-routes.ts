@@ -1,10 +1,12 @@
 // Checks over HTTP (docs/checks.md).
 import { checkKind } from '../../core/checks/stored-check.ts';
-import { invalidArgument } from '../../core/errors.ts';
+import { invalidArgument, unavailable } from '../../core/errors.ts';
 import { changed, isReply, type Route } from '../api/http-route.ts';
 import { route } from '../api/route.ts';
 import type { RouteKey } from '../api/table/routes.ts';
 import { documentRoutes } from '../control/document-routes.ts';
+import { missingDocument } from '../control/document-store.ts';
+import type { Json } from '../api/table/json.ts';
 import type { Checks } from './checks.ts';
 import { errorForCaller, failureOfCall, hasPingUrls, seesPingUrls, withPingUrls } from './ping-urls.ts';
 
@@ -29,8 +31,28 @@ function addPingUrls(checks: Checks, plain: Route): Route {
   };
 }
 
+async function existing(checks: Checks, name: string): Promise<Json<'Check'>> {
+  const { complete, incompleteReason } = await checks.completeness();
+  const check = await checks.get(name);
+  if (check !== undefined) return check;
+  const missing = missingDocument(checkKind, name);
+  throw complete ? missing : unavailable(`${missing.message} here, but ${incompleteReason}`);
+}
+
+/** It ignores the body, because an operator may change nothing else. */
+const pauseRoute = (checks: Checks, action: 'pause' | 'resume'): Route =>
+  route(`POST /api/v1/checks/{name}/${action}`, async ({ params: { name } }) => {
+    await existing(checks, name);
+    return changed(await checks.put(name, { paused: action === 'pause' }), `${action}d the check ${name}`);
+  });
+
 export const checkRoutes = (checks: Checks): Route[] => [
   ...documentRoutes(checkKind, checks).map((plain) => addPingUrls(checks, plain)),
+  addPingUrls(checks, pauseRoute(checks, 'pause')),
+  addPingUrls(checks, pauseRoute(checks, 'resume')),
+  route('GET /api/v1/checks/{name}/history', async ({ params: { name } }) =>
+    checks.history(await existing(checks, name)),
+  ),
   ...PINGS.flatMap((path) => [`GET ${path}`, `POST ${path}`] as const).map((key) =>
     route(key, async (request) =>
       checks.jobs.ping(request.params, failureOfCall(request)).catch((error: unknown) => {

@@ -1,6 +1,7 @@
 // The checks of a broker (docs/checks.md): their documents, the calls of jobs, and their states.
 import { zoneWarnings } from '../../core/alerts/unclear-zones.ts';
 import { failedVerdict, jobVerdict } from '../../core/checks/job.ts';
+import { runsOf } from '../../core/checks/job-runs.ts';
 import { shownCheck } from '../../core/checks/secrets.ts';
 import type { checkKind, Ping, StoredCheck } from '../../core/checks/stored-check.ts';
 import { addressWarnings } from '../../core/checks/target.ts';
@@ -13,7 +14,9 @@ import type { Json } from '../api/table/json.ts';
 import type { DocumentHandlers, Listed } from '../control/document-routes.ts';
 import { type DocumentPorts, openDocuments } from '../control/document-store.ts';
 import { RANGES, readAvailability, recordVerdicts, type RecordingPorts } from './availability.ts';
+import { readHistory } from './check-history.ts';
 import { createJobs, type Jobs, type JobsPorts } from './jobs.ts';
+import { listOutages } from './outage-list.ts';
 import { watchOutages } from './outages.ts';
 import { createRelations } from './relations.ts';
 import { newCheckKind } from './schedule.ts';
@@ -27,6 +30,7 @@ export interface Checks extends Required<Omit<DocumentHandlers<StoredCheck, type
   /** Those of these checks that exist, with their states. */
   named(names: ReadonlySet<string>): Promise<Listed<Json<'Check'>[]>>;
   availability(over: keyof typeof RANGES, signal?: AbortSignal): Promise<Json<'Availability'>>;
+  history(check: Json<'Check'>): Promise<Json<'CheckHistory'>>;
   /** The verdict about each check that is not paused, for alerts and availability. All are unknown unless this broker leads. */
   verdicts(): ReadonlyMap<string, Verdict>;
   stop(): void;
@@ -58,6 +62,17 @@ function forAlerts(verdict: Verdict, { check }: StoredCheck, last: Ping | undefi
   // A job may have called while the brokers could not answer, so it gets the time for one more call.
   const isExcused = sinceOutageMs < Math.min(check.withinMs, limits.checks.excusedMaxMs);
   return verdict.state === 'down' && isExcused ? EXCUSED : verdict;
+}
+
+async function historyOf(
+  check: Json<'Check'>,
+  { pool, clock, state }: ChecksPorts,
+  checks: Checks['all'],
+  jobs: Jobs,
+): Promise<Json<'CheckHistory'>> {
+  const history = await readHistory(pool, check.name, Math.floor(clock.now()));
+  const stored = checks().get(check.name);
+  return { ...listOutages(check, history, state.alerts), ...runsOf(stored && jobs.lastCall(check.name, stored)) };
 }
 
 export function createChecks(ports: ChecksPorts): Checks {
@@ -151,6 +166,7 @@ export function createChecks(ports: ChecksPorts): Checks {
     },
     availability: (over, signal) =>
       readAvailability(ports.pool, [...checks().keys()], RANGES[over], clock.now(), signal),
+    history: (check) => historyOf(check, ports, checks, jobs),
     stop() {
       recording.cancel();
       outages.stop();

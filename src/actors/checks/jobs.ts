@@ -6,9 +6,11 @@ import { createHmac, timingSafeEqual } from 'node:crypto';
 import { cached } from '../../core/cached.ts';
 import { type Deadlines, deadlinesOf, earlyStartOf, type JobCheck } from '../../core/checks/job.ts';
 import { failureText, type JobFailure } from '../../core/checks/job-report.ts';
+import { durationOf, withRun } from '../../core/checks/job-runs.ts';
 import { checkKind, type Ping, pingKind, type StoredCheck } from '../../core/checks/stored-check.ts';
 import type { StoredKind } from '../../core/control/document-kind.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import type { Millis } from '../../core/ids.ts';
 import { isObject } from '../../core/is-object.ts';
 import { limits } from '../../core/limits.ts';
 import { withTimeout } from '../../streams/with-timeout.ts';
@@ -49,6 +51,14 @@ const keyKind: StoredKind<{ readonly key: string }> = {
 /** No check can have this name. */
 const SHARED = '*';
 const ATTEMPTS = 3;
+
+/** @param dueMs the deadline before this call. */
+function callAt(job: JobCheck, atMs: Millis, failure: string | undefined, last: Ping | undefined, dueMs: Millis) {
+  const startMs = earlyStartOf(job, atMs, last, dueMs, nextStart);
+  const durationMs = startMs === undefined ? durationOf(job, atMs, dueMs, nextStart) : undefined;
+  const run = { atMs, ...(failure !== undefined && { failure }), ...(durationMs !== undefined && { durationMs }) };
+  return { atMs, startMs, history: withRun(last, run) };
+}
 
 export function createJobs(ports: JobsPorts, checks: () => ReadonlyMap<string, StoredCheck>): Jobs {
   const { caughtUp, clock, newSecret } = ports;
@@ -106,11 +116,11 @@ export function createJobs(ports: JobsPorts, checks: () => ReadonlyMap<string, S
         const isSoon =
           isOvertaken || Math.abs(atMs - (last?.atMs ?? 0)) < Math.min(limits.checks.pingMs, job.withinMs / 10);
         if (last !== undefined && last.failure === failure && isSoon) return { name, atMs: last.atMs };
-        const startMs = earlyStartOf(job, atMs, last, deadlines(name, stored, job).dueMs, nextStart);
         const result = failure === undefined ? { untold: untoldFailures.before(name, stored, last) } : { failure };
         triedMs = last?.atMs;
         try {
-          const ping = { atMs, startMs, createdMs: stored.createdMs, ...result };
+          const call = callAt(job, atMs, failure, last, deadlines(name, stored, job).dueMs);
+          const ping = { ...call, createdMs: stored.createdMs, ...result };
           await pings.write(name, ping, pings.versionOf(name));
           return { name, atMs };
         } catch (error) {

@@ -111,7 +111,7 @@ export const TOOLS: readonly Tool[] = [
     view: (list) => ({
       ...pick(list, 'complete', 'incompleteReason'),
       results: troubleFirst(list.checks, 'unknown', 'up').map((check) => ({
-        ...pick(check, 'name', 'state', 'url', 'reason', 'durationMs'),
+        ...pick(check, 'name', 'title', 'state', 'url', 'reason', 'durationMs'),
         certificateExpires: timeText(check.certificateEndMs),
         lastPing: timeText(check.lastPingMs),
       })),

@@ -1,9 +1,11 @@
 // A status page as HTML, and its badge. The page loads nothing else, and its links are relative, so it works under any path.
+import { lengthText } from '../../core/checks/history-words.ts';
 import type { Millis } from '../../core/ids.ts';
 import { uptimeText } from '../../core/rounding.ts';
 import type { Note } from '../../core/status-pages/status-page.ts';
-import { ageText, DAY_MS, HOUR_MS, MINUTE_MS } from '../../core/units.ts';
+import { ageText, DAY_MS } from '../../core/units.ts';
 import type { PublicStatus } from './public-status.ts';
+import { SCRIPT } from './script.ts';
 import { STYLE } from './style.ts';
 
 type Check = PublicStatus['checks'][number];
@@ -24,16 +26,13 @@ const dayText = (ms: Millis): string => new Date(ms).toUTCString().slice(5, 16).
 const clockText = (ms: Millis): string => new Date(ms).toISOString().slice(11, 16);
 const timeText = (ms: Millis): string => `${dayText(ms)}, ${clockText(ms)}`;
 
-function spanText({ startMs, endMs }: Pick<Note, 'startMs' | 'endMs'>): string {
-  if (endMs === null) return `From ${timeText(startMs)} UTC`;
-  return `${timeText(startMs)} – ${dayText(startMs) === dayText(endMs) ? clockText(endMs) : timeText(endMs)} UTC`;
-}
+/** The script replaces the text (script.ts). */
+const drawTime = (ms: Millis): string => `<time datetime="${new Date(ms).toISOString()}">${timeText(ms)} UTC</time>`;
 
-/** The history has whole minutes. */
-function lengthText(ms: Millis): string {
-  if (ms <= MINUTE_MS) return 'a minute or less';
-  const minutes = Math.round(ms / MINUTE_MS);
-  return ms < HOUR_MS || ms > 2 * DAY_MS ? ageText(ms) : `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
+function drawSpan({ startMs, endMs }: Pick<Note, 'startMs' | 'endMs'>): string {
+  if (endMs === null) return `From ${drawTime(startMs)}`;
+  const end = dayText(startMs) === dayText(endMs) ? clockText(endMs) : timeText(endMs);
+  return `<time datetime="${new Date(startMs).toISOString()}" data-end="${new Date(endMs).toISOString()}">${timeText(startMs)} – ${end} UTC</time>`;
 }
 
 const iconOf = (state: PublicStatus['state']): string =>
@@ -41,9 +40,9 @@ const iconOf = (state: PublicStatus['state']): string =>
 
 const frame = (title: string, state: PublicStatus['state'], body: string): string => `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
-<meta http-equiv="refresh" content="60"><title>${escape(title)}</title>
+<title>${escape(title)}</title>
 <link rel="icon" href="data:image/svg+xml,${encodeURIComponent(iconOf(state))}"><style>${STYLE}</style></head>
-<body><main><h1 dir="auto">${escape(title)}</h1>${body}</main></body></html>`;
+<body><main id="status"><h1 dir="auto">${escape(title)}</h1>${body}</main><script>${SCRIPT}</script></body></html>`;
 
 function drawDay({ up, known }: Check['days'][number], dayMs: Millis): string {
   if (up === null) return `<i title="${dayText(dayMs)}: no data"></i>`;
@@ -62,7 +61,7 @@ function drawCheck({ name, state, up, known, days }: Check, { startMs, stale, up
 }
 
 const drawEvent = (tone: string, headline: string, span: Pick<Note, 'startMs' | 'endMs'>, text = ''): string =>
-  `<li class="${tone}"><h3>${escape(headline)}</h3><p class="small">${spanText(span)}</p>${text && `<p class="text" dir="auto">${escape(text)}</p>`}</li>`;
+  `<li class="${tone}"><h3>${escape(headline)}</h3><p class="small">${drawSpan(span)}</p>${text && `<p class="text" dir="auto">${escape(text)}</p>`}</li>`;
 
 const isOver = ({ endMs }: Note, now: Millis): boolean => endMs !== null && endMs <= now;
 
@@ -110,12 +109,12 @@ export function drawPage(status: PublicStatus, name: string, now: Millis): strin
     status.title,
     state,
     `<header class="${state}">${iconOf(state)}<div><h2>${headline()}</h2>
-<p class="small">Updated ${stale ? `${ageText(now - updatedMs)} ago, on ` : ''}${timeText(updatedMs)} UTC</p></div></header>
+<p class="small">Updated ${stale ? `${ageText(now - updatedMs)} ago, on ` : ''}${drawTime(updatedMs)}</p></div></header>
 <ul class="notes">${current.map((note) => drawNote(note, now)).join('')}</ul>
 <ul class="checks">${status.checks.map((check) => drawCheck(check, status)).join('')}</ul>
 <p class="legend small"><span><i class="up"></i>Up</span><span><i class="partial"></i>Short outage</span><span><i class="down"></i>Long outage</span><span><i></i>No data</span></p>
 ${drawHistory(status, now)}
-<footer class="small"><span>Days and times are in UTC.</span><a href="${escape(name)}/status.json">JSON</a><a href="${escape(name)}/badge.svg">Badge</a></footer>`,
+<footer class="small"><span id="zone">Days and times are in UTC.</span><a id="json" href="${escape(name)}/status.json">JSON</a><a id="badge" href="${escape(name)}/badge.svg">Badge</a></footer>`,
   );
 }
 

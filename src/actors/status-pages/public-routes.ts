@@ -1,4 +1,5 @@
 // The routes of a dashboard that everybody may open. Each answer is drawn and compressed once, and then sent to all visitors.
+import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import { cached } from '../../core/cached.ts';
 import { VedetteError } from '../../core/errors.ts';
@@ -10,6 +11,7 @@ import { relayRoute } from '../api/route.ts';
 import type { RouteKey } from '../api/table/routes.ts';
 import { drawBadge, drawMessage, drawPage } from './draw-page.ts';
 import { type PublicStatus, publicStatus } from './public-status.ts';
+import { SCRIPT } from './script.ts';
 import { type Copy, createStatusCache, type StatusPorts } from './status-cache.ts';
 
 export interface PublicPages {
@@ -20,8 +22,9 @@ export interface PublicPages {
 }
 
 const HTML = 'text/html; charset=utf-8';
+const SCRIPT_HASH = createHash('sha256').update(SCRIPT).digest('base64');
 const HEADERS = {
-  'Content-Security-Policy': "default-src 'none'; style-src 'unsafe-inline'; img-src data:",
+  'Content-Security-Policy': `default-src 'none'; style-src 'unsafe-inline'; img-src data:; script-src 'sha256-${SCRIPT_HASH}'; connect-src 'self'`,
   'X-Content-Type-Options': 'nosniff',
   'Access-Control-Allow-Origin': '*',
   Vary: 'Accept-Encoding',

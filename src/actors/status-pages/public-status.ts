@@ -3,11 +3,11 @@ import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { DAY_MS } from '../../core/units.ts';
 import type { Json } from '../api/table/json.ts';
-import { type CheckHistory, firstDay, sumOf, type Tally } from './check-history.ts';
+import { type CheckHistory, firstDay, outagesOf, sumOf, type Tally } from '../checks/check-history.ts';
 
 export type PublicStatus = Json<'PublicStatus'>;
 
-const { days, outagesMax, outageGapMs, staleMs, busy } = limits.statusPages;
+const { days, outagesMax, staleMs, busy } = limits.statusPages;
 
 const sharesOf = ({ known, down }: Tally, spanMs: Millis) => ({
   up: known === 0 ? null : 1 - down / known,
@@ -38,15 +38,8 @@ export function publicStatus(
     const shares = tallies.map((tally, at) => sharesOf(tally, Math.min(DAY_MS, now - startMs - at * DAY_MS)));
     return { name, state, ...sharesOf(sumOf(tallies), now - startMs), days: shares };
   });
-  const outages = listed.flatMap(
-    ({ name, state, history }) =>
-      history?.outages.map((outage) => {
-        const lasts = state === 'down' && history.readMs - outage.endMs < outageGapMs;
-        // The history has whole minutes, and its last one is not over.
-        const endMs = Math.min(outage.endMs, history.readMs);
-        const downMs = Math.min(outage.downMs, endMs - outage.startMs);
-        return { name, ...outage, downMs, endMs: lasts ? null : endMs };
-      }) ?? [],
+  const outages = listed.flatMap(({ name, state, history }) =>
+    history === undefined ? [] : outagesOf(history, state === 'down').map((outage) => ({ name, ...outage })),
   );
   const stale = now - updatedMs > staleMs;
   return {

@@ -13,7 +13,7 @@ import type { HttpReply } from '../api/http-route.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import type { Json } from '../api/table/json.ts';
 import type { RouteKey } from '../api/table/routes.ts';
-import { type CheckHistory, readHistory } from './check-history.ts';
+import { type CheckHistory, readHistory } from '../checks/check-history.ts';
 
 export interface StatusPorts {
   readonly ask: (key: RouteKey, path: string, call: { method: 'GET'; body: undefined }) => Promise<HttpReply>;

@@ -2,7 +2,7 @@
 import type { Body } from '../../actors/api/table/json.ts';
 import { checkName } from '../../core/alerts/rule.ts';
 import { parseCheck } from '../../core/checks/check.ts';
-import { completeUrl, nameFor } from '../../core/checks/guess.ts';
+import { completeUrl, nameFor, titleFor, withSuggestedTitle } from '../../core/checks/guess.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { labelsFrom } from '../../core/names.ts';
 import { print } from '../alerts/output.ts';
@@ -15,6 +15,7 @@ import { dueText, howToCall } from './jobs.ts';
 
 const FLAGS: Flags = {
   name: { value: 'NAME', help: 'add: the name of the check; by default, the host of its URL' },
+  title: { value: 'TEXT', help: 'add: what pages and messages call it; it can be changed later' },
   every: { value: 'DURATION', help: 'add: the time between two runs; 30s by default' },
   timeout: { value: 'DURATION', help: 'add: the longest time of a run; 10s by default' },
   retries: { value: 'N', help: 'add: how often a failed run is repeated before it counts; 1 by default' },
@@ -70,7 +71,7 @@ function fieldsOf(values: Values): Record<string, unknown> {
   };
   return {
     ...Object.fromEntries(
-      ['every', 'timeout', 'retries', 'heartbeat', 'cron', 'zone', 'grace'].map((name) => [
+      ['title', 'every', 'timeout', 'retries', 'heartbeat', 'cron', 'zone', 'grace'].map((name) => [
         name,
         values.optional(name),
       ]),
@@ -119,7 +120,10 @@ export async function add(values: Values, words: readonly string[]): Promise<num
   const taken = checks.map((check) => check.name);
   const name = given ?? nameFor(url ?? '', taken);
   const body = { ...written, version: 0 } as Body<'PUT /api/v1/checks/{name}'>;
-  const check = await ask('PUT /api/v1/checks/{name}', { params: { name }, body });
+  const title = (given ?? values.optional('title')) === undefined ? titleFor(url ?? '', name) : '';
+  const check = await withSuggestedTitle(title, (fields) =>
+    ask('PUT /api/v1/checks/{name}', { params: { name }, body: { ...body, ...fields } }),
+  );
   const what = isJob ? `a job, ${dueText(check)}` : `${check.url}, every ${check.every}`;
   print(values.switch('json') ? jsonLine(check) : `${printable(`${name} is stored: ${what}`)}\n`);
   for (const warning of check.warnings ?? []) hint(`warning: ${warning}`);

@@ -55,16 +55,35 @@ export async function showChecks(checks: readonly Json<'Check'>[], ask: AskBroke
   if (checks.length === 0) print('There are no checks. Add one with: vedette checks add example.com\n');
   else {
     const ranges = await Promise.all([availability('day'), availability('month')]);
+    const hasTitles = checks.some(({ title }) => title !== undefined);
     const rows = checks
       .toSorted((a, b) => ORDER.indexOf(a.state) - ORDER.indexOf(b.state) || (a.name < b.name ? -1 : 1))
       .map((check) => [
-        ...[cell(check.state, styleOf(check)), cell(check.name), cell(targetText(check), 'dim')],
+        cell(check.state, styleOf(check)),
+        cell(check.name),
+        ...(hasTitles ? [cell(check.title ?? '–')] : []),
+        cell(targetText(check), 'dim'),
         cell(check.durationMs === null ? '–' : `${fixed(check.durationMs, check.durationMs < 10 ? 1 : 0)} ms`),
         cell(certificateText(check.certificateEndMs)),
         ...ranges.map((range) => cell(availabilityText(range, check.name))),
         cell(check.reason || '–'),
       ]);
-    print(table(['state', 'name', 'url', 'response', 'certificate', '24 hours', '30 days', 'reason'], rows));
+    print(
+      table(
+        [
+          'state',
+          'name',
+          ...(hasTitles ? ['title'] : []),
+          'url',
+          'response',
+          'certificate',
+          '24 hours',
+          '30 days',
+          'reason',
+        ],
+        rows,
+      ),
+    );
   }
   for (const check of checks) for (const warning of check.warnings ?? []) warnings.add(`${check.name}: ${warning}`);
   for (const warning of warnings) hint(`warning: ${warning}`);

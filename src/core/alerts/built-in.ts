@@ -85,7 +85,7 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     metric: 'vedette.check.down',
     threshold: 0.5,
     message: 'Check {host} is down: {reason}',
-    why: 'Most of the agents that check this service see it fail, or the job has not called in time.',
+    why: 'Whoever relies on it is affected. The page Checks has its current state and its earlier outages.',
   },
   'check-not-run': {
     metric: 'vedette.check.not_run',

@@ -1,9 +1,12 @@
 // Says what an alert is about, in the fields that are recorded and sent.
+import type { Check } from '../checks/check.ts';
+import { shownUrl } from '../checks/secrets.ts';
 import { instanceName } from '../instances.ts';
 import { limits } from '../limits.ts';
 import { VERBATIM } from '../names.ts';
 import { shownName } from '../own-hosts.ts';
 import type { Alert } from './alert-log.ts';
+import { builtInRules } from './built-in.ts';
 import { type Finding, hostOf, type SeriesValue } from './findings.ts';
 import { nameAt } from './notification.ts';
 import { isSetByRule, TEMPLATE_ERROR } from './prometheus-templates.ts';
@@ -13,7 +16,13 @@ import { alertText, cutText, inParentheses } from './text.ts';
 export type Description = Pick<Alert, 'host' | 'text' | 'labels' | 'annotations' | 'severity'>;
 
 /** @param failing the series that the text names; the first one leads. @param reason the text for `{reason}`. */
-export function describe(rule: Rule, finding: Finding, failing: readonly SeriesValue[], reason: string): Description {
+export function describe(
+  rule: Rule,
+  finding: Finding,
+  failing: readonly SeriesValue[],
+  reason: string,
+  check?: Check,
+): Description {
   const [first, ...others] = failing;
   const [worst] = finding.series;
   const host = hostOf(rule, finding.owner);
@@ -27,10 +36,15 @@ export function describe(rule: Rule, finding: Finding, failing: readonly SeriesV
   const value = first === undefined || first === worst ? finding.value : first.value;
   const isNamed =
     shown?.reason !== undefined && rule.message.includes('{reason}') && !rule.message.includes('{labels.');
-  const text = alertText(rule, finding.owner, value, { reason, ...shown, ...(isNamed && { labels: {} }), others });
+  const fields = { reason, title: check?.title, ...shown, ...(isNamed && { labels: {} }), others };
+  const text = alertText(rule, finding.owner, value, fields) + urlText(rule, check);
   const labels = rule.metric.startsWith('vedette.check.') ? { check: finding.owner } : labelsOf(rule, host, worst);
   return { host, text, labels, annotations: {}, severity: rule.severity };
 }
+
+/** A message that a user has written gets no URL, because it may go to outsiders. */
+const urlText = ({ name, message }: Rule, check: Check | undefined): string =>
+  check?.kind === 'service' && message === builtInRules.get(name)?.message ? inParentheses(shownUrl(check.url)) : '';
 
 /** The summary, with the host and the labels that it does not name: `db-7: An array has lost a disk. (device=md0)`. */
 function prometheusText(rule: Rule, owner: string, { labels: all, annotations = {}, value }: SeriesValue): string {

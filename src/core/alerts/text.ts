@@ -54,6 +54,8 @@ const TITLES: Readonly<Record<string, string>> = {
 export interface AlertTextFields {
   /** The text for `{reason}`, which built-in rules use. */
   readonly reason?: string;
+  /** The title of a check, for `{host}`. */
+  readonly title?: string | undefined;
   /** The labels of the series, and the values of the rule's `related`. */
   readonly labels?: SeriesValue['labels'];
   readonly related?: SeriesValue['related'];
@@ -66,7 +68,7 @@ export function alertText(
   rule: Rule,
   host: string,
   value: number,
-  { reason = '', labels = {}, related = {}, others = [] }: AlertTextFields = {},
+  { reason = '', title: checkTitle, labels = {}, related = {}, others = [] }: AlertTextFields = {},
 ): string {
   const { promql, metric, message, threshold, when, aheadMs, forMs, name } = rule;
   const [base = ''] = metric.split('{');
@@ -78,7 +80,7 @@ export function alertText(
   const template = message === '' ? defaultMessage : message;
   const [shown, shownThreshold] = figureTexts(rule, value, threshold, asServiceRule(rule)?.unit);
   const values: Readonly<Record<string, string>> = {
-    host: shownName(host),
+    host: checkTitle ?? shownName(host),
     value: shown,
     threshold: shownThreshold,
     metric,
@@ -122,7 +124,10 @@ export function endText(rule: Rule, { subject, host, value, text, labels }: Agre
     return rule.promql === '' ? `${text} (it is no longer watched)` : text;
   // The text cannot be made again from what is recorded.
   const lacksLabels = Object.keys(labels).length === 0 && rule.message.includes('{labels.');
-  if (lacksLabels || rule.prometheus !== null || hasReason(rule) || rule.message.includes('{related.')) return text;
+  const lacksTitle =
+    rule.metric.startsWith('vedette.check.') && rule.message !== '' && !rule.message.includes('{value}');
+  if (lacksLabels || lacksTitle || rule.prometheus !== null || hasReason(rule) || rule.message.includes('{related.'))
+    return text;
   return alertText(rule, host || subject, value, { labels });
 }
 

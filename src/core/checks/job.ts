@@ -73,7 +73,7 @@ export interface Deadlines {
   readonly dueMs: Millis;
 }
 
-type NextStart = (schedule: Schedule, after: Millis) => Millis;
+export type NextStart = (schedule: Schedule, after: Millis) => Millis;
 
 /** @param sinceMs the time at which the job was created, was resumed, or got its schedule. */
 export function deadlinesOf(

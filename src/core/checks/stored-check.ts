@@ -8,6 +8,7 @@ import { limits } from '../limits.ts';
 import { checkLogin } from '../url-login.ts';
 import { type Check, checkJson, parseCheck } from './check.ts';
 import type { FailedCall, JobCall } from './job.ts';
+import { isJobRuns, type JobRuns } from './job-runs.ts';
 import { relationsOf } from './owner.ts';
 import { shownCheck, withSecrets, withStandIns } from './secrets.ts';
 
@@ -24,6 +25,8 @@ export interface Ping extends JobCall {
   readonly createdMs: Millis;
   /** An earlier failure that no alert has yet (actors/checks/untold-failures.ts). */
   readonly untold?: FailedCall | undefined;
+  /** This call, and those before it. */
+  readonly history?: JobRuns | undefined;
 }
 
 const storedJson = ({ check, createdMs, sinceMs }: Omit<StoredCheck, 'version'>) => ({
@@ -73,7 +76,10 @@ const isFailedCall = (json: unknown): json is FailedCall =>
 
 /** @throws VedetteError INVALID_ARGUMENT */
 function parsePing(document: unknown): Ping {
-  const { atMs, createdMs, failure, startMs, untold } = (isObject(document) ? document : {}) as Record<string, unknown>;
+  const { atMs, createdMs, failure, startMs, untold, history } = (isObject(document) ? document : {}) as Record<
+    string,
+    unknown
+  >;
   if (typeof atMs === 'number' && typeof createdMs === 'number')
     return {
       atMs,
@@ -81,6 +87,7 @@ function parsePing(document: unknown): Ping {
       ...(typeof failure === 'string' && { failure }),
       ...(typeof startMs === 'number' && { startMs }),
       ...(isFailedCall(untold) && { untold }),
+      ...(isJobRuns(history) && { history }),
     };
   throw invalidArgument('atMs', 'a ping needs atMs and createdMs');
 }
@@ -142,7 +149,10 @@ export const checkKind = documentKind({
 export const pingKind: StoredKind<Ping> = {
   name: 'ping',
   read: (_, stored) => parsePing(stored),
-  stored: ({ startMs, untold, ...ping }, has) => ({ ...ping, ...(has('release-0.4') && { startMs, untold }) }),
+  stored: ({ startMs, untold, history, ...ping }, has) => ({
+    ...ping,
+    ...(has('release-0.4') && { startMs, untold, history }),
+  }),
   formats: ({ failure }) =>
     failure === undefined ? [] : [{ feature: 'cron', field: 'result', what: 'the failure of a job' }],
 };

@@ -84,6 +84,10 @@ export const checks = {
   queueBehindMs: 15_000,
   /** The shortest time between two recorded calls of a job, or a tenth of its `heartbeat` or `grace` if that is less. */
   pingMs: 1_000,
+  /** A broker may need this much longer than usual to list the outages of a check. */
+  historyWaitMs: 20_000,
+  /** The runs that a job lists. It forgets earlier ones. */
+  runsKept: 30,
   /** If a success has replaced a failure before any alert began, the rules see that failure for at most this time. */
   untoldMaxMs: 60_000,
   /** A call that comes this much before a start by `cron` counts for that start, because the job's clock may be ahead. */

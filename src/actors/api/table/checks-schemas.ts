@@ -96,9 +96,39 @@ const Availability = z.object({
   ...completeness,
 });
 
+const CheckHistory = z.object({
+  startMs: time.describe('Earlier outages are not listed.'),
+  knownMs: count.describe('The time since `startMs` in which it was up or down.'),
+  outages: z
+    .array(
+      z.object({
+        startMs: time.describe('To the minute, like `endMs`.'),
+        endMs: time.nullable().describe('Null while it lasts.'),
+        downMs: count.describe('Estimated from a sample every 10 seconds.'),
+        reason: text.describe('Empty if its alert is no longer kept, or if it had none.'),
+      }),
+    )
+    .describe('Newest first. Failures less than five minutes apart are one outage.'),
+  moreOutages: z.boolean().describe('True if the list is cut.'),
+  runs: z
+    .array(
+      z.object({
+        atMs: time.describe('The time of the call.'),
+        durationMs: count
+          .exactOptional()
+          .describe('An estimate: the time since the start by `cron`. Missing if that is unclear.'),
+        failure: text.exactOptional().describe('The reason. Missing after a success.'),
+      }),
+    )
+    .describe('The calls of a job, newest first.'),
+  moreRuns: z.boolean().describe('True if the job may have had earlier runs.'),
+  ...completeness,
+});
+
 export const checkSchemas = {
   Check,
   CheckAgent,
+  CheckHistory,
   NewCheck: definition.extend({
     url: text
       .exactOptional()

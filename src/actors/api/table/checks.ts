@@ -1,9 +1,19 @@
 // The routes for checks of services and jobs.
+import { limits } from '../../../core/limits.ts';
 import { documentEntries } from './document-entries.ts';
 import type { Entries } from './entry.ts';
 
 const read = { at: 'forwarded', access: 'viewer' } as const;
 const ofCheck = { params: { name: 'The name of the check.' } } as const;
+
+const pause = {
+  at: 'forwarded',
+  access: 'operator',
+  ...ofCheck,
+  bodyKind: 'ignored',
+  answer: 'Check',
+  isNew: true,
+} as const;
 
 const ping = {
   summary: 'Records that a job has finished.',
@@ -35,6 +45,16 @@ export const checks = {
     { list: 'CheckList', one: 'Check', body: 'NewCheck', saved: 'Check' },
     { list: ' with their states' },
   ),
+  'POST /api/v1/checks/{name}/pause': { summary: 'Pauses a check, and ends its alerts.', ...pause },
+  'POST /api/v1/checks/{name}/resume': { summary: 'Ends the pause of a check.', ...pause },
+  'GET /api/v1/checks/{name}/history': {
+    summary: 'Lists the last outages of a check, and the last runs of a job.',
+    ...read,
+    ...ofCheck,
+    answer: 'CheckHistory',
+    waitMs: limits.checks.historyWaitMs,
+    isNew: true,
+  },
   'GET /api/v1/checks/{name}/ping': ping,
   'POST /api/v1/checks/{name}/ping': ping,
   'GET /api/v1/checks/{name}/ping/{result}': pingResult,

@@ -35,8 +35,10 @@ export const namedTest =
     return [alertKey(alert), ...(isSameOutage(cause, alert) ? things : [])].some((key) => marks.has(hash32(key)));
   };
 
-const thingsInText = ({ ties, text }: AgreedAlert): string[] =>
-  ties?.things.filter((thing) => text.includes(thing.slice(thing.indexOf(' ') + 1))) ?? [];
+/** A text may name its check by the title. */
+const thingsInText = ({ ties, text, subject }: AgreedAlert): string[] =>
+  ties?.things.filter((thing) => thing === `check ${subject}` || text.includes(thing.slice(thing.indexOf(' ') + 1))) ??
+  [];
 
 /** @param prospects the alerts that the cause would hold if they fired. @param before its last delivery to this receiver. */
 export function namingOf(

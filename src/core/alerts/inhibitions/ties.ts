@@ -97,7 +97,7 @@ function checkTies(
   const server = host === '' || port === 0 ? [] : [`${host} port ${port}`];
   // Many sites share the port of a proxy. A dead upstream explains no other answer than 502.
   const isBehind =
-    /\b502\b/.test(text ?? '502') &&
+    /\bstatus 502\b/.test(text ?? 'status 502') &&
     portsOfServices(hosts.get(host), ({ name: kind }) => kind === 'nginx').includes(`${port}`);
   const upstream = isBehind ? [`${host} upstream of port ${port}`] : [];
   return {

@@ -1,10 +1,12 @@
 // What an opened check shows: for a service, the result of each agent and charts; for a job, the command that it must run.
+// Both have their history.
 import { Index, lazy, onMount, Show } from 'solid-js';
 import { hostPath, link } from '../../frame/address.ts';
 import { labelsText } from '../../parts/form-dialog.tsx';
 import { duration, spanText } from '../../parts/format.ts';
 import { hostName } from '../../store/host.ts';
 import { may } from '../../store/session.ts';
+import { CheckHistory } from './check-history.tsx';
 import { CertificateLeft, now, StateMark, timeText } from './check-row.tsx';
 import type { Check } from './checks-data.ts';
 import { JobCommand, jobText } from './job.tsx';
@@ -104,15 +106,18 @@ export function CheckDetails(props: {
     <div class="check-details" ref={place}>
       <div class="check-settings">
         <p class="muted">
+          {props.check.title !== undefined && `Name: ${props.check.name} · `}
           {isJob() ? jobText(props.check) : settingsText(props.check)}
           {relationsText(props.check)}
         </p>
+        <Show when={may('operator')}>
+          <button type="button" onClick={() => props.onPause()}>
+            {props.check.paused ? 'Resume' : 'Pause'}
+          </button>
+        </Show>
         <Show when={may('admin')}>
           <button type="button" onClick={() => props.onEdit()}>
             Edit
-          </button>
-          <button type="button" onClick={() => props.onPause()}>
-            {props.check.paused ? 'Resume' : 'Pause'}
           </button>
           <button type="button" onClick={() => props.onDelete()}>
             Delete
@@ -123,6 +128,9 @@ export function CheckDetails(props: {
         <Show when={props.check.agents.length > 0}>
           <Agents agents={props.check.agents} />
         </Show>
+      </Show>
+      <CheckHistory check={props.check} />
+      <Show when={!isJob()}>
         <CheckCharts name={props.check.name} every={props.check.every ?? ''} timeout={props.check.timeout ?? ''} />
       </Show>
     </div>

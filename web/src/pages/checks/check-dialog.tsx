@@ -3,9 +3,10 @@ import { For, Show } from 'solid-js';
 import { createStore } from 'solid-js/store';
 import { type Json, request } from '../../parts/api.ts';
 import { Field, FormDialog, labelsIn, labelsText, namesIn } from '../../parts/form-dialog.tsx';
-import type { Check } from './checks-data.ts';
+import { ManualLink } from '../../parts/manual-link.tsx';
+import { type Check, titleOf } from './checks-data.ts';
 import { createJobForm } from './job.tsx';
-import { completeUrl, nameFor } from '../../../../src/core/checks/guess.ts';
+import { completeUrl, nameFor, titleFor, withSuggestedTitle } from '../../../../src/core/checks/guess.ts';
 
 /** It has a version if the check exists. */
 export type Draft = Partial<Check> & { readonly name: string };
@@ -36,6 +37,7 @@ function relationsIn(form: { readonly host: string; readonly dependsOn: string }
 /** The texts with which the fields of the form begin. */
 const textsOf = ({ from = {}, expect = {}, headers = {}, ...start }: Draft) => ({
   name: start.name,
+  title: start.title ?? '',
   url: start.url ?? '',
   ca: start.ca ?? '',
   every: start.every ?? '',
@@ -120,11 +122,11 @@ export function CheckDialog(props: {
   const [form, setForm] = createStore({ ...first, insecure: start.insecure === true });
   const bound = (name: keyof typeof first) => ({ value: form[name], onInput: (text: string) => setForm(name, text) });
   const url = () => completeUrl(form.url);
-  const isOneOf = (...protocols: string[]) => protocols.includes(url().replace(/:.*/s, '').toLowerCase());
-  const isHttp = () => isOneOf('http', 'https');
-  const hasText = () => isOneOf('http', 'https', 'dns');
+  const isHttp = () => /^https?:/i.test(url());
+  const hasText = () => /^(?:https?|dns):/i.test(url());
   const hasTls = () => /^(?:https?|tls|(?:smtp|imap|pop3)s?):/i.test(url());
   const usualName = () => (isJob || form.url === '' ? '' : nameFor(url(), props.taken));
+  const usualTitle = () => (isJob || `${form.name}${form.title}`.trim() !== '' ? '' : titleFor(url(), usualName()));
 
   /** Hidden fields are left out. The brokers keep each secret that is sent as they show it. */
   const service = (): Json<'NewCheck'> => ({
@@ -149,33 +151,31 @@ export function CheckDialog(props: {
       version,
       ...(isJob ? job.body() : service()),
       ...relationsIn(form),
+      ...(form.title.trim() !== '' && { title: form.title }),
       ...(start.paused && { paused: true }),
     };
-    const { warnings = [] } = await request('PUT /api/v1/checks/{name}', { params: { name }, body });
+    const { warnings = [] } = await withSuggestedTitle(usualTitle(), (fields) =>
+      request('PUT /api/v1/checks/{name}', { params: { name }, body: { ...body, ...fields } }),
+    );
     props.onSaved(name);
     return warnings;
   }
 
-  const Name = () => (
-    <Show when={version === 0}>
-      <Field label="Name" hint={isJob ? 'backup' : usualName()} required={isJob} {...bound('name')} />
-    </Show>
-  );
-
   return (
     <FormDialog
-      title={version > 0 ? start.name : isJob ? 'Watch a job' : 'New check'}
+      title={version > 0 ? titleOf(start) : isJob ? 'Watch a job' : 'New check'}
       action="Save check"
       save={save}
       onClose={props.onClose}
     >
-      <Show when={isJob}>
-        <Name />
-        <job.Fields />
-      </Show>
-      <Show when={!isJob}>
-        <Field label="URL" hint="https://example.com/health" required {...bound('url')} />
-        <Name />
+      {!isJob && <Field label="URL" hint="https://example.com/health" required {...bound('url')} />}
+      <div class="pair">
+        {version === 0 && (
+          <Field label="Name, which stays" hint={isJob ? 'backup' : usualName()} required={isJob} {...bound('name')} />
+        )}
+        <Field label="Title" hint={usualTitle() || form.name || usualName()} {...bound('title')} />
+      </div>
+      <Show when={!isJob} fallback={<job.Fields />}>
         <div class="pair">
           <Field label="Every" hint="30s" {...bound('every')} />
           <Field label="Timeout" hint="10s" {...bound('timeout')} />
@@ -207,6 +207,7 @@ export function CheckDialog(props: {
       <Show when={`${first.url}${first.headers}${first.body}`.includes('…')}>
         <p class="muted small">“…” stands for a secret, which stays as it is. To change the URL, write all of it.</p>
       </Show>
+      <ManualLink page={isJob ? 'jobs' : 'reference/checks#fields'} />
     </FormDialog>
   );
 }

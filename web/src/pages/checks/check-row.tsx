@@ -4,7 +4,7 @@ import { fixed, uptimeText } from '../../../../src/core/rounding.ts';
 import { count, dayAndTime, duration, shortDuration, spanText } from '../../parts/format.ts';
 import { browserNow } from '../../parts/now.ts';
 import { serverNow } from '../../stream/connection.ts';
-import type { Availability, Check } from './checks-data.ts';
+import { type Availability, type Check, titleOf } from './checks-data.ts';
 
 /** The worst first. */
 export const GROUPS = ['down', 'partly failing', 'unknown', 'up', 'paused'] as const;
@@ -107,7 +107,7 @@ export function CheckRow(props: {
       <div class="check-name">
         <button type="button" class="plain" aria-expanded={props.isOpen} onClick={() => props.onToggle()}>
           <StateMark group={group()} />
-          <b>{props.check.name}</b>
+          <b dir="auto">{titleOf(props.check)}</b>
         </button>
         <p class="muted small">{props.check.url || jobText()}</p>
         <Show when={group() !== 'up'}>

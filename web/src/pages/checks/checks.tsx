@@ -1,8 +1,9 @@
 // The page "Checks": a field that adds a check, and the list of checks. `?check=NAME` opens one.
-import { createMemo, createSignal, For, Show } from 'solid-js';
+import { createComputed, createMemo, createSignal, For, on, Show } from 'solid-js';
 import { query, setQuery } from '../../frame/address.ts';
 import { messageOf, request } from '../../parts/api.ts';
 import { labelsText } from '../../parts/form-dialog.tsx';
+import { ManualLink } from '../../parts/manual-link.tsx';
 import { may } from '../../store/session.ts';
 import { checkPath } from '../alerts/alert-facts.ts';
 import { AlertsHere } from '../alerts/alerts-here.tsx';
@@ -10,10 +11,10 @@ import { createLongList } from '../alerts/long-list.tsx';
 import { CheckDetails } from './check-details.tsx';
 import { CheckDialog, type Draft } from './check-dialog.tsx';
 import { CheckRow, groupOf, GROUPS } from './check-row.tsx';
-import { type Check, type ChecksData, createChecksData } from './checks-data.ts';
+import { type Check, type ChecksData, createChecksData, titleOf } from './checks-data.ts';
 import { StatusPages } from './status-pages/status-pages.tsx';
 import './checks.css';
-import { completeUrl, nameFor } from '../../../../src/core/checks/guess.ts';
+import { completeUrl, nameFor, titleFor, withSuggestedTitle } from '../../../../src/core/checks/guess.ts';
 
 const SHOWN = 50;
 /** With more checks, the page has a search. */
@@ -21,28 +22,50 @@ const FEW = 5;
 
 const show = (name: string | null) => setQuery({ check: name }, 'replace');
 
+const rankOf = (check: Check): number => GROUPS.indexOf(groupOf(check));
+const worstFirst = (a: Check, b: Check): number =>
+  rankOf(a) - rankOf(b) || titleOf(a).localeCompare(titleOf(b), 'en', { numeric: true });
+const searchedText = (check: Check): string =>
+  [check.title, check.name, check.url || 'job', groupOf(check), check.reason, labelsText(check.from)].join(' ');
+
+/** A check moves in the list when it is paused or changes its state, and a browser takes the focus from what moves. */
+function keepFocus(order: () => unknown): void {
+  createComputed(
+    on(order, () => {
+      const focused = document.activeElement;
+      queueMicrotask(() => {
+        if (focused instanceof HTMLElement && document.activeElement === document.body) focused.focus();
+      });
+    }),
+  );
+}
+
 function AddForm(props: { data: ChecksData; onMore: (draft: Draft) => void }) {
   const [typed, setTyped] = createSignal('');
   const [problem, setProblem] = createSignal('');
   const [isSaving, setSaving] = createSignal(false);
   const url = () => (typed().trim() === '' ? '' : completeUrl(typed()));
   const name = () => (url() === '' ? '' : nameFor(url(), props.data.names()));
+  const title = () => titleFor(url(), name());
 
   async function add(event: SubmitEvent): Promise<void> {
     event.preventDefault();
     if (isSaving()) return;
     const same = props.data.checks().find((check) => check.url.replace(/\/$/, '') === url().replace(/\/$/, ''));
     if (same !== undefined) {
-      setProblem(`${same.name} checks this already. To add a second check of it, press “Options”.`);
+      setProblem(`${titleOf(same)} checks this already. To add a second check of it, press “Options”.`);
       return show(same.name);
     }
     setSaving(true);
     try {
       // With version 0, a new check never replaces one that has the same name.
-      const call = { params: { name: name() }, body: { url: url(), version: 0 } };
-      await request('PUT /api/v1/checks/{name}', call);
+      const params = { name: name() };
+      const body = { url: url(), version: 0 };
+      await withSuggestedTitle(title(), (fields) =>
+        request('PUT /api/v1/checks/{name}', { params, body: { ...body, ...fields } }),
+      );
       setTyped('');
-      show(call.params.name);
+      show(params.name);
     } catch (error) {
       setProblem(messageOf(error));
     }
@@ -72,7 +95,7 @@ function AddForm(props: { data: ChecksData; onMore: (draft: Draft) => void }) {
       <button
         type="button"
         onClick={() => {
-          props.onMore({ url: url(), name: name() });
+          props.onMore({ url: url(), name: '' });
           setTyped('');
           setProblem('');
         }}
@@ -81,7 +104,9 @@ function AddForm(props: { data: ChecksData; onMore: (draft: Draft) => void }) {
       </button>
       <Show
         when={problem()}
-        fallback={<p class="muted small">{url() === '' ? '' : `Checks ${url()} every 30 s, as ${name()}.`}</p>}
+        fallback={
+          <p class="muted small">{url() === '' ? '' : `Checks ${url()} every 30 s, as “${title() || name()}”.`}</p>
+        }
       >
         <p class="notice" role="alert">
           {problem()}
@@ -99,13 +124,13 @@ function createChanges(data: ChecksData) {
   }
   return {
     problem,
-    remove: ({ name }: Check) =>
-      confirm(`Delete the check ${name}?`) &&
+    remove: ({ name, title }: Check) =>
+      confirm(`Delete the check ${title ?? name}?`) &&
       follow(request('DELETE /api/v1/checks/{name}', { params: { name } }).then(() => show(null))),
     pause: ({ name, paused }: Check) =>
-      follow(request('PUT /api/v1/checks/{name}', { params: { name }, body: { paused: !paused } })),
-    replaceUrl: ({ name }: Check) =>
-      confirm(`Replace the URL of ${name}? The old one stops working.`) &&
+      follow(request(`POST /api/v1/checks/{name}/${paused ? 'resume' : 'pause'}`, { params: { name } })),
+    replaceUrl: ({ name, title }: Check) =>
+      confirm(`Replace the URL of ${title ?? name}? The old one stops working.`) &&
       follow(request('POST /api/v1/checks/{name}/ping-url', { params: { name } })),
   };
 }
@@ -114,15 +139,9 @@ export function Checks() {
   const data = createChecksData();
   const [draft, setDraft] = createSignal<Draft | null>(null);
   const { problem, remove, pause, replaceUrl } = createChanges(data);
-  const rankOf = (check: Check) => GROUPS.indexOf(groupOf(check));
-  const checks = createMemo(() =>
-    data.checks().toSorted((a, b) => rankOf(a) - rankOf(b) || a.name.localeCompare(b.name, 'en', { numeric: true })),
-  );
-  const list = createLongList(
-    checks,
-    (check) => [check.name, check.url || 'job', groupOf(check), check.reason, labelsText(check.from)].join(' '),
-    SHOWN,
-  );
+  const checks = createMemo(() => data.checks().toSorted(worstFirst));
+  const list = createLongList(checks, searchedText, SHOWN);
+  keepFocus(checks);
   // Only for the check of the link that opened the page. Otherwise a click on a row would move the list.
   const linkedPath = checkPath(query('check') ?? '');
   const opened = createMemo(() => checks().find(({ name }) => name === query('check')));
@@ -143,6 +162,7 @@ export function Checks() {
         <h1>Checks</h1>
         <span class="muted">{counted()}</span>
         <div class="controls">
+          <ManualLink page="checks" />
           <Show when={checks().length > FEW || list.search() !== ''}>
             <list.Search label="Find a check" />
           </Show>
@@ -217,7 +237,7 @@ export function Checks() {
           <list.More />
         </div>
       </Show>
-      <StatusPages checks={data.names()} />
+      <StatusPages checks={data.checks()} />
       <Show when={draft()} keyed>
         {(start) => (
           <CheckDialog

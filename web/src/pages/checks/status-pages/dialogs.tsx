@@ -3,31 +3,33 @@ import { For, Show } from 'solid-js';
 import { createStore } from 'solid-js/store';
 import { type Json, request } from '../../../parts/api.ts';
 import { Field, FormDialog } from '../../../parts/form-dialog.tsx';
+import { ManualLink } from '../../../parts/manual-link.tsx';
+import { type Check, titleOf } from '../checks-data.ts';
 
 /** The version of a new page is 0. */
 export type PageDraft = Pick<Json<'StatusPage'>, 'name' | 'title' | 'checks' | 'version'>;
 
 export function PageDialog(props: {
   start: PageDraft;
-  checks: readonly string[];
+  checks: readonly Check[];
   taken: readonly string[];
   onClose: () => void;
 }) {
   const { name, title, checks, version } = props.start;
+  const labelOf = (check: string): string => titleOf(props.checks.find((one) => one.name === check) ?? { name: check });
+  const others = props.checks.filter((check) => !Object.values(checks).includes(check.name));
   const rows = [
-    ...Object.entries(checks).map(([shown, check]) => ({ check, shown })),
-    ...props.checks.filter((check) => !Object.values(checks).includes(check)).map((check) => ({ check, shown: '' })),
+    ...Object.entries(checks).map(([shown, check]) => ({ check, shown, isOn: true })),
+    ...others.map((check) => ({ check: check.name, shown: titleOf(check), isOn: false })),
   ];
   const [form, setForm] = createStore({ name, title, rows });
 
   async function save(): Promise<readonly string[]> {
     const params = { name: form.name.trim() };
-    const chosen = form.rows
-      .map(({ shown, check }) => [shown.trim(), check] as const)
-      .filter(([shown]) => shown !== '');
+    const chosen = form.rows.filter(({ isOn }) => isOn).map(({ shown, check }) => [shown.trim(), check] as const);
     if (version === 0 && props.taken.includes(params.name))
       throw new Error(`There is already a status page ${params.name}. Choose another name.`);
-    if (chosen.length === 0) throw new Error('Give at least one check a public name.');
+    if (chosen.length === 0) throw new Error('Choose at least one check.');
     if (new Map(chosen).size < chosen.length) throw new Error('Two checks have the same public name. Rename one.');
     const body = { version, title: form.title.trim(), checks: Object.fromEntries(chosen) };
     return (await request('PUT /api/v1/status-pages/{name}', { params, body })).warnings;
@@ -53,22 +55,34 @@ export function PageDialog(props: {
           />
         </Show>
       </div>
-      <h3>Public names</h3>
+      <h3>Checks and their public names</h3>
       <p class="muted small">
-        The page shows the checks that you name here. Everybody who reaches the dashboard can open it.
+        Everybody who reaches the dashboard can open the page. <ManualLink page="status-page" />
       </p>
-      <div class="pair">
-        <For each={form.rows}>
-          {(row, at) => (
-            <Field
-              label={row.check}
-              hint="not shown"
-              value={row.shown}
-              onInput={(text) => setForm('rows', at(), 'shown', text)}
-            />
-          )}
-        </For>
-      </div>
+      <For each={form.rows}>
+        {(row, at) => (
+          <div class="pair public-check">
+            <label>
+              <input
+                type="checkbox"
+                checked={row.isOn}
+                onChange={(event) => setForm('rows', at(), 'isOn', event.currentTarget.checked)}
+              />{' '}
+              {labelOf(row.check)}
+            </label>
+            <Show when={row.isOn}>
+              <label>
+                <input
+                  required
+                  aria-label={`Public name of ${labelOf(row.check)}`}
+                  value={row.shown}
+                  onInput={(event) => setForm('rows', at(), 'shown', event.currentTarget.value)}
+                />
+              </label>
+            </Show>
+          </div>
+        )}
+      </For>
     </FormDialog>
   );
 }

@@ -8,6 +8,7 @@ import { createLoader } from '../../../parts/loader.ts';
 import { poll } from '../../../parts/poll.ts';
 import { may } from '../../../store/session.ts';
 import { now } from '../check-row.tsx';
+import type { Check } from '../checks-data.ts';
 import { NoteDialog, PageDialog, type PageDraft } from './dialogs.tsx';
 import './status-pages.css';
 
@@ -44,7 +45,7 @@ function NoteLine(props: { name: string; note: Json<'StatusNote'>; follow: Follo
   );
 }
 
-export function StatusPages(props: { checks: readonly string[] }) {
+export function StatusPages(props: { checks: readonly Check[] }) {
   const [pages, setPages] = createSignal<readonly Json<'StatusPage'>[]>([]);
   const [draft, setDraft] = createSignal<PageDraft | null>(null);
   const [noted, setNoted] = createSignal<string | null>(null);

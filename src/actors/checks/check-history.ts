@@ -1,4 +1,4 @@
-// The days and outages of one check, from the samples of checks/availability.ts. All steps are whole minutes, so the rollups answer
+// The days and outages of one check, from the samples of availability.ts. All steps are whole minutes, so the rollups answer
 // after the samples have expired. Only today and days with a failure are read minute by minute.
 import type { Millis } from '../../core/ids.ts';
 import { NO_HOST } from '../../core/instances.ts';
@@ -47,6 +47,19 @@ function joined(outages: readonly Outage[]): Outage[] {
   }
   return all;
 }
+
+/** Oldest first. @param isDown the state of the check now. The outage that still lasts has no end. */
+export const outagesOf = ({ outages, readMs }: CheckHistory, isDown: boolean) =>
+  outages.map((outage) => {
+    const lasts = isDown && outage === outages.at(-1) && readMs - outage.endMs < outageGapMs;
+    // The history has whole minutes, and its last one is not over.
+    const endMs = Math.min(outage.endMs, readMs);
+    return {
+      startMs: outage.startMs,
+      endMs: lasts ? null : endMs,
+      downMs: Math.min(outage.downMs, endMs - outage.startMs),
+    };
+  });
 
 /** @param before saves queries, and fills the gaps of an incomplete answer. @throws VedetteError */
 export async function readHistory(

@@ -1,0 +1,25 @@
+// `vedette checks history`.
+import type { Json } from '../../actors/api/table/json.ts';
+import { lengthText, outagesNote, runsNote } from '../../core/checks/history-words.ts';
+import { ageText } from '../../core/units.ts';
+import { print, timeText } from '../alerts/output.ts';
+import { hint } from '../common/process.ts';
+import { cell, table } from '../common/table.ts';
+
+export function showHistory(history: Json<'CheckHistory'>): void {
+  const outages = history.outages.map(({ startMs, endMs, downMs, reason }) => [
+    cell(timeText(startMs).slice(0, -3)),
+    cell(lengthText(downMs) + (endMs === null ? ', so far' : '')),
+    cell(reason || '–'),
+  ]);
+  const runs = history.runs.map(({ atMs, durationMs, failure }) => [
+    cell(timeText(atMs)),
+    cell(durationMs === undefined ? '–' : `about ${ageText(durationMs)}`),
+    failure === undefined ? cell('success', 'green') : cell(failure, 'red'),
+  ]);
+  if (outages.length > 0) print(table(['outage began', 'down for', 'reason'], outages));
+  hint(outagesNote(history));
+  if (runs.length === 0) return;
+  print(`\n${table(['run ended', 'duration', 'result'], runs)}`);
+  hint(runsNote(history));
+}

@@ -1,0 +1,98 @@
+// The outages of an opened check, and the runs of a job.
+import { createEffect, createMemo, createSignal, Index, type JSX, on, Show } from 'solid-js';
+import { lengthText, outagesNote, runsNote } from '../../../../src/core/checks/history-words.ts';
+import { type Json, messageOf, request } from '../../parts/api.ts';
+import { count, dayAndSecond, dayAndTime, longDuration } from '../../parts/format.ts';
+import { createLoader } from '../../parts/loader.ts';
+import { poll } from '../../parts/poll.ts';
+import type { Check } from './checks-data.ts';
+
+const EVERY_MS = 30_000;
+const FIRST_ROWS = 5;
+
+function List<Row>(props: {
+  title: string;
+  heads: readonly string[];
+  rows: readonly Row[];
+  note: string;
+  children: (row: () => Row) => JSX.Element;
+}) {
+  const [isWhole, setWhole] = createSignal(false);
+  return (
+    <div>
+      <h2>{props.title}</h2>
+      <Show when={props.rows.length > 0}>
+        <table aria-label={props.title}>
+          <thead>
+            <tr>
+              <Index each={props.heads}>{(head) => <th>{head()}</th>}</Index>
+            </tr>
+          </thead>
+          <tbody>
+            <Index each={isWhole() ? props.rows : props.rows.slice(0, FIRST_ROWS)}>{props.children}</Index>
+          </tbody>
+        </table>
+      </Show>
+      <Show when={props.rows.length > FIRST_ROWS}>
+        <button type="button" aria-expanded={isWhole()} onClick={() => setWhole(!isWhole())}>
+          {isWhole() ? 'Show fewer' : `Show ${count(props.rows.length - FIRST_ROWS, 'more', 'more')}`}
+        </button>
+      </Show>
+      <p class="muted small">{props.note}</p>
+    </div>
+  );
+}
+
+export function CheckHistory(props: { check: Check }) {
+  const [history, setHistory] = createSignal<Json<'CheckHistory'> | null>(null);
+  const { load, error } = createLoader(
+    () => request('GET /api/v1/checks/{name}/history', { params: { name: props.check.name } }),
+    setHistory,
+  );
+  poll(() => EVERY_MS, load);
+  const news = createMemo(() => `${props.check.state} ${props.check.lastPingMs}`);
+  createEffect(on(news, () => void load(), { defer: true }));
+  return (
+    <div class="check-history">
+      <Show when={error() !== null}>
+        <p class="notice">The history cannot be read: {messageOf(error())}.</p>
+      </Show>
+      <Show when={props.check.url === '' && history()}>
+        {(known) => (
+          <List title="Runs" heads={['Ended', 'Duration', 'Result']} rows={known().runs} note={runsNote(known())}>
+            {(run) => (
+              <tr>
+                <td>{dayAndSecond(run().atMs)}</td>
+                <td>{run().durationMs === undefined ? '–' : `about ${longDuration(run().durationMs ?? 0)}`}</td>
+                <td>
+                  <span data-tone={run().failure === undefined ? '' : 'bad'}>{run().failure ?? 'success'}</span>
+                </td>
+              </tr>
+            )}
+          </List>
+        )}
+      </Show>
+      <Show when={history()}>
+        {(known) => (
+          <List
+            title="Outages"
+            heads={['Began', 'Down for', 'Reason']}
+            rows={known().outages}
+            note={outagesNote(known())}
+          >
+            {(outage) => (
+              <tr>
+                <td>{dayAndTime(outage().startMs)}</td>
+                <td>
+                  {lengthText(outage().downMs)}
+                  {outage().endMs === null && <span data-tone="bad">, so far</span>}
+                </td>
+                <td>{outage().reason || <span class="muted">not known</span>}</td>
+              </tr>
+            )}
+          </List>
+        )}
+      </Show>
+    </div>
+  );
+}
