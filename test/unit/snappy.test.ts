@@ -1,7 +1,7 @@
 import { strict as assert } from 'node:assert';
 import SnappyJS from 'snappyjs';
 import { test } from 'uvu';
-import { expandSnappy as nativeExpandSnappy } from '../../src/actors/stores/native-functions.ts';
+import { expandSnappy as nativeExpandSnappy, nativeCompressSnappy } from '../../src/actors/stores/native-functions.ts';
 import { expandSnappy, uncompressSnappy } from '../../src/core/protocols/snappy.ts';
 import { createRandom } from '../../src/streams/random.ts';
 
@@ -16,6 +16,21 @@ test('data that Snappy has compressed is read as it was, in C++ and in TypeScrip
       for (const expand of [nativeExpandSnappy, expandSnappy])
         assert.deepEqual(uncompressSnappy(new Uint8Array(SnappyJS.compress(bytes)), expand), bytes);
   }
+});
+
+test('the package snappyjs reads what C++ has compressed, which is about as small as its own', () => {
+  if (nativeCompressSnappy === null) return;
+  for (const length of [0, 1, 3, 4, 5, 60, 61, 256, 257, 65_536, 65_537, 300_000])
+    for (const period of [1, 3, 11, 2_047, 2_048, 65_535, 65_536, length]) {
+      const varied = Uint8Array.from({ length: Math.min(period, length) }, () => random.integer(0, 255));
+      const bytes = Uint8Array.from({ length }, (_, at) => varied[at % period] ?? 0);
+      const compressed = new Uint8Array(nativeCompressSnappy(bytes));
+      assert.ok(
+        Buffer.from(SnappyJS.uncompress(compressed)).equals(bytes),
+        `${length} bytes, repeated after ${period}`,
+      );
+      if (period < 3_000) assert.ok(compressed.length <= 1.1 * SnappyJS.compress(bytes).length);
+    }
 });
 
 test('both find the same problem in damaged data', () => {

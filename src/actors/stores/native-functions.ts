@@ -66,6 +66,7 @@ interface Addon {
   expandSnappy?: ExpandSnappy;
   /** Missing in an addon that a release before 0.4.0 built. */
   unpack?: Unpack;
+  compressSnappy?: (bytes: Uint8Array) => Uint8Array;
   /** Missing on systems other than Linux. */
   writeDurably?: NativeWriteDurably;
   readCached?: (descriptor: number, into: Uint8Array, position: number) => boolean;
@@ -118,6 +119,9 @@ export const isNative = addon !== null;
 export const crc32c: Crc32c = addon === null ? portableCrc32c : crc32cBySize(addon);
 
 export const expandSnappy: ExpandSnappy = addon?.expandSnappy ?? portableExpandSnappy;
+
+/** Null without the addon; the package snappyjs does the same, which is slow in an agent. */
+export const nativeCompressSnappy = addon?.compressSnappy ?? null;
 
 /** Null without the addon; core/compute/reduce.ts does the same. */
 export const nativeReduce: Reduce | null = addon === null ? null : (job) => reduceBy(addon, job);

@@ -16,6 +16,7 @@ import type { Target } from '../../../core/scrape-targets/target.ts';
 import type { Work } from '../../../core/work.ts';
 import type { Clock, Timer } from '../../../streams/clock.ts';
 import { createPace, type Pace, runPaced } from '../../../streams/run-work.ts';
+import { nativeCompressSnappy } from '../../stores/native-functions.ts';
 import { createProblemLog } from '../problem-log.ts';
 
 export interface ScrapedTarget extends Target, Pick<ScrapeOptions, 'rules' | 'namesError' | 'isBare' | 'canEnd'> {
@@ -197,7 +198,7 @@ export class RunningTarget {
     const { clock, signal, record } = this.#ports;
     const bodies: Uint8Array[] = [];
     await runPaced(
-      write((request) => bodies.push(SnappyJS.compress(request))),
+      write((request) => bodies.push(nativeCompressSnappy?.(request) ?? SnappyJS.compress(request))),
       createPace(clock, signal),
     );
     signal.throwIfAborted();
