@@ -48,6 +48,11 @@ test('a folder is applied, and its export changes nothing', async () => {
   assert.match(await (await fetch(`http://${http}/api/v1/audit`)).text(), 'saved the dashboard Größe 1, with 1 panel');
 });
 
+test('check names the flag for the series of node_exporter', async () => {
+  const output = await run('dashboards', 'check', write('load.yml', 'name: Load\npanels: [{ query: node_load1 }]'));
+  assert.match(output, /^Load is valid\n {2}If no exporter .* such as node_load1, with --node-metrics\.\n$/);
+});
+
 test("Grafana's files are applied beside ours, a bad one costs only itself, and the export changes nothing", async () => {
   mkdirSync(join(directory, 'grafana/team'), { recursive: true });
   const text = JSON.stringify(GRAFANA_DASHBOARD, null, 2);

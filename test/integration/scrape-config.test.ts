@@ -302,6 +302,16 @@ scrape_configs: [{ job_name: a, file_sd_configs: [{ files: [none/*.json] }], bea
     assert.ok(verdict.includes(`${directory}/none/${name}`), verdict);
 });
 
+test('check names the flags that replace node_exporter, for its job and for the rules that read it', async () => {
+  write('load.rules', 'groups: [{ name: a, rules: [{ alert: Busy, expr: node_load1 > 2 }] }]');
+  const text =
+    'rule_files: [load.rules]\nscrape_configs: [{ job_name: a, static_configs: [{ targets: [web-1:9100] }] }]';
+  const { closed, output } = startVedette('prometheus', 'check', write('node.yml', text));
+  assert.equal(await closed, 0, output());
+  assert.match(output(), /job a seems to scrape node_exporter.* --node-metrics-listen/);
+  assert.match(output(), /such as node_load1, with --node-metrics/);
+});
+
 test('check leads from write_relabel_configs to the filter of the brokers', async () => {
   const path = write(
     'onwards.yml',

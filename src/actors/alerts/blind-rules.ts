@@ -7,6 +7,7 @@ import { cached } from '../../core/cached.ts';
 import { describeError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { nodeMetricsHint } from '../../core/prometheus/node-series.ts';
 import type { RecordingRule } from '../../core/promql/recording-rule.ts';
 import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
 import { followMetric, type LostMetricPorts, type Presence, seriesOfNeed } from './lost-metric.ts';
@@ -114,7 +115,10 @@ export async function blindWarnings(ports: Omit<BlindPorts, 'rules' | 'warn'>, r
   for (const alternatives of rule.promql === '' ? [] : needsOf(rule, recordersAmong(ports.recordingRules.all()))) {
     if ((await Promise.all(alternatives.map(exists))).includes(true)) continue;
     const names = [...new Set(alternatives.map(({ text }) => text))].join(' or ');
-    warnings.add(`no host has reported the metric ${names} in the last day. Until one does, the rule cannot fire`);
+    const hint = nodeMetricsHint([names]);
+    warnings.add(
+      `no host has reported the metric ${names} in the last day. Until one does, the rule cannot fire${hint && `; ${hint}`}`,
+    );
   }
   return [...warnings];
 }

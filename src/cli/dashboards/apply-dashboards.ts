@@ -3,6 +3,7 @@ import { contentOf } from '../../core/control/document-kind.ts';
 import { dashboardKind } from '../../core/dashboards/dashboard.ts';
 import type { Translation } from '../../core/dashboards/grafana/translate.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { nodeMetricsHint } from '../../core/prometheus/node-series.ts';
 import { countText } from '../../core/units.ts';
 import { runSteps } from '../common/apply-steps.ts';
 import { findBrokers } from '../common/ask-brokers.ts';
@@ -38,7 +39,10 @@ async function forEach(
       const rest =
         files.hasGrafana || drawn < panels ? `: vedette draws ${drawn} of ${countText(panels, 'panel')}` : '';
       const lines = new Set(notes.map(({ panel, text }) => `  ${panel === '' ? '' : `${panel}: `}${text}`));
-      return { outcome: await act(one), fields: { panels, drawn, notes }, rest, lines: [...lines] };
+      const needs = nodeMetricsHint(one.dashboard.panels.flatMap(({ queries }) => queries.map(({ promql }) => promql)));
+      if (needs !== '') lines.add(`  If no exporter has its series: ${needs}.`);
+      const fields = { panels, drawn, notes, ...(needs !== '' && { needs }) };
+      return { outcome: await act(one), fields, rest, lines: [...lines] };
     },
   }));
   const goesOn = (error: unknown) => error instanceof VedetteError && REFUSALS.includes(error.code);

@@ -9,6 +9,7 @@ import { foundInGroup } from '../../actors/agent/scrape/sources.ts';
 import { fileReader } from '../../actors/agent/scrape/target-files.ts';
 import { describeError, invalidArgument } from '../../core/errors.ts';
 import { ACCOUNT_DIRECTORY } from '../../core/kubernetes/kubeconfig.ts';
+import { nodeMetricsHint } from '../../core/prometheus/node-series.ts';
 import { type Finding, findingText } from '../../core/scrape-targets/config-fields.ts';
 import type { Config } from '../../core/scrape-targets/config.ts';
 import { targetsOfJob } from '../../core/scrape-targets/job-targets.ts';
@@ -42,6 +43,8 @@ interface JobReport {
   readonly sources: readonly string[];
 }
 
+const NODE_EXPORTER = /^\w+:\/\/(?:[^/]*:9100|(?:node[-_]?exporter|cadvisor):\d+)\/metrics$/;
+
 async function checkJob(job: Job, file: ConfigFile, remarks: Remark[]): Promise<JobReport> {
   const { files, version } = file;
   function remark(kind: Remark['kind'], message: string): void {
@@ -69,6 +72,11 @@ async function checkJob(job: Job, file: ConfigFile, remarks: Remark[]): Promise<
     remark(
       'note',
       `job ${job.name} seems to scrape Prometheus itself. Remove it when Prometheus is off, or target-down will fire`,
+    );
+  if (targets.some(({ url }) => NODE_EXPORTER.test(url)))
+    remark(
+      'note',
+      `job ${job.name} seems to scrape node_exporter or cAdvisor. Agents can serve their series with --node-metrics-listen, or report them with --node-metrics (docs/node-metrics.md)`,
     );
   return {
     ...{ name: job.name, intervalMs: job.intervalMs, targets: targets.length, dropped: dropped.length },
@@ -138,6 +146,9 @@ async function examine(file: ConfigFile) {
   remarks.push(...rules.problems.map((text) => ruleRemark('unsupported', text, file.path)));
   remarks.push(...rules.warnings.map((text) => ruleRemark('unsupported', text, file.path)));
   remarks.push(...rules.ignored.map((text) => ruleRemark('note', text, file.path)));
+  const hint = nodeMetricsHint(rules.imported.map(({ body }) => String(body['promql'])));
+  if (hint !== '')
+    remarks.push(ruleRemark('note', `if no job scrapes the series that the rules read: ${hint}`, file.path));
   const commands = nextCommands(file, config, ruleFiles);
   return {
     jobs,

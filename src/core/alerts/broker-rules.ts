@@ -64,7 +64,7 @@ export const BROKER_RULES: Readonly<Record<string, RuleJson>> = {
     // After a restart, a program may report some metrics only once it has had work.
     for: '10m',
     message: 'Rule {host} is blind: {reason} has no series any more',
-    why: 'The rule cannot fire, although the hosts that had the metric still report. An upgrade may have renamed it. Change the rule, or switch it off.',
+    why: 'The rule cannot fire, although the hosts that had the metric still report. An upgrade may have renamed it. Change the rule, or switch it off. If node_exporter or cAdvisor is gone, start the agents with --node-metrics.',
   },
   'frequent-elections': {
     metric: 'vedette.cluster.elections',
