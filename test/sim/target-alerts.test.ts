@@ -9,7 +9,7 @@ import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
 import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { prometheus, vedette } from '../../src/core/proto.ts';
-import { allReady, answerOf } from '../support/scenes.ts';
+import { allReady, answerOf, startAgent } from '../support/scenes.ts';
 import { CALL } from '../support/calls.ts';
 
 const test = suite('alerts about targets');
@@ -120,6 +120,20 @@ test('a label of a target selects it in receivers, silences, rules and Top, in e
     rows?.map(({ hostId }) => hostId),
     ['db-1'],
   );
+});
+
+test("a page that names its host's agent is no second host, so a full memory and an outage are told once", async () => {
+  const world = await watched();
+  const { add, news, cluster } = world;
+  await world.put('memory-high', { window: '30s', for: '0s', message: '{host} is full' });
+  const { agent } = startAgent(cluster, 'web-1', 1);
+  const { page } = add('web-1:9100', { job: 'node' }, { ...MACHINE, node_memory_MemAvailable_bytes: 1, up: 1 });
+  assert.equal(await news(), ['ops: web-1:9100 is full']);
+  page['vedette_agent_info'] = 1;
+  assert.match((await news(2 * MINUTE)).join(), /^ops: over: web-1:9100[^,]*$/);
+  agent.stop();
+  page['up'] = 0;
+  assert.match((await news(2 * MINUTE)).join(), /^ops: web-1 is offline[^,+]*$/);
 });
 
 test('an alert is matched by the labels of its series, and a silence must cover all that fail', async () => {

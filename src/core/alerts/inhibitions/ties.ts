@@ -176,6 +176,12 @@ function thingTies(alert: Tied, rule: Rule, { hosts, findHost }: Surroundings): 
   return isLagging ? { ...NO_TIES, things, needs, lagMs: usualLagMs + Math.round(rangeMs) } : NO_TIES;
 }
 
+/** A page at node_exporter's port is a target only beside an agent (shard/hosts/host-kind.ts). Its scrapes fail with that agent's host. */
+function machineOf(target: string, { hosts, findHost }: Surroundings): string {
+  const name = /^(.+):9100$/.exec(instanceName(target))?.[1];
+  return name === undefined || hosts.get(target)?.kind !== 'target' ? '' : findHost(name);
+}
+
 /** Of users' rules, only those about checks and offline hosts have ties. Nobody knows what the others mean by their labels. */
 export function tiesOf(alert: Tied, rule: Rule | undefined, before: Ties, around: Surroundings): Ties {
   if (rule === undefined) return before;
@@ -184,6 +190,8 @@ export function tiesOf(alert: Tied, rule: Rule | undefined, before: Ties, around
   if (watchesOffline(rule)) return { ...NO_TIES, things: [`host ${instanceName(alert.host)}`], lagMs: usualLagMs };
   if (!isBuiltIn(rule)) return NO_TIES;
   const ties = DISK_RULES.includes(rule.name) ? diskTies(alert) : thingTies(alert, rule, around);
+  const machine = rule.metric === TARGET_DOWN_METRIC ? machineOf(alert.host, around) || before.host : '';
+  if (machine !== '') return { ...ties, host: machine };
   // The agent forgets a service or a port that stays down, a crash frees some space, and a new leader may not know the host yet.
   return ties.things.length < before.things.length ? before : ties;
 }
