@@ -29,6 +29,7 @@ const BENCHES: Readonly<Record<string, string>> = {
   inspector: 'cost of the inspector while nobody uses it',
   programs: 'cost and accuracy of the record of programs, with 500 processes',
   connections: 'processor time of agent --connections, with 2,000 sockets',
+  'node-metrics': "processor time for node_exporter's series, in the agent and in node_exporter",
   idle: 'memory and processor time of a small server, and of the command line',
   'small-fleet': 'memory of that server after two days with ten agents',
   culprits: 'whether Explain names real faults, and nothing on a quiet host',
@@ -112,6 +113,9 @@ const CONTAINER_FLAGS: Flags = {
     help: 'containers: another version to compare with, as an unpacked archive or a built checkout',
   },
 };
+const NODE_FLAGS: Flags = {
+  interval: { value: 'S', help: 'node-metrics: time between two scrapes (default 15)' },
+};
 /** Flags that only some benchmarks take. */
 const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   agents: { shards: CLUSTER_FLAGS.shards, viewers: PUSH_FLAGS.viewers, ...AGENT_FLAGS },
@@ -129,6 +133,7 @@ const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   culprits: CULPRIT_FLAGS,
   containers: CONTAINER_FLAGS,
   outages: OUTAGE_FLAGS,
+  'node-metrics': NODE_FLAGS,
   query: CLUSTER_FLAGS,
   explain: { hosts: CLUSTER_FLAGS.hosts, metrics: CLUSTER_FLAGS.metrics, ...EXPLAIN_FLAGS },
   history: CLUSTER_FLAGS,
@@ -150,6 +155,7 @@ const SOME_FLAGS: Flags = {
   ...DAY_FLAGS,
   ...CONTAINER_FLAGS,
   ...OUTAGE_FLAGS,
+  ...NODE_FLAGS,
 };
 
 export const benchCommand: Command = {

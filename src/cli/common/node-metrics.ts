@@ -50,11 +50,7 @@ export async function nodeMetricsFrom(
       hasTextfiles: values.optional('textfile') !== undefined,
     });
     if (address === null) return { nodeMetrics: nodeMetricsOf(hostId, root, page), server: null };
-    async function read(): Promise<string> {
-      let whole = '';
-      for await (const piece of page(createPace(clock))) whole += piece;
-      return whole;
-    }
+    const read = () => page(createPace(clock));
     const { stop } = servePage({ address, read, clock, report: createProblemLog('--node-metrics-listen', ports) });
     return { nodeMetrics: nodeMetricsOf(hostId, root, undefined), server: { addTo() {}, stop } };
   }

@@ -97,7 +97,15 @@ const TRAFFIC = ['bytes', 'packets', 'errors', 'packets_dropped'];
 /** The place of the first count of each direction. */
 const DIRECTIONS = Object.entries({ receive: 0, transmit: 8 });
 
-/** Each network namespace has its own files in /proc/PID/net, which every user may read. */
+/** Each network namespace has its own files in /proc/PID/net, which every user may read. Null if the process has ended, or is hidden. */
+function networkOf(root: string, pid: number): number | null {
+  try {
+    return statSync(`${root}/proc/${pid}/net/dev`).ino;
+  } catch {
+    return null;
+  }
+}
+
 function addNetwork({ page, ...entry }: Entry, root: string, cgroup: string): void {
   // Podman, and a container with systemd, keep their processes one cgroup lower.
   const pid =
@@ -105,9 +113,8 @@ function addNetwork({ page, ...entry }: Entry, root: string, cgroup: string): vo
     directoriesIn(cgroup)
       .map((name) => readNumber(`${cgroup}/${name}/cgroup.procs`))
       .find(Boolean);
-  const namespaceOf = (process: unknown) => statSync(`${root}/proc/${process}/net/dev`, { throwIfNoEntry: false })?.ino;
   // The traffic of the host's network is not the container's.
-  if (pid === undefined || namespaceOf(pid) === namespaceOf(1)) return;
+  if (pid === undefined || networkOf(root, pid) === networkOf(root, 1)) return;
   for (const { device, counts } of trafficIn(readText(`${root}/proc/${pid}/net/dev`))) {
     if (device === 'lo') continue;
     const labels = entry.with({ interface: device });

@@ -1,11 +1,11 @@
 // The collectors for sensors and other hardware. A driver may take long to answer, or never do so. So what it measures is read in another process.
-import { realpathSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { limits } from '../../../core/limits.ts';
 import { namesIn, readNumber, readText, readWord } from '../host/files.ts';
 import { readEvery } from '../host/less-often.ts';
 import { processorsIn } from './kernel.ts';
-import { ABSENT, type Collector, labelText, numberOf, Page, type SeriesType } from './page.ts';
+import { ABSENT, type Collector, labelText, numberOf, Page, RARELY_MS, type SeriesType } from './page.ts';
 
 interface Sensor {
   readonly path: string;
@@ -16,15 +16,12 @@ interface Sensor {
   readonly type?: SeriesType;
 }
 
-/** A driver may be loaded after the agent has started. */
-const SEARCH_EVERY_MS = 60_000;
-
 /** @param find lists the files with numbers, and adds the series that only describe them. */
 const sensors =
   (find: (root: string, facts: Page) => Sensor[]): Collector =>
   ({ root, monotonic, watchNumbers }) => {
     const readNumbers = watchNumbers();
-    const search = readEvery(SEARCH_EVERY_MS, () => {
+    const search = readEvery(RARELY_MS, () => {
       const facts = new Page();
       const found = find(root, facts).slice(0, limits.scrape.sensorFilesMax);
       return { facts, found, paths: found.map(({ path }) => Buffer.from(path).toString('latin1')) };
@@ -66,15 +63,15 @@ const plainName = (text: string): string =>
     .replace(/^_+|_+$/g, '');
 
 /** The numbers of the hwmon directories change with each boot, but the place of a device stays. */
-function chipOf(path: string, files: readonly string[]): string {
-  if (!files.includes('device')) return plainName(readWord(`${path}/name`)) || basename(path);
+function chipOf(path: string): string {
+  if (!existsSync(`${path}/device`)) return plainName(readWord(`${path}/name`)) || basename(path);
   const device = realpathSync(`${path}/device`);
   return `${plainName(basename(dirname(device)))}_${plainName(basename(device))}`;
 }
 
 function sensorsOfChip(path: string, facts: Page, taken: Set<string>): Sensor[] {
   const own = namesIn(path);
-  const chip = chipOf(path, own);
+  const chip = chipOf(path);
   const chipName = plainName(readWord(`${path}/name`));
   const isNew = (series: string) => !taken.has(series) && Boolean(taken.add(series));
   const ofChip = labelText({ chip, chip_name: chipName });

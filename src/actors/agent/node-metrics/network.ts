@@ -1,7 +1,8 @@
 // The collectors for interfaces, protocols and sockets.
 import { cached } from '../../../core/cached.ts';
 import { namesIn, readNumber, readText, readWord } from '../host/files.ts';
-import { type Collector, labelText, mustRead, numberOf, type Page, rowsOf, wordsOf } from './page.ts';
+import { readEvery } from '../host/less-often.ts';
+import { type Collector, labelText, mustRead, numberOf, type Page, RARELY_MS, rowsOf, wordsOf } from './page.ts';
 
 /** The columns of /proc/net/dev. */
 const TRAFFIC = [
@@ -47,11 +48,19 @@ const LINK_FILES = Object.entries({
   type: 'protocol_type',
 });
 
-export const netclass: Collector =
-  ({ root }) =>
-  (page) => {
+/** These files are read at each scrape. The others are read when one of these has changed, and once a minute. */
+const CHANGING_FILES = ['operstate', 'carrier_changes', 'flags', 'mtu'];
+
+export const netclass: Collector = ({ root, monotonic }) => {
+  const recent = readEvery(RARELY_MS, () => new Map<string, Map<string, string>>());
+  return (page) => {
+    const links = recent(monotonic());
     for (const device of namesIn(`${root}/sys/class/net`)) {
-      const read = (file: string) => readWord(`${root}/sys/class/net/${device}/${file}`);
+      const readNow = (file: string) => readWord(`${root}/sys/class/net/${device}/${file}`);
+      const now = CHANGING_FILES.map((file) => [file, readNow(file)] as const);
+      if (now.some(([file, word]) => links.get(device)?.get(file) !== word)) links.set(device, new Map(now));
+      const words = links.get(device) as Map<string, string>;
+      const read = (file: string) => cached(words, file, () => readNow(file));
       const operstate = read('operstate');
       // It has just been removed, or it is the file bonding_masters.
       if (operstate === '') continue;
@@ -60,10 +69,11 @@ export const netclass: Collector =
         page.add(name.endsWith('_total') ? 'counter' : 'gauge', `node_network_${name}`, numberOf(read(file)), labels);
       page.gauge('node_network_speed_bytes', (numberOf(read('speed')) * 1e6) / 8, labels);
       page.gauge('node_network_up', Number(operstate === 'up'), labels);
-      const words = ['address', 'broadcast', 'duplex', 'ifalias'].map((file) => [file, read(file)]);
-      page.gauge('node_network_info', 1, labelText({ ...Object.fromEntries(words), device, operstate }));
+      const facts = ['address', 'broadcast', 'duplex', 'ifalias'].map((file) => [file, read(file)]);
+      page.gauge('node_network_info', 1, labelText({ ...Object.fromEntries(facts), device, operstate }));
     }
   };
+};
 
 export const bonding: Collector =
   ({ root }) =>
@@ -175,7 +185,9 @@ export const conntrack: Collector =
     const settings = `${root}/proc/sys/net/netfilter`;
     page.gauge('node_nf_conntrack_entries', numberOf(mustRead(`${settings}/nf_conntrack_count`)));
     page.gauge('node_nf_conntrack_entries_limit', readNumber(`${settings}/nf_conntrack_max`));
-    const processors = rowsOf(mustRead(`${root}/proc/net/stat/nf_conntrack`)).slice(1);
+    // Some kernels, such as Ubuntu's, lack this file.
+    const processors = rowsOf(readText(`${root}/proc/net/stat/nf_conntrack`)).slice(1);
+    if (processors.length === 0) return;
     for (const [name, at] of Object.entries(CONNTRACK)) {
       const sum = processors.reduce((total, row) => total + hex(row[at]), 0);
       page.gauge(`node_nf_conntrack_stat_${name}`, sum);

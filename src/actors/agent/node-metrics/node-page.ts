@@ -17,9 +17,9 @@ import { freshReads, waitAtMost } from './fresh-reads.ts';
 import { cpufreq, dmi, edac, hwmon, powersupplyclass, thermal_zone } from './hardware.ts';
 import { cpu, entropy, filefd, loadavg, meminfo, pressure, schedstat, stat, vmstat } from './kernel.ts';
 import { arp, bonding, conntrack, netclass, netdev, netstat, sockstat, softnet, udp_queues } from './network.ts';
-import { type Collector, type Host, labelText, Page } from './page.ts';
+import { type Collect, type Collector, type Host, labelText, Page, RARELY_MS } from './page.ts';
 import { diskstats, filesystem, mdadm, nvme } from './storage.ts';
-import { addOwnProcess, os, selinux, time, timex, uname } from './system.ts';
+import { os, ownProcess, selinux, time, timex, uname } from './system.ts';
 
 /** The program whose series a collector gives. */
 export type Exporter = 'node_exporter' | 'cadvisor';
@@ -42,8 +42,8 @@ export interface NodePagePorts extends Pick<Host, 'root' | 'kernelClock' | 'list
   readonly hasTextfiles: boolean;
 }
 
-/** Gives the page in pieces. Read one page at a time. */
-export type NodePage = (pace: Pace, leavesOut?: (exporter: Exporter) => boolean) => AsyncIterable<string>;
+/** Read one page at a time. */
+export type NodePage = (pace: Pace, leavesOut?: (exporter: Exporter) => boolean) => Promise<string>;
 
 /** An engine that hangs must not hold up the page. */
 const ENGINE_WAIT_MS: Millis = 1_000;
@@ -68,42 +68,56 @@ function hostOf({ root, clock, reads, kernelClock, listContainers }: NodePagePor
   };
 }
 
+/** Returns a function that gives the collector's lines, or null if the host has no such thing. It throws the collector's other errors. */
+function running(collect: Collect, clock: Clock): () => Promise<string | null> {
+  let absentAt = Number.NEGATIVE_INFINITY;
+  return async () => {
+    if (clock.monotonic() - absentAt < RARELY_MS) return null;
+    const page = new Page();
+    try {
+      await collect(page);
+      return page.text;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+      absentAt = clock.monotonic();
+      return null;
+    }
+  };
+}
+
 export function createNodePage(ports: NodePagePorts): NodePage {
-  const { clock, root } = ports;
+  const { clock } = ports;
   const host = hostOf(ports);
   const report = createProblemLog('--node-metrics', ports);
+  const addOwnProcess = ownProcess(host);
   const collectors = Object.entries(COLLECTORS).map(([name, start]) => ({
     name,
     exporter: name === 'cadvisor' ? ('cadvisor' as const) : ('node_exporter' as const),
     labels: labelText({ collector: name }),
-    collect: start(host),
+    run: running(start(host), clock),
   }));
-  return async function* (pace, leavesOut = () => false) {
-    yield agentInfoOf(ports.hostId);
+  return async (pace, leavesOut = () => false) => {
+    let text = agentInfoOf(ports.hostId);
     const about = new Page();
     const problems: string[] = [];
-    for (const { name, exporter, labels, collect } of collectors) {
+    for (const { name, exporter, labels, run } of collectors) {
       if (leavesOut(exporter)) continue;
-      const page = new Page();
       const began = clock.monotonic();
-      let hasWorked = true;
-      try {
-        await collect(page);
-      } catch (error) {
-        hasWorked = false;
-        if ((error as NodeJS.ErrnoException).code !== 'ENOENT') problems.push(`${name} fails: ${describeError(error)}`);
-      }
-      about.gauge('node_scrape_collector_duration_seconds', (clock.monotonic() - began) / 1000, labels);
-      about.gauge('node_scrape_collector_success', Number(hasWorked), labels);
-      const { text } = page;
-      if (text !== '') yield text;
+      const lines = await run().catch((error: unknown) => void problems.push(`${name} fails: ${describeError(error)}`));
+      about.gauge(
+        'node_scrape_collector_duration_seconds',
+        Math.round((clock.monotonic() - began) * 1e3) / 1e6,
+        labels,
+      );
+      about.gauge('node_scrape_collector_success', Number(typeof lines === 'string'), labels);
+      text += lines ?? '';
       await pace(SLICE);
     }
     report(problems.slice(0, 5).join('; '));
-    if (leavesOut('node_exporter')) return;
+    if (leavesOut('node_exporter')) return text;
     about.gauge('node_exporter_build_info', 1, labelText({ branch: 'vedette', version: ports.version }));
     if (!ports.hasTextfiles) about.gauge('node_textfile_scrape_error', 0);
-    addOwnProcess(about, root);
-    yield about.text;
+    await addOwnProcess(about);
+    return text + about.text;
   };
 }

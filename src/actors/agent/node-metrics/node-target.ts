@@ -60,7 +60,11 @@ export function nodeMetricsOf(hostId: HostId, root: string, page: NodePage | und
   });
 
   const leavesOut = (exporter: Exporter) => [...twins.values()].some((exporters) => exporters.includes(exporter));
-  const read: NodeMetrics['read'] = page && ((pace) => page(pace, leavesOut));
+  const read: NodeMetrics['read'] =
+    page &&
+    async function* (pace) {
+      yield await page(pace, leavesOut);
+    };
   return {
     read,
     beside(targets) {

@@ -60,6 +60,9 @@ export interface Host {
 export type Collect = (page: Page) => void | Promise<void>;
 export type Collector = (host: Host) => Collect;
 
+/** The interval at which collectors look for new devices, and read what hardly changes. */
+export const RARELY_MS: Millis = 60_000;
+
 export const ABSENT = Object.assign(new Error('this host has none'), { code: 'ENOENT' });
 
 export const mustRead = (path: string): string => readFileSync(path, 'utf8');

@@ -20,7 +20,7 @@ const DISK_COLUMNS = [
   divisor: name.includes('_seconds') ? 1000 : 1,
 }));
 /** Partitions, and disks in memory or in files. */
-const NO_DISK = /^(?:z?ram|loop|fd|(?:[hsv]|xv)d[a-z]|nvme\d+n\d+p)\d+$/;
+const NO_DISK = /^(?:ram|loop|fd|(?:[hsv]|xv)d[a-z]|nvme\d+n\d+p)\d+$/;
 
 export const diskstats: Collector =
   ({ root }) =>

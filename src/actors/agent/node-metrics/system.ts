@@ -1,71 +1,87 @@
 // The collectors that describe the host and its clock, and the series that an exporter has about itself.
-import { existsSync } from 'node:fs';
 import { machine } from 'node:os';
+import { cached } from '../../../core/cached.ts';
 import { namesIn, readNumber, readText, readWord } from '../host/files.ts';
-import { ABSENT, type Collector, labelText, mustRead, numberOf, type Page, wordsOf } from './page.ts';
-
-export const uname: Collector =
-  ({ root }) =>
-  (page) => {
-    const read = (name: string) => mustRead(`${root}/proc/sys/kernel/${name}`).trim();
-    const labels = {
-      domainname: read('domainname'),
-      machine: machine(),
-      nodename: read('hostname'),
-      release: read('osrelease'),
-      sysname: read('ostype'),
-      version: read('version'),
-    };
-    page.gauge('node_uname_info', 1, labelText(labels));
-  };
+import { readEvery } from '../host/less-often.ts';
+import { ABSENT, type Collector, labelText, mustRead, numberOf, Page, RARELY_MS, wordsOf } from './page.ts';
 
 const OS_FIELDS =
   'build_id id id_like image_id image_version name pretty_name variant variant_id version version_codename version_id';
 
-export const os: Collector =
-  ({ root }) =>
-  (page) => {
-    const text = readText(`${root}/etc/os-release`) || mustRead(`${root}/usr/lib/os-release`);
-    const fields = new Map<string, string>();
-    for (const [, name = '', , value = ''] of text.matchAll(/^(\w+)=(["']?)(.*?)\2\s*$/gm))
-      fields.set(name.toLowerCase(), value.replace(/\\(.)/g, '$1'));
-    const labels = (names: string) =>
-      labelText(Object.fromEntries(names.split(' ').map((name) => [name, fields.get(name) ?? ''])));
-    page.gauge('node_os_info', 1, labels(OS_FIELDS));
-    page.gauge('node_os_version', Number.parseFloat(fields.get('version_id') ?? ''), labels('id id_like name'));
-    page.gauge('node_os_support_end_timestamp_seconds', Date.parse(fields.get('support_end') ?? '') / 1000);
+/** For a collector whose series hardly change. */
+const rarely =
+  (collect: (root: string, page: Page) => void): Collector =>
+  ({ root, monotonic }) => {
+    const read = readEvery(RARELY_MS, () => {
+      const page = new Page();
+      collect(root, page);
+      return page;
+    });
+    return (page) => page.include(read(monotonic()));
   };
 
-export const selinux: Collector =
-  ({ root }) =>
-  (page) => {
-    const enforces = readNumber(`${root}/sys/fs/selinux/enforce`);
-    page.gauge('node_selinux_enabled', Number(!Number.isNaN(enforces)));
-    if (Number.isNaN(enforces)) return;
-    const configured = /^SELINUX=(\w+)/m.exec(readText(`${root}/etc/selinux/config`))?.[1];
-    page.gauge('node_selinux_current_mode', enforces);
-    page.gauge('node_selinux_config_mode', configured === 'enforcing' ? 1 : configured === 'permissive' ? 0 : -1);
-  };
+export const os = rarely((root, page) => {
+  const text = readText(`${root}/etc/os-release`) || mustRead(`${root}/usr/lib/os-release`);
+  const fields = new Map<string, string>();
+  for (const [, name = '', , value = ''] of text.matchAll(/^(\w+)=(["']?)(.*?)\2\s*$/gm))
+    fields.set(name.toLowerCase(), value.replace(/\\(.)/g, '$1'));
+  const labels = (names: string) =>
+    labelText(Object.fromEntries(names.split(' ').map((name) => [name, fields.get(name) ?? ''])));
+  page.gauge('node_os_info', 1, labels(OS_FIELDS));
+  page.gauge('node_os_version', Number.parseFloat(fields.get('version_id') ?? ''), labels('id id_like name'));
+  page.gauge('node_os_support_end_timestamp_seconds', Date.parse(fields.get('support_end') ?? '') / 1000);
+});
 
-export const time: Collector =
-  ({ root, now }) =>
-  (page) => {
-    page.gauge('node_time_seconds', now() / 1000);
-    const offset = 0 - new Date(now()).getTimezoneOffset() * 60;
-    page.gauge('node_time_zone_offset_seconds', offset, labelText({ time_zone: zoneName(root, offset) }));
-    const directory = `${root}/sys/devices/system/clocksource`;
-    for (const name of namesIn(directory).filter((one) => /^clocksource\d+$/.test(one)))
-      for (const kind of ['available', 'current'])
-        wordsOf(readText(`${directory}/${name}/${kind}_clocksource`)).forEach((clocksource) => {
-          const labels = labelText({ clocksource, device: name.slice('clocksource'.length) });
-          if (clocksource !== '') page.gauge(`node_time_clocksource_${kind}_info`, 1, labels);
-        });
+export const uname = rarely((root, page) => {
+  const read = (name: string) => mustRead(`${root}/proc/sys/kernel/${name}`).trim();
+  const labels = {
+    domainname: read('domainname'),
+    machine: machine(),
+    nodename: read('hostname'),
+    release: read('osrelease'),
+    sysname: read('ostype'),
+    version: read('version'),
   };
+  page.gauge('node_uname_info', 1, labelText(labels));
+});
+
+export const selinux = rarely((root, page) => {
+  const enforces = readNumber(`${root}/sys/fs/selinux/enforce`);
+  page.gauge('node_selinux_enabled', Number(!Number.isNaN(enforces)));
+  if (Number.isNaN(enforces)) return;
+  const configured = /^SELINUX=(\w+)/m.exec(readText(`${root}/etc/selinux/config`))?.[1];
+  page.gauge('node_selinux_current_mode', enforces);
+  page.gauge('node_selinux_config_mode', configured === 'enforcing' ? 1 : configured === 'permissive' ? 0 : -1);
+});
+
+const clockSources = rarely((root, page) => {
+  const directory = `${root}/sys/devices/system/clocksource`;
+  for (const name of namesIn(directory).filter((one) => /^clocksource\d+$/.test(one)))
+    for (const kind of ['available', 'current'])
+      for (const clocksource of readText(`${directory}/${name}/${kind}_clocksource`).match(/\S+/g) ?? [])
+        page.gauge(
+          `node_time_clocksource_${kind}_info`,
+          1,
+          labelText({ clocksource, device: name.slice('clocksource'.length) }),
+        );
+});
+
+export const time: Collector = (host) => {
+  const addSources = clockSources(host);
+  const zones = new Map<number, string>();
+  return (page) => {
+    const offset = 0 - new Date(host.now()).getTimezoneOffset() * 60;
+    const labels = cached(zones, offset, () => labelText({ time_zone: zoneName(host.root, offset) }));
+    page.gauge('node_time_seconds', host.now() / 1000);
+    page.gauge('node_time_zone_offset_seconds', offset, labels);
+    return addSources(page);
+  };
+};
 
 /** Finds the abbreviation for an offset in the last line of the zone's file, such as `CET-1CEST,M3.5.0,M10.5.0/3` (RFC 8536). */
 function zoneName(root: string, offset: number): string {
   const rule = /\n<?([A-Z]{3,}|[+-]\d+)>?([+-]?)(\d+)(?::(\d+))?(?:<?([A-Z]{3,}|[+-]\d+)>?)?[^\n]*\n$/i;
-  const file = existsSync(`${root}/etc/localtime`) ? readText(`${root}/etc/localtime`, 'latin1') : '';
+  const file = readText(`${root}/etc/localtime`, 'latin1');
   const [, standard = 'UTC', sign = '', hours = '0', minutes = '0', summer] = rule.exec(file) ?? [];
   const usual = (sign === '-' ? 60 : -60) * (Number(hours) * 60 + Number(minutes));
   return offset === usual ? standard : (summer ?? (offset === 0 ? 'UTC' : ''));
@@ -106,21 +122,24 @@ export const timex: Collector =
 const UNLIMITED = 2 ** 64;
 
 /** Dashboards draw these as the exporter's cost, so they are those of the agent. */
-export function addOwnProcess(page: Page, root: string): void {
+export const ownProcess: Collector = ({ root }) => {
   const own = `${root}/proc/self`;
-  // The name before these fields may have spaces.
-  const fields = wordsOf(readText(`${own}/stat`).replace(/^.*\)/s, '')).map(numberOf);
-  const field = (number: number) => fields[number - 3] ?? Number.NaN;
+  const bootSeconds = bootSecondsOf(root);
   const limits = readText(`${own}/limits`);
   const limit = (word: string | undefined) => (word === 'unlimited' ? UNLIMITED : numberOf(word));
-  page.counter('process_cpu_seconds_total', (field(14) + field(15)) / 100);
-  page.gauge('process_virtual_memory_bytes', field(23));
-  page.gauge('process_resident_memory_bytes', process.memoryUsage.rss());
-  page.gauge('process_start_time_seconds', bootSecondsOf(root) + field(22) / 100);
-  page.gauge('process_open_fds', namesIn(`${own}/fd`).length || Number.NaN);
-  page.gauge('process_max_fds', limit(/^Max open files +(\w+)/m.exec(limits)?.[1]));
-  page.gauge('process_virtual_memory_max_bytes', limit(/^Max address space +(\w+)/m.exec(limits)?.[1]));
-}
+  return (page) => {
+    // The name before these fields may have spaces.
+    const fields = wordsOf(readText(`${own}/stat`).replace(/^.*\)/s, ''));
+    const field = (number: number) => numberOf(fields[number - 3]);
+    page.counter('process_cpu_seconds_total', (field(14) + field(15)) / 100);
+    page.gauge('process_virtual_memory_bytes', field(23));
+    page.gauge('process_resident_memory_bytes', process.memoryUsage.rss());
+    page.gauge('process_start_time_seconds', bootSeconds + field(22) / 100);
+    page.gauge('process_open_fds', namesIn(`${own}/fd`).length || Number.NaN);
+    page.gauge('process_max_fds', limit(/^Max open files +(\w+)/m.exec(limits)?.[1]));
+    page.gauge('process_virtual_memory_max_bytes', limit(/^Max address space +(\w+)/m.exec(limits)?.[1]));
+  };
+};
 
 export const bootSecondsOf = (root: string): number =>
   numberOf(/^btime (\d+)/m.exec(readText(`${root}/proc/stat`))?.[1]);

@@ -1,0 +1,253 @@
+// The page of --node-metrics for a made-up host. test/integration/node-exporter.test.ts compares that of this host with node_exporter's.
+import { mkdirSync, rmSync } from 'node:fs';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createNodePage, type NodePagePorts } from '../../src/actors/agent/node-metrics/node-page.ts';
+import { nodeMetricsOf } from '../../src/actors/agent/node-metrics/node-target.ts';
+import type { ScrapedTarget } from '../../src/actors/agent/scrape/running-target.ts';
+import { createThreadReads } from '../../src/actors/stores/isolated-reads.ts';
+import { present } from '../../src/core/assert.ts';
+import { parseContainer } from '../../src/core/containers/docker-api.ts';
+import type { HostId } from '../../src/core/ids.ts';
+import { nodeMetricsHint } from '../../src/core/prometheus/node-series.ts';
+import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { ETH0, fakeHost, STAT } from '../support/fake-host.ts';
+
+const test = suite('node metrics');
+const HOST = 'web-1' as HostId;
+const ID = 'ab'.repeat(32);
+const WEB = parseContainer({ Id: ID, Name: '/web', Config: { Image: 'nginx:1' } }, false);
+const never = new Promise<never>(() => {});
+
+async function textOf(pieces: AsyncIterable<string>): Promise<string> {
+  let text = '';
+  for await (const piece of pieces) text += piece;
+  return text;
+}
+
+function hostWith(more: Partial<NodePagePorts> = {}) {
+  const host = fakeHost();
+  const clock = createVirtualClock();
+  const warnings: string[] = [];
+  const page = createNodePage({
+    root: host.root,
+    hostId: HOST,
+    version: 'test',
+    clock,
+    warn: (message) => void warnings.push(message),
+    reads: { ...createThreadReads(), sizes: async (paths) => paths.map(() => '4096,100,60,50,10,7') },
+    kernelClock: () => undefined,
+    listContainers: async () => [WEB],
+    hasTextfiles: false,
+    ...more,
+  });
+  /** Returns the values by their series. @param isLate lets time pass while the page waits. */
+  async function scrape(isLate = false): Promise<Map<string, number>> {
+    clock.advance(15_000);
+    const timer = setInterval(() => isLate && clock.advance(500), 1);
+    const text = await page(() => null).finally(() => clearInterval(timer));
+    const types = text.match(/^# TYPE \w+/gm) ?? [];
+    assert.is(new Set(types).size, types.length, 'the lines of each name are together');
+    return new Map(Array.from(text.matchAll(/^(\w.*) (\S+)$/gm), ([, series = '', value]) => [series, Number(value)]));
+  }
+  return { ...host, page, scrape, warnings };
+}
+
+function assertHas(page: ReadonlyMap<string, number>, expected: Readonly<Record<string, number | undefined>>): void {
+  assert.equal(Object.fromEntries(Object.keys(expected).map((series) => [series, page.get(series)])), expected);
+}
+
+test('hardware that a virtual machine lacks has the names and units of node_exporter', async () => {
+  const { write, scrape } = hostWith();
+  write(
+    'proc/mdstat',
+    'md0 : active raid1 sdb1[1](F) sdc1[2] sda1[0]\n  900 blocks [2/1] [U_]\n  [==>] recovery = 10.0% (90/900)\n',
+  );
+  write('proc/spl/kstat/zfs/arcstats', '6 1 0x01\nname type data\nc_max      4    4096\n');
+  write('proc/spl/kstat/zfs/tank/state', 'DEGRADED\n');
+  write('proc/net/rpc/nfsd', 'th 8 0\nproc3 22 1 20 0\n');
+  write('sys/fs/xfs/sda1/stats/stats', 'rw 28 3\n');
+  write('sys/class/hwmon/hwmon0/fan2_input', '1200\n');
+  write('sys/class/thermal/thermal_zone0/type', 'acpitz\n');
+  write('sys/class/thermal/thermal_zone0/temp', '27800\n');
+  write('sys/devices/system/cpu/cpu0/cpufreq/scaling_cur_freq', '1700000\n');
+  write('sys/devices/system/edac/mc/mc0/ue_count', '2\n');
+  write('sys/class/dmi/id/sys_vendor', 'A "B" \\ C\n');
+  write('run/udev/data/b254:0', 'E:ID_MODEL=Fast\nE:ID_SERIAL_SHORT=S1\n');
+  assertHas(await scrape(), {
+    'node_md_state{device="md0",state="recovering"}': 1,
+    'node_md_disks{device="md0",state="failed"}': 1,
+    'node_md_disks_required{device="md0"}': 2,
+    'node_md_blocks_synced{device="md0"}': 90,
+    node_zfs_arc_c_max: 4096,
+    'node_zfs_zpool_state{state="degraded",zpool="tank"}': 1,
+    'node_nfsd_requests_total{method="GetAttr",proto="3"}': 20,
+    'node_xfs_write_calls_total{device="sda1"}': 28,
+    'node_hwmon_temp_celsius{chip="coretemp",sensor="temp1"}': 41.5,
+    'node_hwmon_sensor_label{chip="coretemp",label="Package id 0",sensor="temp1"}': 1,
+    'node_hwmon_fan_rpm{chip="coretemp",sensor="fan2"}': 1200,
+    'node_thermal_zone_temp{type="acpitz",zone="0"}': 27.8,
+    'node_cpu_scaling_frequency_hertz{cpu="0"}': 1.7e9,
+    'node_edac_uncorrectable_errors_total{controller="0"}': 2,
+    'node_dmi_info{system_vendor="A \\"B\\" \\\\ C"}': 1,
+    'node_disk_info{device="vda",major="254",minor="0",model="Fast",path="",revision="",wwn="",serial="S1"}': 1,
+    'node_disk_read_bytes_total{device="vda"}': 4096,
+    'node_disk_read_bytes_total{device="vda1"}': undefined,
+  });
+});
+
+test("a processor's time does not go back by a few ticks, but begins again after a reset", async () => {
+  const { write, scrape } = hostWith();
+  const idle: unknown[] = [];
+  for (const ticks of [4_000, 3_998, 10]) {
+    write('proc/stat', STAT(500, ticks));
+    idle.push((await scrape()).get('node_cpu_seconds_total{cpu="0",mode="idle"}'));
+  }
+  assert.equal(idle, [40, 40, 0.1]);
+});
+
+test('an unreadable file costs only its collector, and the log names it once', async () => {
+  const { root, scrape, warnings } = hostWith();
+  rmSync(`${root}/proc/meminfo`);
+  mkdirSync(`${root}/proc/meminfo`);
+  await scrape();
+  assertHas(await scrape(), {
+    'node_scrape_collector_success{collector="meminfo"}': 0,
+    node_memory_MemTotal_bytes: undefined,
+    node_load15: 2,
+  });
+  assert.is(warnings.length, 1);
+  assert.match(warnings[0] ?? '', /^--node-metrics: meminfo fails: EISDIR/);
+});
+
+const mount = (id: number, path: string, type: string, options = 'rw') =>
+  `${id} 1 0:${id} / ${path} ${options} - ${type} /dev/${type} rw\n`;
+const of = (metric: string, type: string, path: string) =>
+  `node_filesystem_${metric}{device="/dev/${type}",fstype="${type}",mountpoint="${path}"}`;
+
+test("file systems have the host's paths and flags, and one that hangs or is not mounted here costs only itself", async () => {
+  let hangs = false;
+  const sizes = async (paths: readonly string[]) =>
+    hangs && paths.some((path) => path.endsWith('/nfs')) ? never : paths.map(() => '4096,100,60,50,10,7');
+  const { root, write, scrape } = hostWith({ reads: { ...createThreadReads(), sizes }, listContainers: () => never });
+  write(
+    'proc/1/mountinfo',
+    mount(2, '/', 'ext4') + mount(3, '/nfs', 'nfs4', 'ro') + mount(4, '/late', 'xfs') + mount(5, '/sys', 'sysfs'),
+  );
+  write('proc/self/mountinfo', mount(2, root, 'ext4', 'ro') + mount(3, `${root}/nfs`, 'nfs4', 'ro'));
+  assertHas(await scrape(true), {
+    [of('avail_bytes', 'ext4', '/')]: 50 * 4096,
+    [of('readonly', 'ext4', '/')]: 0,
+    [of('readonly', 'nfs4', '/nfs')]: 1,
+    [of('device_error', 'nfs4', '/nfs')]: 0,
+    [of('device_error', 'xfs', '/late')]: 1,
+    [of('size_bytes', 'xfs', '/late')]: undefined,
+    [of('device_error', 'sysfs', '/sys')]: undefined,
+  });
+  hangs = true;
+  await scrape(true);
+  assertHas(await scrape(true), {
+    [of('device_error', 'nfs4', '/nfs')]: 1,
+    [of('size_bytes', 'nfs4', '/nfs')]: undefined,
+    [of('size_bytes', 'ext4', '/')]: 100 * 4096,
+    node_load15: 2,
+  });
+});
+
+const CGROUPS = {
+  2: {
+    [`docker/${ID}/cpu.stat`]:
+      'usage_usec 3000000\nuser_usec 2000000\nnr_periods 9\nnr_throttled 4\nthrottled_usec 500000',
+    [`docker/${ID}/cpu.max`]: '50000 100000',
+    [`docker/${ID}/memory.current`]: '9000',
+    [`docker/${ID}/memory.max`]: 'max',
+    [`docker/${ID}/memory.stat`]: 'anon 5000\nfile 3000\ninactive_file 2000',
+    [`docker/${ID}/memory.events`]: 'oom 3\noom_kill 1',
+    [`docker/${ID}/io.stat`]: '254:0 rbytes=10 wbytes=20 rios=1 wios=2',
+    [`docker/${ID}/cgroup.procs`]: '30',
+    [`kubepods/pod1/${'cd'.repeat(32)}/cpu.stat`]: 'usage_usec 1',
+  },
+  1: {
+    [`cpuacct/docker/${ID}/cpuacct.usage`]: '3000000000',
+    [`cpuacct/docker/${ID}/cpuacct.stat`]: 'user 200\nsystem 100',
+    [`cpuacct/docker/${ID}/cgroup.procs`]: '30',
+    [`cpu/docker/${ID}/cpu.stat`]: 'nr_periods 9\nnr_throttled 4\nthrottled_time 500000000',
+    [`cpu/docker/${ID}/cpu.cfs_quota_us`]: '50000',
+    [`memory/docker/${ID}/memory.usage_in_bytes`]: '9000',
+    [`memory/docker/${ID}/memory.limit_in_bytes`]: '9223372036854771712',
+    [`memory/docker/${ID}/memory.stat`]: 'rss 1\ntotal_cache 3000\ntotal_rss 5000\ntotal_inactive_file 2000',
+    [`memory/docker/${ID}/memory.oom_control`]: 'oom_kill_disable 0\noom_kill 1',
+    [`blkio/docker/${ID}/blkio.throttle.io_service_bytes`]: '254:0 Read 10\n254:0 Write 20\nTotal 30',
+  },
+};
+
+for (const [version, files] of Object.entries(CGROUPS))
+  test(`a container has the series of cAdvisor, with version ${version} of cgroups`, async () => {
+    const first = fakeHost();
+    if (version === '1') rmSync(`${first.root}/sys/fs/cgroup/cgroup.controllers`);
+    for (const [path, text] of Object.entries(files)) first.write(`sys/fs/cgroup/${path}`, `${text}\n`);
+    first.write('proc/30/net/dev', ETH0);
+    const page = await hostWith({ root: first.root }).scrape();
+    const web = (name: string, more = '') => `container_${name}{id="/docker/${ID}",image="nginx:1",name="web"${more}}`;
+    assertHas(page, {
+      [web('cpu_usage_seconds_total', ',cpu="total"')]: 3,
+      [web('cpu_user_seconds_total')]: 2,
+      [web('cpu_cfs_throttled_seconds_total')]: 0.5,
+      [web('spec_cpu_quota')]: 50_000,
+      [web('memory_usage_bytes')]: 9_000,
+      [web('memory_working_set_bytes')]: 7_000,
+      [web('memory_rss')]: 5_000,
+      [web('memory_cache')]: 3_000,
+      [web('spec_memory_limit_bytes')]: 0,
+      [web('oom_events_total')]: 1,
+      [web('fs_writes_bytes_total', ',device="/dev/loop0"')]: 20,
+      [web('network_transmit_bytes_total', ',interface="eth0"')]: 3_000,
+    });
+    assert.not([...page.keys()].some((series) => series.includes('kubepods')));
+  });
+
+test("the agent's own series make way for a node_exporter of this host, and for no other", async () => {
+  const { root, write, page } = hostWith();
+  write('proc/stat', `${STAT(1, 1)}btime 1700000000\n`);
+  write('proc/sys/kernel/hostname', 'web-1\n');
+  const node = nodeMetricsOf(HOST, root, page);
+  const { signal } = new AbortController();
+  const target = (instance: string, read: ScrapedTarget['read'], isLoopback = false): ScrapedTarget => ({
+    ...{ key: instance, job: 'node', url: '', labels: { instance, job: 'node' }, discoveredLabels: {} },
+    ...{ intervalMs: 1, timeoutMs: 1, isLoopback, read },
+  });
+  const own = target(HOST, present(node.read, 'the page'));
+  async function beside(boot: number, name: string, isLoopback: boolean) {
+    const text = `node_boot_time_seconds ${boot.toExponential()}\nnode_uname_info{nodename="${name}"} 1\n`;
+    async function* read() {
+      if (boot === 0) throw new Error('connection refused');
+      for (const letter of text) yield await Promise.resolve(letter);
+    }
+    const pages: string[] = [];
+    for (const one of node.beside([target('other:9100', read, isLoopback), own]))
+      pages.push(await textOf(one.read(() => null, signal)).catch(() => ''));
+    return {
+      isMarked: pages[0]?.includes('vedette_agent_info{host="web-1"} 1'),
+      hasOwn: pages[1]?.includes('node_load1'),
+    };
+  }
+  const ofTwin = { isMarked: true, hasOwn: false };
+  const ofOther = { isMarked: false, hasOwn: true };
+  assert.equal(await beside(1_700_000_000, 'web-1', false), ofTwin);
+  assert.equal(await beside(1_700_000_000, 'web-2', false), ofOther);
+  assert.equal(await beside(1_600_000_000, 'behind-a-tunnel', true), ofOther);
+  assert.equal(await beside(1_700_000_001, 'in-a-container', true), ofTwin);
+  assert.equal(await beside(0, '', true), ofOther);
+  const [, sameLabels] = node.beside([{ ...own, key: 'other', read: (pace) => own.read(pace, signal) }, own]);
+  assert.is(sameLabels?.isBare, true, 'only one of two targets with the same labels writes `up`');
+});
+
+test('the hint names the flag only for series that the agent has, and says which it lacks', () => {
+  assert.is(nodeMetricsHint(['up{node_name="a",container_name="b"}', 'instance:node_load1:ratio', 'node_cpu']), '');
+  assert.is(
+    nodeMetricsHint(['node_systemd_units', 'sum(container_memory_rss)']),
+    "agents report cAdvisor's series, such as container_memory_rss, with --node-metrics, but not node_systemd_units",
+  );
+});
+
+test.run();
