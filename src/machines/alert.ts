@@ -8,9 +8,10 @@
 //                                                              silenced ──▶ recovering, when it is normal
 //
 //   firing ──acknowledged──▶ acknowledged ──▶ recovering, silenced or inactive, as from firing
+//          ◀─unacknowledged─
 //
-// The control group keeps an acknowledgement until the alert ends. So an alert that comes back from `recovering` or `silenced` is
-// acknowledged again in the same evaluation, and so is one that a new leader takes over.
+// The control group keeps an acknowledgement until the alert ends or somebody undoes it. So an alert that comes back from
+// `recovering` or `silenced` is acknowledged again in the same evaluation, and so is one that a new leader takes over.
 //
 // A rule has one threshold for the start of an alert, and another one for its end. A value between them is `near`: it neither starts nor
 // ends an alert. While there is no value, the alert does not change. If its host or series is deleted, it ends.
@@ -51,8 +52,8 @@ export type AlertEvent = { readonly at: Millis } & (
   | { readonly type: 'gone' }
   /** Whether a user has switched off the notifications for this alert. Sent after each evaluation. */
   | { readonly type: 'silenced' | 'unsilenced' }
-  /** Somebody has said that they take care of the alert. Sent after each evaluation from then on. */
-  | { readonly type: 'acknowledged' }
+  /** Whether somebody has said that they take care of the alert. Sent after each evaluation, once somebody has. */
+  | { readonly type: 'acknowledged' | 'unacknowledged' }
 );
 
 type Scope = { readonly context: AlertContext; readonly event: AlertEvent };
@@ -128,6 +129,7 @@ export const alertMachine = setup({
           { guard: 'atOnce', target: 'inactive' },
           { target: 'recovering', actions: 'noteTime' },
         ],
+        unacknowledged: 'firing',
         silenced: 'silenced',
         gone: 'inactive',
       },

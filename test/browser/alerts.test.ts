@@ -11,6 +11,7 @@ import type { Browser, Locator, Page } from 'playwright-core';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json } from '../../src/actors/api/table/json.ts';
+import { expectAccessible } from '../support/accessible.ts';
 import { launchBrowser, watchProblems } from '../support/browser.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
 import { until } from '../support/until.ts';
@@ -23,9 +24,14 @@ let problems: readonly string[];
 
 /** The link in the message about each rule. */
 const links = new Map<string, string>();
+/** Likewise, the page of the alert. */
+const pages = new Map<string, string>();
 const webhook = createServer((request, response) => {
   void text(request).then((body) => {
-    for (const { rule, link } of JSON.parse(body).alerts) links.set(rule, link);
+    for (const alert of JSON.parse(body).alerts) {
+      links.set(alert.rule, alert.link);
+      pages.set(alert.rule, alert.page);
+    }
     response.end();
   });
 });
@@ -73,6 +79,8 @@ test('twenty rows fit on a laptop, and similar alerts share one', async () => {
   await page.addStyleTag({ content: '.notice { display: none }' });
   assert.ok((await bottomOf(page.locator('.alert-row').nth(19))) <= 768);
   const group = page.locator('.alert-group', { hasText: 'many' });
+  await group.getByText(/queue=a.*queue=e/).waitFor();
+  await expectAccessible(page);
   await group.getByText('5 alerts').click();
   assert.is(await group.locator('.alert').count(), 5);
   await button('Acknowledge 5').click();
@@ -108,7 +116,7 @@ test('of two alerts with the same text, that of the link is first and marked', a
 test('on a phone, one tap after the link in a message acknowledges its alert', async () => {
   await page.setViewportSize({ width: 420, height: 700 });
   for (const rule of ['memory', 'check-down', 'whole', 'q7']) {
-    await page.goto(links.get(rule) ?? '');
+    await page.goto(pages.get(rule) ?? '');
     const first = button('Acknowledge').first();
     assert.ok((await bottomOf(first)) <= 700, rule);
     await first.click();
@@ -120,13 +128,38 @@ test('on a phone, one tap after the link in a message acknowledges its alert', a
   }
 });
 
-test('the link to an alert that has ended shows its end', async () => {
+test('by keyboard, an acknowledgement gets a note and is undone, and the focus stays', async () => {
+  const focused = (name: string) => button(name).and(page.locator(':focus')).waitFor();
+  await page.goto(pages.get('q8') ?? '');
+  await button('Acknowledge').press('Enter');
+  await focused('Add a note');
+  await page.keyboard.press('Enter');
+  await page.getByRole('textbox', { name: 'Note' }).fill('<b>on it</b>');
+  await page.keyboard.press('Enter');
+  await focused('Edit note');
+  await page.getByRole('region', { name: 'Who was told' }).getByText('<b>on it</b>').waitFor();
+  await expectAccessible(page);
+  await button('Undo').press('Enter');
+  await focused('Acknowledge');
+  const audit = JSON.stringify(await cluster.json('/api/v1/audit'));
+  assert.match(audit, 'undid the acknowledgement of the alert q8/');
+  assert.match(audit, 'with the note \\"<b>on it</b>');
+});
+
+test('the link to an alert that is no longer kept leads to its host at that time', async () => {
+  await page.goto(`${cluster.url}/alerts/gone?host=web-1&at=1700000000000`);
+  await page.getByRole('heading', { name: 'This alert is no longer listed' }).waitFor();
+  const href = await page.getByRole('link', { name: /^web-1 at / }).getAttribute('href');
+  assert.is(href, '/hosts/web-1?from=1699999100000&to=1700000300000');
+});
+
+test('a link by the id of an alert leads to its page, which shows its end', async () => {
   await page.goto(links.get('q7') ?? '');
+  await page.getByRole('heading', { name: /^q7 of/ }).waitFor();
   await put('alerts/rules/q7', { promql: queues('a&b #1'), off: true });
-  await page
-    .getByRole('region', { name: 'Linked alert' })
-    .getByText(/^ended /)
-    .waitFor();
+  await page.getByText('ended at').waitFor();
+  await page.getByText('was told of the end').waitFor();
+  await expectAccessible(page);
   await page.getByRole('link', { name: 'History' }).click();
   await page.locator('.alert', { hasText: 'q7' }).waitFor();
 });
@@ -143,14 +176,16 @@ test('on a phone, the controls of Hosts take two lines until they are opened', a
 test('each role sees only the buttons that it may use', async () => {
   for (const [role, expected] of [
     ['viewer', ['Drill']],
-    ['operator', ['Acknowledge', 'Silence 1 h', 'Plan a silence', 'Silence', 'Drill']],
+    ['operator', ['Acknowledge', 'Silence…', 'Plan a silence', 'Silence', 'Drill']],
   ] as const) {
     await page.route('**/api/v1/session', (route) => route.fulfill({ json: { token: { id: '1', name: '', role } } }));
     await page.goto(`${cluster.url}/alerts?rule=q1`);
     await page.locator('.session').waitFor({ state: 'attached' });
     await page.locator('.alert-text').click();
+    await page.getByRole('region', { name: 'Who was told' }).waitFor();
     const buttons = () => page.locator('main button:not([aria-expanded])').allInnerTexts();
     const seen = await buttons();
+    await page.goBack();
     for (const name of ['Rules', 'Silences', 'Receivers 1']) {
       await page.getByRole('link', { name }).click();
       seen.push(...(await buttons()));
@@ -230,6 +265,44 @@ test('an admin adds an inhibition, and gives a check a parent', async () => {
   await dialog.getByLabel('Depends on the checks').fill('router');
   await button('Save check').click();
   await page.getByText('belongs to web-1 · depends on router').waitFor();
+});
+
+test('jobs are not in one group with sites', async () => {
+  for (const name of ['blog', 'docs', 'wiki'])
+    await put(`checks/${name}`, { url: `${cluster.url}/api/nothing`, every: '1s' });
+  await put('checks/backup', { heartbeat: '1h' });
+  await fetch(`${cluster.url}/api/v1/checks/backup/ping?status=down`, { method: 'POST' });
+  await page.goto(`${cluster.url}/alerts`);
+  await page.locator('.alert', { hasText: 'Check backup is down' }).waitFor();
+  await page.locator('.alert-group', { hasText: '3 sites blog, docs, wiki' }).waitFor();
+});
+
+test('an e-mail address leads to the fields for mail, which are tested before saving and edited without the password', async () => {
+  await page.goto(`${cluster.url}/alerts?tab=receivers`);
+  await page.getByLabel('Name of the receiver').fill('Ops mail');
+  await page.getByLabel('URL of the receiver').fill('ops@example.com');
+  await button('Add').click();
+  const dialog = page.getByRole('dialog');
+  const closed = createServer();
+  await once(closed.listen(0, '127.0.0.1'), 'listening');
+  const fields = { Sender: 'mon@example.com', 'Mail server': '127.0.0.1', User: 'bot', Password: 'p#ss/word' };
+  for (const [label, value] of Object.entries(fields)) await dialog.getByLabel(label, { exact: true }).fill(value);
+  await dialog.getByLabel('Port').fill(String((closed.address() as AddressInfo).port));
+  await once(closed.close(), 'close');
+  await button('Send a test').click();
+  await dialog.getByText('did not accept the message').waitFor();
+  await expectAccessible(page);
+  await button('Save receiver').click();
+  await button('Close').click();
+  await button('ops-mail').click();
+  await dialog.getByLabel('Recipients').fill('ops@example.com ana@example.com');
+  await button('Save receiver').click();
+  await button('Close').click();
+  await page.getByText('to ops@example.com, ana@example.com').waitFor();
+  await button('ops-mail').click();
+  await dialog.getByLabel('Mail server').fill('localhost');
+  await button('Save receiver').click();
+  await dialog.getByText('it is kept only for the same server').waitFor();
 });
 
 test.run();

@@ -425,11 +425,13 @@ test('an alert can be silenced before it fires, and the silence can be ended', a
   await page.goto(`${url}/alerts?q=web-2+uses+memory`);
   const card = page.getByRole('article').filter({ hasText: 'web-2 uses memory' }).first();
   await card.getByText('web-2 uses memory').click();
-  await card.getByText('notifies after 1 h').waitFor();
-  await card.getByRole('button', { name: 'Silence 1 h' }).click();
-  await card.getByText('no notifications until').waitFor();
-  await card.getByRole('button', { name: 'End silence' }).click();
-  await card.getByText('notifies after 1 h').waitFor();
+  await page.getByText('It is sent when it has lasted for 1 h.').waitFor();
+  await page.getByRole('button', { name: 'Silence…' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Silence' }).click();
+  await page.getByText('Silenced until').waitFor();
+  await page.getByRole('button', { name: 'End silence' }).click();
+  await page.getByText('Silenced until').waitFor({ state: 'detached' });
+  await page.goBack();
   await fetch(`${url}/api/v1/alerts/rules/memory`, { method: 'DELETE', headers });
 });
 
@@ -443,19 +445,14 @@ test('an alert is acknowledged in its row, and a host is silenced on its page', 
   await fetch(`${url}/api/v1/alerts/rules/alive`, { method: 'PUT', headers, body: JSON.stringify(rule) });
   const card = page.getByRole('article').filter({ hasText: 'web-2 <b>is alive</b>' });
   await page.getByLabel('Find an alert').fill('');
-  await card.getByText('is alive').click();
-  await card.getByText('It <i>reports</i>.').waitFor();
-  const links = await card.getByRole('link').evaluateAll((all) => all.map((link) => link.getAttribute('href')));
-  // The link to the host has a range once the alert says what has changed.
-  assert.equal([...new Set(links.map((link) => link?.split('?')[0] ?? ''))].sort(), [
-    '/alerts',
-    '/explore',
-    '/hosts/web-2',
-    'https://example.com/alive',
-  ]);
   await card.getByRole('button', { name: 'Acknowledge' }).click();
-  await card.getByText('acknowledged by a local user').waitFor();
-  await card.getByRole('link', { name: 'Open web-2' }).click();
+  await card.getByText('✓ a local user').waitFor();
+  await card.getByText('is alive').click();
+  const part = page.getByRole('region', { name: 'Rule alive' });
+  await part.getByText('It <i>reports</i>.').waitFor();
+  const links = await part.getByRole('link').evaluateAll((all) => all.map((link) => link.getAttribute('href')));
+  assert.equal(links.slice(1), ['https://example.com/alive']);
+  await page.getByRole('link', { name: 'Open web-2' }).click();
   await fetch(`${url}/api/v1/alerts/rules/alive`, { method: 'DELETE', headers });
 
   await page.getByRole('button', { name: 'Silence', exact: true }).click();
@@ -540,14 +537,6 @@ test('the bell on the chart of a counter creates a rule for its rate', async ({ 
   await page.getByRole('button', { name: 'Save rule' }).click();
   await page.getByText('There is already a rule').waitFor();
   await page.goto(`${url}/alerts?tab=receivers`);
-});
-
-test('if a receiver is a plain e-mail address, the form shows the URL to use instead', async ({ page }) => {
-  const card = page.locator('.alert-list');
-  await card.getByLabel('Name of the receiver').fill('mail');
-  await card.getByLabel('URL of the receiver').fill('ops@example.com');
-  await card.getByRole('button', { name: 'Add' }).click();
-  assert.match(await card.getByRole('alert').innerText(), '&to=ops@example.com');
 });
 
 test('a host that has been offline for hours still has charts', async ({ page, url, broker }) => {

@@ -24,6 +24,7 @@ const NAME = 'Ben <b>Ode</b>';
 let [grpc, first, second] = ['', '', ''];
 let browser: Browser;
 let admin: Page;
+let adminToken = '';
 let ben: Page;
 
 async function start(...args: string[]) {
@@ -88,6 +89,7 @@ test.before(async () => {
     },
     30_000,
   );
+  adminToken = token;
   admin = await logIn(`${first}/settings`, token);
 });
 test.after(async () => {
@@ -96,6 +98,14 @@ test.after(async () => {
     child.kill('SIGTERM');
     await closed;
   }
+});
+
+test('the link in a message leads to the page of its alert after a login', async () => {
+  const address = `${first}/alerts/gone?check=shop&at=1700000000000`;
+  const page = await logIn(address, adminToken);
+  await page.getByRole('link', { name: 'Open shop' }).waitFor();
+  assert.is(page.url(), address);
+  await page.close();
 });
 
 test('a link outlives a preview, logs a colleague in, and is then used up at every dashboard', async () => {

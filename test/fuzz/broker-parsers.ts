@@ -164,6 +164,7 @@ export const brokerParsers: readonly Parser[] = [
       'POST /api/v1/alerts/test {"metric":"load","threshold":0.5,"since":"1m"}',
       'PUT /api/v1/alerts/receivers/own {"url":"https://example.com/a","secret":"s"}',
       'POST /api/v1/alerts/receivers/own/test',
+      'POST /api/v1/alerts/receivers/own/try {"mail":{"server":"[::1]","port":25,"user":"u","password":"p","from":"A <a@b>","to":["c@d"]}}',
       'PUT /api/v1/checks/own {"url":"https://u:p@example.com/a?b","every":"5s","from":{"a":"b*"},"expect":{"status":[200],"text":"a"},"headers":{"A":"b"}}',
       'PUT /api/v1/checks/own {"url":"http://127.1","method":"PUT","body":"a","expect":{"status":["2xx","400-404"],"absent":"b"}}',
       'PUT /api/v1/checks/own {"url":"ping://[::1]"}',

@@ -139,7 +139,7 @@ async function manageAlerts({ call }: Client): Promise<void> {
   const params = { name: 'own' };
   const url = `http://127.0.0.1:${(webhook.address() as AddressInfo).port}`;
   // `Required` makes these bodies have every field of their schemas. So the parsers must know them all.
-  const receiver: Required<Omit<Json<'NewReceiver'>, 'rotation' | 'alertmanager'>> = {
+  const receiver: Required<Omit<Json<'NewReceiver'>, 'rotation' | 'alertmanager' | 'mail'>> = {
     groupBy: ['team'],
     during: [{ days: ['mon-fri'], from: '09:00', to: '17:00', zone: 'Europe/Berlin' }],
     ...{ url, kind: 'dingtalk', secret: 's', dashboard: url, name: 'own', version: 0, proxy: 'none', ca: '' },
@@ -167,6 +167,10 @@ async function manageAlerts({ call }: Client): Promise<void> {
   await call('PUT /api/v1/alerts/receivers/{name}', { params, body: receiver });
   await call('PUT /api/v1/alerts/receivers/{name}', { params, body: { url } });
   await call('POST /api/v1/alerts/receivers/{name}/test', { params, body: {} });
+  await call('POST /api/v1/alerts/receivers/{name}/try', { params, body: { url } });
+  const mail = { server: '127.0.0.1', port: 1, user: 'bot', password: 'p', from: 'a@b', to: ['c@d'] };
+  await call('PUT /api/v1/alerts/receivers/{name}', { params, body: { mail: { ...mail, security: 'tls' } } });
+  await call('PUT /api/v1/alerts/receivers/{name}', { params, body: { url } });
   await call('POST /api/v1/alerts/drill', { body: { host: 'web-1', at: 'sun 03:00' } });
   await call('PUT /api/v1/alerts/rules', { body: { ...rule, version: 0 } });
   await call('PUT /api/v1/alerts/rules/{name}', { params, body: { promql: 'up == 0', prometheus } });
@@ -205,7 +209,8 @@ async function manageAlerts({ call }: Client): Promise<void> {
     30_000,
   );
   const { id = '' } = (await call('GET /api/v1/alerts')).alerts.find(({ rule }) => rule === 'always') ?? {};
-  await call('POST /api/v1/alerts/acknowledge', { body: { id, by: 'a test' } });
+  await call('POST /api/v1/alerts/acknowledge', { body: { id, by: 'a test', note: 'on it' } });
+  await call('POST /api/v1/alerts/unacknowledge', { body: { id, by: 'a test' } });
   await call('POST /api/v1/alerts/end', { body: { id } });
   for (const list of ['alerts/receivers', 'alerts/rules', 'silences', 'recording-rules'] as const)
     await call(`GET /api/v1/${list}`);

@@ -25,10 +25,22 @@ interface Message {
   readonly alerts: readonly string[];
 }
 
+interface Body {
+  readonly id: string;
+  readonly alerts?: Record<string, string>[];
+  readonly event_action?: string;
+}
+
 async function alone(receivers: Readonly<Record<string, object>>, { shards = 1, holdsFormats = false } = {}) {
   const messages: Message[] = [];
+  const urls: string[] = [];
+  /** The events that PagerDuty got. */
+  const actions: string[] = [];
   const sendMessage: SendMessage = async ({ url }, { body }) => {
-    const { id, alerts } = JSON.parse(body) as { id: string; alerts: Record<string, string>[] };
+    urls.push(url);
+    if (url.startsWith('smtp')) return;
+    const { id, alerts = [], event_action: action } = JSON.parse(body) as Body;
+    if (action !== undefined) return void actions.push(action);
     const texts = alerts.map(({ rule, host, state }) => `${rule}/${host} ${state}`);
     messages.push({ id, to: new URL(url).hostname, at: cluster.clock.monotonic(), alerts: texts });
   };
@@ -41,6 +53,8 @@ async function alone(receivers: Readonly<Record<string, object>>, { shards = 1, 
     await done(alerts().putReceiver(name, { url: `https://${name}/secret`, ...fields }));
   return {
     ...{ cluster, messages, alerts, done },
+    urls,
+    actions,
     putRule: (name: string, rule: object) => done(alerts().putRule(name, rule, undefined)),
     got: (name: string) => messages.flatMap(({ to, alerts: texts }) => (to === name ? texts : [])),
     active: (rule: string) =>
@@ -153,6 +167,40 @@ test('an acknowledgement stops reminders and escalations, outlasts a silence and
   await cluster.until('the next alert is escalated', () => got('boss').length === 1, 45_000);
 });
 
+test('an acknowledgement takes a note, and after its undo reminders and escalations resume, and PagerDuty pages again', async () => {
+  const { cluster, actions, alerts, done, putRule, got, active, restart } = await alone({
+    ops: { repeat: '20s' },
+    boss: { after: '25s' },
+    pager: { kind: 'pagerduty', secret: 'key' },
+  });
+  const { events } = startSubscriber(cluster, vedette.v1.Delivery.LATEST);
+  await putRule('high', { promql: 'vector(1)' });
+  await cluster.until('ops and PagerDuty are told', () => active('high')?.notified.length === 2, 30_000);
+  const id = active('high')?.id ?? '';
+  await done(alerts().acknowledge(id, 'Anna', 'restarting'));
+  await done(alerts().acknowledge(id, 'Ben', 'freeing space'));
+  await done(alerts().acknowledge(id, 'Cem'));
+  await cluster.advance(40_000);
+  const { atMs: _, ...shown } = active('high')?.acknowledged ?? {};
+  assert.equal(shown, { by: 'Anna', note: 'freeing space', noteBy: 'Ben' });
+  assert.equal([got('ops').length, got('boss').length, actions], [1, 0, ['trigger', 'acknowledge']]);
+
+  const { acknowledged, unacknowledged } = await done(alerts().unacknowledge(id, 'Ben'));
+  assert.equal([acknowledged, unacknowledged?.by], [null, 'Ben']);
+  await cluster.advance(8_000);
+  assert.ok(events.some((text) => text.startsWith('acknowledgement undone by Ben: ')));
+  await restart();
+  await cluster.advance(5_000);
+  assert.equal([got('ops').length, got('boss').length, actions.slice(2)], [2, 1, ['resolve', 'trigger']]);
+  assert.equal((await done(alerts().acknowledge(id, 'Cem'))).acknowledged?.note, undefined);
+});
+
+test('a note and an undo are refused while their format is off', async () => {
+  const { alerts, done } = await alone({}, { holdsFormats: true });
+  await rejects(done(alerts().acknowledge('any', 'Anna', 'note')), /the format "release-0.4" is off/);
+  await rejects(done(alerts().unacknowledge('any', 'Anna')), /the format "release-0.4" is off/);
+});
+
 test('the time for an escalation begins when a silence is over', async () => {
   const { cluster, messages, alerts, done, putRule } = await alone({ ops: {}, boss: { after: '10s' } });
   await done(alerts().putSilence(null, { rules: ['always'], for: '20s' }, undefined));
@@ -260,6 +308,41 @@ test('a receiver can be changed without its secret URL', async () => {
   await rejects(done(alerts().putReceiver('ops', { repeat: 60 })), /repeat is 60; it must be a duration/);
   await putRule('always', { promql: 'vector(1)' });
   await cluster.until('it is told', () => got('ops').length === 1, 10_000);
+});
+
+test('mail has fields, and its password goes neither into an answer nor to another server', async () => {
+  const { urls, alerts, done } = await alone({});
+  const login = { user: 'bot@example.com', password: 'p@ss#/?%… +' };
+  const first = { server: 'Mail.example.com', ...login, from: 'Mon <mon@example.com>', to: ['ops+db@example.com'] };
+  const put = (written: Record<string, unknown>) => done(alerts().putReceiver('ops', written));
+  const tried = (mail: object, version?: number) => done(alerts().testReceiver('ops', { written: { mail }, version }));
+  const sentPassword = () => decodeURIComponent(new URL(urls.at(-1) ?? '').password);
+  await tried(first, 0);
+  assert.equal([sentPassword(), alerts().receivers()], [login.password, []]);
+
+  const { url, mail = first } = await put({ mail: first });
+  assert.equal(mail, { ...first, server: 'mail.example.com', port: 587, security: 'starttls', password: '…' });
+  const to = [...first.to, 'ben@example.com'];
+  assert.equal((await put({ url, mail: { ...mail, to } })).mail?.to, to);
+  await put({ mail: { ...mail, password: undefined } });
+  await done(alerts().testReceiver('ops'));
+  assert.is(sentPassword(), login.password);
+
+  for (const other of [{ server: 'other.example.com' }, { port: 25 }, { security: 'tls' }])
+    for (const password of ['…', undefined]) {
+      await rejects(put({ url, mail: { ...mail, ...other, password } }), /only for the same server/);
+      await rejects(tried({ ...mail, ...other, password }), /only for the same server/);
+    }
+  await rejects(put({ url: 'smtp://other.example.com/…', mail }), /no such url is stored/);
+  await rejects(tried(mail, 0), /none is stored/);
+  await rejects(put({ mail: { ...mail, to: ['ops'] } }), /mail.to is "ops": write an address/);
+  await rejects(put({ mail: { ...mail, server: 'mail.example.com:25' } }), /without a port/);
+  assert.is(urls.length, 2);
+
+  // A program that knows only `url` sends back what it has read.
+  const moved = await put({ url: 'smtp://token:token@other/?from=a@b&to=c@d', mail });
+  assert.equal([moved.mail?.server, moved.mail?.user], ['other', '…']);
+  await rejects(put({ url: 'smtp://third/?from=a@b&to=c@d', mail }), /url and mail say different things/);
 });
 
 test.run();

@@ -396,6 +396,27 @@ test('escalations, reminders and the end give the reason of the first message', 
   );
 });
 
+test('the list of alerts has the current reason beside the first', async () => {
+  const { cluster, told, service, put, agent, receive } = await started();
+  agent('a');
+  await receive('web');
+  await put('shop', SHOP);
+  const seen = [];
+  for (const status of [502, 503, 502]) {
+    service.status = status;
+    await cluster.advance(20_000);
+    const [alert] = cluster.ids.flatMap((id) => cluster.broker(id).alerts.list().alerts);
+    seen.push([alert?.text, alert?.textNow]);
+  }
+  const first = 'Check shop is down: status 502';
+  assert.deepEqual(seen, [
+    [first, undefined],
+    [first, 'Check shop is down: status 503'],
+    [first, undefined],
+  ]);
+  assert.equal(told.length, 1);
+});
+
 test('after an outage of the brokers, a job has time for its next call', async () => {
   const { cluster, told, call, put, receive } = await started();
   const ping = (name: string) => call(`/api/v1/checks/${name}/ping`, 'POST');

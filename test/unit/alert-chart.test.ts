@@ -59,6 +59,12 @@ const TABLE: readonly [what: string, forSeconds: number, story: string, states: 
     'breached@0 breached@10 normal@20 near@22 normal@24 breached@26',
     'inactive pending firing recovering firing recovering firing',
   ],
+  [
+    'an acknowledgement can be undone',
+    0,
+    'breached@0 acknowledged@1 unacknowledged@2',
+    'inactive firing acknowledged firing',
+  ],
   ['deleting a host ends its pending alert', 10, 'breached@0 gone@1', 'inactive pending inactive'],
   ['deleting a host ends its firing alert', 0, 'breached@0 gone@1', 'inactive firing inactive'],
   [

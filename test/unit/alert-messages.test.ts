@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import { alertFromProto, alertId, alertToProto, createAlertLog } from '../../src/core/alerts/alert-log.ts';
 import { builtInRules } from '../../src/core/alerts/built-in.ts';
 import { payloadOf } from '../../src/core/alerts/messages/payloads.ts';
-import { type NotifiedAlert, toNotification } from '../../src/core/alerts/notification.ts';
+import { ABOUT_CLUSTER, type NotifiedAlert, toNotification } from '../../src/core/alerts/notification.ts';
 import { parseReceiver } from '../../src/core/alerts/receiver.ts';
 import { parseRule } from '../../src/core/alerts/rule.ts';
 import { ruleQuery } from '../../src/core/alerts/rule-query.ts';
@@ -52,17 +52,17 @@ function textFor(kind: Kind, alerts: readonly NotifiedAlert[]): string {
   return text?.content ?? content?.text ?? markdown?.text ?? attachments?.[0]?.content.body[0]?.text ?? '';
 }
 
-const CHART = `https://vedette.example/hosts/web_1?from=1769816700000&to=1769817900000&mark=${linkMark(alert(1).id)}`;
+const PAGE = `https://vedette.example/alerts/${linkMark(alert(1).id)}?host=web_1&at=1769817600000`;
 const TEXTS: Readonly<Record<Kind, string>> = {
-  slack: `🔴 *web_1 is ∗busy∗ &amp; &lt;slow&gt;*\nIt takes &lt;all&gt; the ∗memory∗.\n<${CHART}|Chart>`,
-  telegram: `🔴 <b>web_1 is *busy* &amp; &lt;slow&gt;</b>\nIt takes &lt;all&gt; the *memory*.\n<a href="${CHART.replaceAll('&', '&amp;')}">Chart</a>`,
-  discord: `🔴 **web\\_1 is \\*busy\\* & \\<slow\\>**\n\nIt takes \\<all\\> the \\*memory\\*.\n\n[Chart](${CHART})`,
-  teams: `🔴 **web\\_1 is \\*busy\\* & \\<slow\\>**\n\nIt takes \\<all\\> the \\*memory\\*.\n\n[Chart](${CHART})`,
-  dingtalk: `🔴 **web\\_1 is \\*busy\\* & ＜slow>**\n\nIt takes ＜all> the \\*memory\\*.\n\n[Chart](${CHART})`,
-  feishu: `🔴 web_1 is *busy* & ＜slow>\nIt takes ＜all> the *memory*.\nChart: ${CHART}`,
-  wecom: `🔴 web_1 is *busy* & ＜slow>\nIt takes ＜all> the *memory*.\nChart: ${CHART}`,
-  ntfy: `🔴 web_1 is *busy* & <slow>\nIt takes <all> the *memory*.\nChart: ${CHART}`,
-  email: `🔴 web_1 is *busy* & <slow>\nIt takes <all> the *memory*.\nChart: ${CHART}`,
+  slack: `🔴 *web_1 is ∗busy∗ &amp; &lt;slow&gt;*\nIt takes &lt;all&gt; the ∗memory∗.\n<${PAGE}|Details>`,
+  telegram: `🔴 <b>web_1 is *busy* &amp; &lt;slow&gt;</b>\nIt takes &lt;all&gt; the *memory*.\n<a href="${PAGE.replaceAll('&', '&amp;')}">Details</a>`,
+  discord: `🔴 **web\\_1 is \\*busy\\* & \\<slow\\>**\n\nIt takes \\<all\\> the \\*memory\\*.\n\n[Details](${PAGE})`,
+  teams: `🔴 **web\\_1 is \\*busy\\* & \\<slow\\>**\n\nIt takes \\<all\\> the \\*memory\\*.\n\n[Details](${PAGE})`,
+  dingtalk: `🔴 **web\\_1 is \\*busy\\* & ＜slow>**\n\nIt takes ＜all> the \\*memory\\*.\n\n[Details](${PAGE})`,
+  feishu: `🔴 web_1 is *busy* & ＜slow>\nIt takes ＜all> the *memory*.\nDetails: ${PAGE}`,
+  wecom: `🔴 web_1 is *busy* & ＜slow>\nIt takes ＜all> the *memory*.\nDetails: ${PAGE}`,
+  ntfy: `🔴 web_1 is *busy* & <slow>\nIt takes <all> the *memory*.\nDetails: ${PAGE}`,
+  email: `🔴 web_1 is *busy* & <slow>\nIt takes <all> the *memory*.\nDetails: ${PAGE}`,
 };
 
 test('every service is told what an alert holds back, also if that is more than fits', () => {
@@ -84,9 +84,20 @@ test('each service gets its own markup, and characters that mean something in it
   for (const [kind, text] of Object.entries(TEXTS)) assert.is(textFor(kind as Kind, [alert(1)]), text, kind);
 });
 
-test('an alert about a check links to that check, whatever its rule is called', () => {
+test('the link of an alert about a check names that check, whatever its rule is called', () => {
   const about = { ...alert(1), rule: 'my-rule', host: '', subject: 'shop', labels: { check: 'shop' } };
-  assert.match(textFor('email', [about]), 'Chart: https://vedette.example/checks?check=shop');
+  assert.match(textFor('email', [about]), /Details: https:\/\/vedette.example\/alerts\/\w+\?check=shop&at=/);
+});
+
+test('programs get the page of an alert, too, and the link of a webhook stays that of the chart', () => {
+  const payloadFor = (fields: object, about = alert(1)) =>
+    payloadOf(parseReceiver({ url: 'https://a/b', dashboard: 'https://vedette.example', ...fields }), [about], NOW);
+  for (const kind of ['pagerduty', 'alertmanager']) assert.match(payloadFor({ kind, secret: 'k' }).body, `"${PAGE}"`);
+  assert.is(payloadFor({ kind: 'ntfy' }).headers?.['Click'], PAGE);
+  const [{ link, page }] = JSON.parse(payloadFor({}).body).alerts;
+  assert.is(page, PAGE);
+  assert.match(link, 'https://vedette.example/hosts/web_1?from=1769816700000&to=1769817900000&mark=');
+  assert.match(textFor('email', [{ ...alert(1), ...ABOUT_CLUSTER }]), 'Details: https://vedette.example/cluster');
 });
 
 test('a label calls nobody, hides no link, and does not pass for another alert', () => {
@@ -197,7 +208,7 @@ test('a message has the severity, the description and the runbook, and says if i
   assert.equal(textFor('email', [RAID]).replace(/\?.*/, '').split('\n'), [
     '🔴 db-1: An array has lost a disk · page',
     'md0 has 1 disk',
-    'Chart: https://vedette.example/hosts/db-1',
+    `Details: https://vedette.example/alerts/${linkMark(RAID.id)}`,
     'Runbook: https://wiki.example/%28raid%29',
   ]);
   assert.match(textFor('slack', [{ ...RAID, occasion: 'reminder' }]), '🔴 Reminder, firing for 2 h: *db-1');

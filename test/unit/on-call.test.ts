@@ -70,7 +70,7 @@ function story(written: Written, to: readonly string[] = []) {
       const facts = { rule: 'hot', subject: 'db', host: 'db', severity: 'critical', beganMs: now, firedMs: now };
       alert = { ...(alert ?? alertFromProto({ ...facts, state: 'firing' })), series };
     },
-    acknowledge: () => alert && alerts.acknowledge(alertId(alert), { by: 'ana', atMs: now, index: 1 }),
+    acknowledge: () => alert && alerts.acknowledge({ id: alertId(alert), by: 'ana' }, now, 1),
     end() {
       if (alert !== undefined) alerts.change(2, [{ ...alert, state: 'ended', sinceMs: now }]);
       alert = undefined;

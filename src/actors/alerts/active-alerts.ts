@@ -6,21 +6,22 @@ import {
   alertToProto,
   hostOrSubject,
   PAST_KEPT,
+  shownAcknowledgement,
 } from '../../core/alerts/alert-log.ts';
 import type { Dispatch } from '../../core/alerts/dispatch.ts';
 import { ruleJson } from '../../core/alerts/rule.ts';
 import { isInEffect, selectionOf } from '../../core/alerts/silence.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
-import { needsFormat } from '../../core/control/features.ts';
+import { type Feature, needsFormat } from '../../core/control/features.ts';
 import { VedetteError } from '../../core/errors.ts';
 import type { Excerpts } from '../../core/log-lines/excerpts.ts';
+import type { vedette } from '../../core/proto.ts';
 import type { AlertJson, Alerts } from './alerts.ts';
 
 export interface ActiveAlertsPorts {
   readonly dispatch: () => Dispatch;
   readonly linesOf: Excerpts['linesOf'];
-  /** True once the cluster has the format `jobs`. A leader of release 0.2.0 would record an ended alert again. */
-  readonly mayEnd: () => boolean;
+  readonly features: Pick<ReadonlySet<Feature>, 'has'>;
   /** Makes a change to the control group's state. Rejects with a VedetteError. */
   readonly change: (change: ControlChange) => Promise<number>;
   readonly caughtUp: () => Promise<void>;
@@ -32,7 +33,7 @@ function describer(dispatch: Dispatch): (alert: AgreedAlert) => AlertJson {
   const silences = [...dispatch.silences].filter(([, silence]) => isInEffect(silence, dispatch.now));
   return (alert) => {
     const { host, severity, annotations, state, beganMs, sinceMs, firedMs, value, text, labels } = alert;
-    const { to, notified, notifiedOfEnd, deliveries, acknowledged, explanation } = alert;
+    const { to, notified, notifiedOfEnd, deliveries, acknowledged, unacknowledged, explanation, textNow } = alert;
     const rule = dispatch.rules.get(alert.rule);
     const isActive = state !== 'ended';
     const holding = isActive ? dispatch.heldBy(alert) : undefined;
@@ -41,7 +42,11 @@ function describer(dispatch: Dispatch): (alert: AgreedAlert) => AlertJson {
       ...{ id: alertId(alert), hostId: hostOrSubject(alert), host, rule: alert.rule, severity, annotations },
       ...{ state, beganMs, sinceMs, firedMs, value, text, labels, to, notified, notifiedOfEnd },
       refusedBy: deliveries.flatMap(({ receiver, refusedVersion }) => (refusedVersion === 0 ? [] : receiver)),
-      acknowledged: acknowledged && { by: acknowledged.by, atMs: acknowledged.atMs },
+      deliveries: deliveries.map(({ receiver, atMs }) => ({ receiver, atMs })),
+      ...(textNow && { textNow }),
+      ...(alert.ties?.host && { checkHost: alert.ties.host }),
+      acknowledged: acknowledged && shownAcknowledgement(acknowledged),
+      ...(unacknowledged && { unacknowledged: shownAcknowledgement(unacknowledged) }),
       changes: explanation?.changes ?? [],
       explanation:
         explanation === undefined || explanation.text === ''
@@ -73,7 +78,31 @@ function firedAlert({ alerts }: Dispatch, id: string): AgreedAlert {
   throw new VedetteError('NOT_FOUND', `there is no alert ${quoted}; "vedette alerts list" shows the ids`, options);
 }
 
-export function createActiveAlerts(ports: ActiveAlertsPorts): Pick<Alerts, 'list' | 'acknowledge' | 'end'> {
+export function createActiveAlerts(
+  ports: ActiveAlertsPorts,
+): Pick<Alerts, 'list' | 'acknowledge' | 'unacknowledge' | 'end'> {
+  /** @param isNeeded false if the change would do nothing to this alert. */
+  async function record(
+    change: vedette.v1.IAlertAcknowledged & { id: string },
+    isNeeded: (alert: AgreedAlert) => boolean,
+  ) {
+    const { id, setsNote, undoes } = change;
+    await ports.caughtUp();
+    if (!ports.features.has('release-0.4') && (setsNote || undoes))
+      throw undoes
+        ? needsFormat('release-0.4', 'id', 'undoing an acknowledgement')
+        : needsFormat('release-0.4', 'note');
+    const before = firedAlert(ports.dispatch(), id);
+    if (isNeeded(before)) {
+      await ports.change({ alertAcknowledged: change });
+      await ports.caughtUp();
+    }
+    const dispatch = ports.dispatch();
+    // The alert may have ended just now.
+    const after = activeAlert(dispatch.alerts, id) ?? dispatch.alerts.past.findLast((each) => alertId(each) === id);
+    return describer(dispatch)(after ?? before);
+  }
+
   return {
     list({ id, withLogLines } = { id: null, withLogLines: false }) {
       const dispatch = ports.dispatch();
@@ -95,23 +124,17 @@ export function createActiveAlerts(ports: ActiveAlertsPorts): Pick<Alerts, 'list
     },
     async end(id) {
       await ports.caughtUp();
-      if (!ports.mayEnd()) throw needsFormat('jobs', 'id', 'ending an alert');
+      // A leader of release 0.2.0 would record an ended alert again.
+      if (!ports.features.has('jobs')) throw needsFormat('jobs', 'id', 'ending an alert');
       const dispatch = ports.dispatch();
       const ended: AgreedAlert = { ...firedAlert(dispatch, id), state: 'ended', sinceMs: dispatch.now };
       await ports.change({ alertsChanged: { alerts: [alertToProto(ended)] } });
       return describer(dispatch)(ended);
     },
-    async acknowledge(id, by) {
-      await ports.caughtUp();
-      const before = firedAlert(ports.dispatch(), id);
-      if (before.acknowledged === null) {
-        await ports.change({ alertAcknowledged: { id, by } });
-        await ports.caughtUp();
-      }
-      const dispatch = ports.dispatch();
-      // The alert may have ended just now.
-      const after = activeAlert(dispatch.alerts, id) ?? dispatch.alerts.past.findLast((each) => alertId(each) === id);
-      return describer(dispatch)(after ?? before);
-    },
+    acknowledge: (id, by, note) =>
+      note === undefined
+        ? record({ id, by }, ({ acknowledged }) => acknowledged === null)
+        : record({ id, by, note, setsNote: true }, ({ acknowledged }) => acknowledged?.note !== note),
+    unacknowledge: (id, by) => record({ id, by, undoes: true }, ({ acknowledged }) => acknowledged !== null),
   };
 }

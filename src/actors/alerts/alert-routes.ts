@@ -2,12 +2,13 @@
 import { routeTreeKind } from '../../core/alerts/alertmanager/route-tree.ts';
 import { inhibitionKind } from '../../core/alerts/inhibitions/inhibition.ts';
 import { receiverKind, ruleKind, silenceKind } from '../../core/alerts/kinds.ts';
-import { ACKNOWLEDGED } from '../../core/control/audit-log.ts';
+import { ACKNOWLEDGED, UNACKNOWLEDGED } from '../../core/control/audit-log.ts';
+import { contentOf } from '../../core/control/document-kind.ts';
 import { invalidArgument } from '../../core/errors.ts';
 import { durationOf } from '../../core/units.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { asksForLogs, type Caller, localCaller } from '../api/caller.ts';
-import { changed, fieldsOf, type Route } from '../api/http-route.ts';
+import { changed, fieldsOf, optionalVersion, type Route } from '../api/http-route.ts';
 import { documentRoutes, saveDocument } from '../control/document-routes.ts';
 import { withHealth } from '../promql/rule-errors.ts';
 import type { Alerts } from './alerts.ts';
@@ -43,8 +44,15 @@ export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
       const confirmed = await completeness();
       return { ...alerts.list(wanted), ...confirmed };
     }),
-    route('POST /api/v1/alerts/acknowledge', async ({ body: { id, by }, caller = localCaller }) =>
-      changed(await alerts.acknowledge(id, nameOf(caller, by)), `${ACKNOWLEDGED}${id}`),
+    route('POST /api/v1/alerts/acknowledge', async ({ body: { id, by, note }, caller = localCaller }) => {
+      const alert = await alerts.acknowledge(id, nameOf(caller, by), note?.trim());
+      return changed(
+        alert,
+        `${ACKNOWLEDGED}${id}${note === undefined ? '' : ` with the note ${JSON.stringify(note)}`}`,
+      );
+    }),
+    route('POST /api/v1/alerts/unacknowledge', async ({ body: { id, by }, caller = localCaller }) =>
+      changed(await alerts.unacknowledge(id, nameOf(caller, by)), `${UNACKNOWLEDGED}${id}`),
     ),
     route('POST /api/v1/alerts/end', async ({ body: { id } }) =>
       changed(await alerts.end(id), `ended the alert ${id}`),
@@ -62,6 +70,12 @@ export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
     route('POST /api/v1/alerts/receivers/{name}/test', async ({ params: { name } }) => {
       await alerts.testReceiver(name);
       return changed({ name, sent: true }, `sent a test message to the receiver ${name}`);
+    }),
+    route('POST /api/v1/alerts/receivers/{name}/try', async ({ params: { name }, body }) => {
+      const fields = fieldsOf(body);
+      const version = optionalVersion(fields['version']);
+      await alerts.testReceiver(name, { written: contentOf(receiverKind, fields), version });
+      return changed({ name, sent: true }, `sent a test message to an unsaved version of the receiver ${name}`);
     }),
     route('POST /api/v1/silences', ({ body, caller }) =>
       saveDocument(silenceKind, '', body, (silence, version) =>

@@ -18,6 +18,12 @@ export type SilenceAnswer = Json<'SilenceList'>['silences'][number];
 export type StoredSilence = Json<'SavedSilence'>;
 export type RuleTest = Json<'RuleTest'>;
 
+/** A receiver as somebody would save it. */
+export interface ReceiverDraft {
+  readonly written: Readonly<Record<string, unknown>>;
+  readonly version: number | undefined;
+}
+
 /** Promises reject only with a VedetteError. */
 export interface Alerts {
   /** Active alerts, and the latest past ones, newest first. */
@@ -25,8 +31,9 @@ export interface Alerts {
     readonly id: string | null;
     readonly withLogLines: boolean;
   }): Pick<Json<'AlertList'>, 'past'> & { readonly alerts: readonly AlertJson[] };
-  /** Stops the escalations and reminders of an alert that has fired, until it ends. Only the first call counts. */
-  acknowledge(id: string, by: string): Promise<AlertJson>;
+  /** Stops the escalations and reminders of an alert that has fired, until it ends. A later call changes only the note. */
+  acknowledge(id: string, by: string, note?: string): Promise<AlertJson>;
+  unacknowledge(id: string, by: string): Promise<AlertJson>;
   /** Ends an alert that has fired. It begins again if its rule still finds the problem; `job-silent` does not. */
   end(id: string): Promise<AlertJson>;
   /** Says whether the lists of alerts, rules, silences and receivers have the latest changes. */
@@ -68,7 +75,7 @@ export interface Alerts {
     remove(name: string): Promise<RouteTree | undefined>;
   };
   /** Sends a message that says it is a test. */
-  testReceiver(name: string): Promise<void>;
+  testReceiver(name: string, draft?: ReceiverDraft): Promise<void>;
   /** Says who would be told of an imagined alert. */
   drill(request: Json<'NewDrill'>, signal?: AbortSignal): Promise<Json<'Drill'>>;
   /** Finds when a rule would have fired. */

@@ -141,7 +141,6 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   const [{ state }, externalLabels] = [control, createExternalLabels(promql, clock)];
   const send = withExternalLabels(createSender(ports.send, clock), externalLabels);
   const stores = openAlertStores({ ...ports, state });
-  const hasJobs = () => control.features.has('jobs');
   const documents = createAlertDocuments(stores, (feature) => control.features.has(feature), lastKnown(externalLabels));
   const readings = createReadings({
     ...ports,
@@ -213,7 +212,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   });
 
   return {
-    ...createActiveAlerts({ dispatch, linesOf, mayEnd: hasJobs, change, caughtUp }),
+    ...createActiveAlerts({ dispatch, linesOf, features: control.features, change, caughtUp }),
     ...silenceStore,
     ...createRules({ ...ports, documents, store: stores.rules, names }),
     ...createReceivers({

@@ -62,7 +62,7 @@ export interface EvaluatorPorts {
   readonly warn: (message: string) => void;
 }
 
-const { readConcurrency, everyMs, activeMax, entryLengthMax, prometheus } = limits.alerts;
+const { readConcurrency, everyMs, activeMax, entryLengthMax, prometheus, reasonEveryMs } = limits.alerts;
 
 const stateOf = (phase: AlertPhase): Alert['state'] => (phase === 'inactive' ? 'ended' : phase);
 
@@ -73,8 +73,17 @@ const differs = (before: Alert, now: Alert): boolean =>
   !isRoutedAlike(before, now) ||
   (now.firedMs > 0 && before.series?.join() !== now.series?.join());
 
-const isOutdated = (before: Alert, now: Alert): boolean =>
-  isFromPrometheus(now) && !(Object.is(before.value, now.value) && sameLabels(before.annotations, now.annotations));
+function isOutdated(before: Alert, now: Alert, ageMs: Millis): boolean {
+  if (ageMs >= reasonEveryMs && (before.textNow ?? '') !== (now.textNow ?? '')) return true;
+  if (ageMs < prometheus.refreshMs || !isFromPrometheus(now)) return false;
+  return !(Object.is(before.value, now.value) && sameLabels(before.annotations, now.annotations));
+}
+
+function noteAcknowledgement({ machine, facts }: WatchedAlert, record: AgreedAlert | undefined, at: Millis): void {
+  if (record?.beganMs !== facts.beganMs) return;
+  if (record.acknowledged) machine.send({ type: 'acknowledged', at });
+  else if (record.unacknowledged) machine.send({ type: 'unacknowledged', at });
+}
 
 /** Notes whether the alert is recorded. If its record has gone while it is active, somebody has ended it (active-alerts.ts). */
 function isEndedByPerson(alert: WatchedAlert, record: AgreedAlert | undefined): boolean {
@@ -209,7 +218,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
       else settleTimes(alert, clock, schedule.intervalOf(rule));
       machine.send({ type: router.isSilenced(alert.facts, before) ? 'silenced' : 'unsilenced', at });
       const { facts } = alert;
-      if (before?.acknowledged && before.beganMs === facts.beganMs) machine.send({ type: 'acknowledged', at });
+      noteAcknowledgement(alert, before, at);
       const state = stateOf(phaseOfAlert(alert));
       if (state === 'ended' && before === undefined) return forget(alert);
       isAnyWaiting ||= isWaiting(state);
@@ -220,7 +229,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
         series: alert.failing.marks(),
       };
       if (before !== undefined && !differs(before, change)) {
-        const isRefreshed = at - alert.savedAt >= prometheus.refreshMs && isOutdated(before, change);
+        const isRefreshed = isOutdated(before, change, at - alert.savedAt);
         if (!isRefreshed || ++refreshes > prometheus.refreshesMax) return;
       }
       alert.savedAt = at;

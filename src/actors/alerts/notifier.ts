@@ -18,6 +18,7 @@ import {
   alertId,
   hasFurtherSeries,
   isFromPrometheus,
+  shownAcknowledgement,
 } from '../../core/alerts/alert-log.ts';
 import { flushesFor } from '../../core/alerts/alertmanager/groups.ts';
 import { deliveryOf, type Dispatch, type Due } from '../../core/alerts/dispatch.ts';
@@ -117,7 +118,8 @@ function notificationOf({ name, receiver }: Outbox, { alert, occasion }: Due, di
   return {
     ...notification,
     ...(isUnwatched && { text: `${notification.text} (its host is offline, so it is no longer watched)` }),
-    acknowledged: alert.acknowledged && { by: alert.acknowledged.by, atMs: alert.acknowledged.atMs },
+    acknowledged: alert.acknowledged && shownAcknowledgement(alert.acknowledged),
+    ...(occasion === 'reopened' && { isReopened: true }),
     ...((occasion === 'reminder' || occasion === 'escalation' || occasion === 'update') && { occasion }),
     ...(isNaming(receiver, { alert, occasion }) && { holds: dispatch.namingOf(alert, name) }),
     ...((occasion === 'reminder' || occasion === 'update' || isSentAgain) && { lastSentMs: delivery.atMs }),
@@ -164,8 +166,11 @@ function recordsOf(
   // A series that has failed while the message was on its way needs another one.
   const isOutdated = (alert: AgreedAlert) => hasFurtherSeries(alert, activeAlert(log, alertId(alert)) ?? alert);
   const alerts = due.flatMap(({ alert, occasion }) => (occasion === 'again' || isOutdated(alert) ? [] : alert));
-  // If the clock was set back, an acknowledgement would otherwise stay newer than the message about it.
-  const atMs = alerts.reduce((time, { acknowledged }) => Math.max(time, acknowledged?.atMs ?? 0), dispatch.now);
+  // If the clock was set back, an acknowledgement or its undo would otherwise stay newer than the message about it.
+  const atMs = alerts.reduce(
+    (time, alert) => Math.max(time, (alert.acknowledged ?? alert.unacknowledged)?.atMs ?? 0),
+    dispatch.now,
+  );
   const delivery = {
     atMs,
     refusedVersion: isRefused ? dispatch.versionOf(name) : 0,

@@ -6,8 +6,11 @@ import type { Labels, Selectable } from '../../core/alerts/selection.ts';
 import { sameLabels } from '../../core/names.ts';
 import type { AlertTies } from './surroundings.ts';
 
-type Watched = Omit<Selectable, 'hostLabels'> & Pick<Alert, 'beganMs' | 'firedMs'>;
-type RoutingFields = Pick<Alert, 'to' | 'hostLabels' | 'seriesLabels' | 'raisedMs' | 'waitsUntilMs' | 'ties'>;
+type Watched = Omit<Selectable, 'hostLabels'> & Pick<Alert, 'beganMs' | 'firedMs' | 'textNow'>;
+type RoutingFields = Pick<
+  Alert,
+  'to' | 'hostLabels' | 'seriesLabels' | 'raisedMs' | 'waitsUntilMs' | 'ties' | 'textNow'
+>;
 
 /** Holds for one round of the evaluator. `before` is the record with the same rule and subject. */
 export interface Router {
@@ -48,7 +51,15 @@ export function createRouter(dispatch: Dispatch, { labelsOf, hasJobs, alertTies 
       const mayWait = isSent && deliveries.length === 0 && (!same?.firedMs || Boolean(same.ties?.awaits));
       const awaits = (mayWait && alertTies?.awaitedBy(alert)) || '';
       const isTied = alert.ties !== NO_TIES || awaits !== '';
-      const fields = { hostLabels, seriesLabels, waitsUntilMs, ...(isTied && { ties: { ...alert.ties, awaits } }) };
+      // Like the ties, it needs the format `release-0.4`.
+      const textNow = (alertTies && watched.textNow) ?? '';
+      const fields = {
+        hostLabels,
+        seriesLabels,
+        waitsUntilMs,
+        textNow,
+        ...(isTied && { ties: { ...alert.ties, awaits } }),
+      };
       if (state === 'recovering') return { ...fields, to, raisedMs: raisedBefore };
       const isRaised = state === 'firing' && !dispatch.isPartOfCause(alert);
       // Nobody can acknowledge an alert of which nobody was told. So its time for `after` begins anew.

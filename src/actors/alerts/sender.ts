@@ -80,6 +80,7 @@ async function attempt(send: SendMessage, clock: Clock, receiver: Receiver, part
         if (alert.endedMs === null || !(error instanceof NotSent) || error.failure.fault !== 'message') throw error;
       });
     }
+    if (alert?.isReopened) await send(receiver, payloadOf(receiver, [{ ...alert, endedMs: clock.now() }], clock.now()));
     const payload = payloadOf(receiver, alerts, clock.now(), isPlain);
     await send(receiver, { ...payload, ...(recipients.length > 0 && { recipients }) });
     return null;

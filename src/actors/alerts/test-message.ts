@@ -2,12 +2,17 @@
 import { receiverKind } from '../../core/alerts/kinds.ts';
 import { ABOUT_CLUSTER, type NotifiedAlert, TEST_RULE } from '../../core/alerts/notification.ts';
 import { rostersOf } from '../../core/alerts/on-call/roster.ts';
-import { maskedUrl } from '../../core/alerts/receiver.ts';
+import { refuseCycle } from '../../core/alerts/on-call/warnings.ts';
+import { receiverSecrets } from '../../core/alerts/receiver-secrets.ts';
+import { maskedUrl, type Receiver } from '../../core/alerts/receiver.ts';
 import { DEFAULT_SEVERITY } from '../../core/alerts/rule.ts';
+import { parseDocument } from '../../core/control/document-kind.ts';
 import { unavailable, VedetteError } from '../../core/errors.ts';
+import { finish } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { missingDocument } from '../control/document-store.ts';
-import type { AlertDocuments } from './documents.ts';
+import type { ReceiverDraft } from './alerts.ts';
+import { type AlertDocuments, getsAlerts } from './documents.ts';
 import type { SendAlerts } from './sender.ts';
 
 export interface TestMessagePorts {
@@ -17,13 +22,31 @@ export interface TestMessagePorts {
   readonly clock: Clock;
 }
 
+/** The same rules as in saving decide which stored secrets a draft gets. With the version 0, it is new, and gets none. */
+function parseDraft(
+  name: string,
+  { written, version }: ReceiverDraft,
+  stored: Receiver | undefined,
+  now: number,
+): Receiver {
+  const before = version === 0 ? undefined : stored;
+  const whole = receiverSecrets.restore(written, before, version !== undefined);
+  return finish(parseDocument(receiverKind, name, whole, { now, ...(before && { before }) }));
+}
+
 export const createTestMessage =
   ({ caughtUp, documents, send, clock }: TestMessagePorts) =>
-  async (name: string): Promise<void> => {
+  async (name: string, draft?: ReceiverDraft): Promise<void> => {
     await caughtUp();
     const now = clock.now();
-    const onDuty = rostersOf(documents.receivers()).at(now).ways.get(name)?.receiver ?? name;
-    const receiver = documents.allReceivers().get(onDuty);
+    const all = new Map(documents.allReceivers());
+    if (draft !== undefined) all.set(name, parseDraft(name, draft, all.get(name), now));
+    if (draft !== undefined) refuseCycle(name, all);
+    const onDuty =
+      rostersOf(new Map([...all].filter(getsAlerts)))
+        .at(now)
+        .ways.get(name)?.receiver ?? name;
+    const receiver = all.get(onDuty);
     if (receiver === undefined) throw missingDocument(receiverKind, name);
     if (receiver.rotation !== undefined)
       throw new VedetteError('FAILED_PRECONDITION', `nobody is on duty for ${name} now: test one of its receivers`);

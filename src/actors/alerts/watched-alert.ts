@@ -19,7 +19,7 @@ import type { Inspector } from '../../streams/inspector.ts';
 import { runMachine, type Running } from '../../streams/run-machine.ts';
 
 type Facts = Description &
-  Pick<Alert, 'rule' | 'subject' | 'beganMs' | 'sinceMs' | 'firedMs' | 'value' | 'seriesLabels'>;
+  Pick<Alert, 'rule' | 'subject' | 'beganMs' | 'sinceMs' | 'firedMs' | 'value' | 'seriesLabels' | 'textNow'>;
 
 export interface WatchedAlert {
   readonly machine: Running<{ readonly value: unknown; readonly context: AlertContext }, AlertEvent>;
@@ -139,6 +139,7 @@ export function watchAlert(
       host,
       severity,
       annotations,
+      textNow: before?.textNow ?? '',
       seriesLabels: before?.seriesLabels ?? {},
     },
     recordedMs: before?.beganMs ?? 0,
@@ -180,13 +181,15 @@ export function updateAlert(alert: WatchedAlert, rule: Rule, finding: Finding, r
   const series = Object.keys(described?.labels ?? {}).length > 0 ? [] : failing.length > 0 ? failing : finding.series;
   // The series of a host cannot always be read. Then the alert keeps their labels.
   const seriesLabels = reading.labels?.get(finding.owner) ?? (series.length > 0 ? seriesLabelsOf(series) : undefined);
-  const description = described && { ...described, ...(seriesLabels && { seriesLabels }) };
+  const description = described && { ...described, textNow: '', ...(seriesLabels && { seriesLabels }) };
   // All messages about an alert give the reason for which it fired, unless other series fail now.
   const keepsText =
     toldOf !== null &&
     toldOf === alert.failing.marks().join() &&
     (seriesLabels === undefined || sameLabels(seriesLabels, alert.facts.seriesLabels ?? {}));
   // Alertmanager recognises an alert by its labels, so they stay the same once it has fired.
-  const kept = hasFired(alert) ? { labels: alert.facts.labels, ...(keepsText && { text: alert.facts.text }) } : {};
-  alert.facts = { ...alert.facts, ...description, ...kept, value: finding.value };
+  const kept = hasFired(alert) ? { labels: alert.facts.labels } : {};
+  const { text } = alert.facts;
+  const texts = keepsText && described && { text, textNow: described.text === text ? '' : described.text };
+  alert.facts = { ...alert.facts, ...description, ...kept, ...texts, value: finding.value };
 }

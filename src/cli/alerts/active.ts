@@ -1,4 +1,4 @@
-// `vedette alerts list`, `acknowledge` and `end`.
+// `vedette alerts list`, `acknowledge`, `unacknowledge` and `end`.
 import { userInfo } from 'node:os';
 import type { Json } from '../../actors/api/table/json.ts';
 import { JOB_SILENT_METRIC } from '../../core/alerts/built-in.ts';
@@ -60,7 +60,7 @@ export async function list(values: Values): Promise<number> {
           cell(stateText(alert), STYLES[stateText(alert)] ?? 'dim'),
           cell(alert.severity),
           cell(timeText(alert.firedMs || alert.beganMs)),
-          cell(alert.text),
+          cell(alert.textNow ?? alert.text),
           cell(notifiedText(alert)),
           cell(alert.id, 'dim'),
         ]),
@@ -68,6 +68,9 @@ export async function list(values: Values): Promise<number> {
     );
   for (const { rule, hostId, explanation } of values.switch('json') ? [] : alerts)
     if (explanation !== null) print(`${printable(`${rule}/${hostId}: ${explanation.text}`)}\n`);
+  for (const { rule, hostId, acknowledged } of values.switch('json') ? [] : alerts)
+    if (acknowledged?.note)
+      print(`${printable(`${rule}/${hostId}: note by ${acknowledged.noteBy}: ${acknowledged.note}`)}\n`);
   for (const alert of values.switch('json') ? [] : alerts) printLogLines(alert);
   await warnOfFailingRules(ask);
   if (!answer.complete)
@@ -118,11 +121,23 @@ export async function end(values: Values, words: readonly string[]): Promise<num
 
 export async function acknowledge(values: Values, words: readonly string[]): Promise<number> {
   const { ask, ids } = await findAlerts('acknowledge', values, words);
+  const note = values.optional('note');
   for (const id of ids) {
-    const alert = await ask('POST /api/v1/alerts/acknowledge', { body: { id, by: userName() } });
+    const alert = await ask('POST /api/v1/alerts/acknowledge', {
+      body: { id, by: userName(), ...(note !== undefined && { note }) },
+    });
     const { by = '', atMs = 0 } = alert.acknowledged ?? {};
     const line = `${printable(`acknowledged by ${by} at ${timeText(atMs)}: ${alert.text}`)}\n`;
     print(values.switch('json') ? jsonLine(alert) : line);
+  }
+  return 0;
+}
+
+export async function unacknowledge(values: Values, words: readonly string[]): Promise<number> {
+  const { ask, ids } = await findAlerts('unacknowledge', values, words);
+  for (const id of ids) {
+    const alert = await ask('POST /api/v1/alerts/unacknowledge', { body: { id, by: userName() } });
+    print(values.switch('json') ? jsonLine(alert) : `${printable(`not acknowledged: ${alert.text}`)}\n`);
   }
   return 0;
 }

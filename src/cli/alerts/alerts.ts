@@ -6,7 +6,7 @@ import { credentialFlags } from '../common/connect.ts';
 import type { Command, Values } from '../common/flags.ts';
 import { hint } from '../common/process.ts';
 import { findBrokers } from '../common/ask-brokers.ts';
-import { acknowledge, end, list } from './active.ts';
+import { acknowledge, end, list, unacknowledge } from './active.ts';
 import { inhibitions, uninhibit } from './inhibitions.ts';
 import { drill, drillFlags } from './drill.ts';
 import { receivers as listReceivers } from './on-call.ts';
@@ -18,6 +18,7 @@ import { SUMMARIES } from '../summaries.ts';
 const ACTIONS = {
   list,
   acknowledge,
+  unacknowledge,
   end,
   rules: printRules,
   export: exportAll,
@@ -39,7 +40,7 @@ export const alertsCommand: Command = {
   name: 'alerts',
   summary: SUMMARIES.alerts,
   words:
-    'list | acknowledge ID | end ID | rules | export | check FILE… | apply FILE… | test FILE|RULE | delete RULE | silence HOST [RULE] | silences | unsilence ID | inhibitions | uninhibit NAME | receivers | drill [HOST] | notify-test [RECEIVER]',
+    'list | acknowledge ID | unacknowledge ID | end ID | rules | export | check FILE… | apply FILE… | test FILE|RULE | delete RULE | silence HOST [RULE] | silences | unsilence ID | inhibitions | uninhibit NAME | receivers | drill [HOST] | notify-test [RECEIVER]',
   flags: {
     brokers: brokersFlag,
     ...credentialFlags,
@@ -48,6 +49,7 @@ export const alertsCommand: Command = {
       default: '1d',
       help: 'test: length of the time range before now, or its start, such as -6h',
     },
+    note: { value: 'TEXT', help: 'acknowledge: a note for others' },
     prune: { help: 'apply: delete the rules that these files of Prometheus no longer have' },
     'evaluation-interval': {
       value: 'DURATION',

@@ -49,6 +49,8 @@ export interface Alert {
   readonly firedMs: Millis;
   readonly value: number;
   readonly text: string;
+  /** The text with the current reason, if `text` has an earlier one. Needs the format `release-0.4`. */
+  readonly textNow?: string;
   /** The labels of the series, with `instance`. Empty for a rule with `metric` and one alert for each host. */
   readonly labels: Readonly<Record<string, string>>;
   /** If the alert stands for a whole host: its failing series (failing-series.ts). */
@@ -72,7 +74,12 @@ export interface Acknowledgement {
   readonly atMs: Millis;
   /** The index of the log entry that recorded it. */
   readonly index: LogIndex;
+  readonly note?: string;
+  /** Anybody who may acknowledge may write the note. */
+  readonly noteBy?: string;
 }
+
+export const shownAcknowledgement = ({ index: _, ...shown }: Acknowledgement) => shown;
 
 /** The last message about a firing alert to one receiver. */
 export interface Delivery {
@@ -108,6 +115,8 @@ export interface AgreedAlert extends Alert {
   readonly notifiedOfEnd: readonly string[];
   readonly deliveries: readonly Delivery[];
   readonly acknowledged: Acknowledgement | null;
+  /** The last undo of an acknowledgement. */
+  readonly unacknowledged?: Acknowledgement;
   /**
    * The severity with which it fired. Alertmanager knows an alert by its labels, so this one must not change. It is missing if release 0.1.0
    * may have sent the alert: that sent no severity, and an end a year ahead, which only a message with the same labels can undo.
@@ -132,8 +141,8 @@ export interface AlertLog {
     delivery?: Delivery,
     named?: readonly vedette.v1.IAlertsNamed[] | null,
   ): void;
-  /** Only the first acknowledgement counts. Returns false if no alert with this id has fired and is still active. */
-  acknowledge(id: string, acknowledgement: Acknowledgement): boolean;
+  /** Returns false if no alert with this id has fired and is still active. */
+  acknowledge(change: vedette.v1.IAlertAcknowledged, atMs: Millis, index: LogIndex): boolean;
   /** Does nothing if the alert has ended. */
   explain(id: string, explanation: Explanation): void;
 }
@@ -182,6 +191,19 @@ const withDelivery = ({ deliveries }: AgreedAlert, last: Delivery | undefined): 
 const namedFromProto = (named: vedette.v1.IAlertsNamed | null | undefined): Pick<Delivery, 'named'> =>
   named ? { named: named.marks ?? [] } : {};
 
+/** Only the first acknowledgement counts, but a later one may replace its note. */
+function withAcknowledgement(
+  alert: AgreedAlert,
+  { undoes, setsNote, note }: vedette.v1.IAlertAcknowledged,
+  act: Acknowledgement,
+): AgreedAlert {
+  if (undoes) return alert.acknowledged === null ? alert : { ...alert, acknowledged: null, unacknowledged: act };
+  const first = alert.acknowledged ?? act;
+  if (!setsNote) return { ...alert, acknowledged: first };
+  const { by, atMs, index } = first;
+  return { ...alert, acknowledged: { by, atMs, index, ...(note && { note, noteBy: act.by }) } };
+}
+
 export function createAlertLog(
   savedActive: readonly AgreedAlert[] = [],
   savedPast: readonly AgreedAlert[] = [],
@@ -222,6 +244,7 @@ export function createAlertLog(
       ...alert,
       ...(firedSeverity !== undefined && { firedSeverity }),
       ...(kept?.explanation !== undefined && { explanation: kept.explanation }),
+      ...(kept?.unacknowledged !== undefined && { unacknowledged: kept.unacknowledged }),
       firedIndex,
       endedIndex: 0,
       notified,
@@ -246,10 +269,10 @@ export function createAlertLog(
       for (const alert of alerts) changeOne(index, alert, hasNewFormats);
       trimPast();
     },
-    acknowledge(id, acknowledged) {
-      const alert = activeAlert({ active }, id);
+    acknowledge(change, atMs, index) {
+      const alert = activeAlert({ active }, change.id ?? '');
       if (alert === undefined || alert.firedMs === 0) return false;
-      if (alert.acknowledged === null) active.set(alertKey(alert), { ...alert, acknowledged });
+      active.set(alertKey(alert), withAcknowledgement(alert, change, { by: change.by ?? '', atMs, index }));
       return true;
     },
     explain(id, explanation) {
@@ -323,10 +346,17 @@ const tiesFromProto = ({ host, things, needs, lagMs, awaits }: vedette.v1.IAlert
   awaits: awaits ?? '',
 });
 
-const acknowledgementFromProto = ({ by, atMs, index }: vedette.v1.IAlertAcknowledgement): Acknowledgement => ({
+const acknowledgementFromProto = ({
+  by,
+  atMs,
+  index,
+  note,
+  noteBy,
+}: vedette.v1.IAlertAcknowledgement): Acknowledgement => ({
   by: by ?? '',
   atMs: atMs ?? 0,
   index: index ?? 0,
+  ...(note && { note, noteBy: noteBy ?? '' }),
 });
 
 /** Release 0.1.0 recorded only the subject. These of its rules are about brokers and receivers. */
@@ -348,6 +378,7 @@ export function alertFromProto(saved: vedette.v1.IAlert): AgreedAlert {
     firedMs: saved.firedMs ?? 0,
     value: saved.value ?? 0,
     text: saved.text ?? '',
+    ...(saved.textNow ? { textNow: saved.textNow } : {}),
     labels: saved.labels ?? {},
     series: saved.series ?? [],
     to: saved.to ?? [],
@@ -362,6 +393,7 @@ export function alertFromProto(saved: vedette.v1.IAlert): AgreedAlert {
     raisedMs: saved.raisedMs ?? 0,
     deliveries: (saved.deliveries ?? []).map((each) => ({ ...deliveryFromProto(each), ...namedFromProto(each.named) })),
     acknowledged: saved.acknowledged ? acknowledgementFromProto(saved.acknowledged) : null,
+    ...(saved.unacknowledged ? { unacknowledged: acknowledgementFromProto(saved.unacknowledged) } : {}),
     ...(saved.explanation ? { explanation: explanationFromProto(saved.explanation) } : {}),
   };
 }

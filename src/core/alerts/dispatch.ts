@@ -37,8 +37,8 @@ export interface DispatchState extends InhibitorState {
 
 export interface Due {
   readonly alert: AgreedAlert;
-  /** `again` is only for Alertmanager, and `acknowledged` only for PagerDuty. An `update` names further alerts that are held back. */
-  readonly occasion: 'fired' | 'escalation' | 'ended' | 'reminder' | 'update' | 'acknowledged' | 'again';
+  /** `again` is only for Alertmanager, and `acknowledged` and `reopened` only for PagerDuty. An `update` names further alerts that are held back. */
+  readonly occasion: 'fired' | 'escalation' | 'ended' | 'reminder' | 'update' | 'acknowledged' | 'reopened' | 'again';
 }
 
 export interface Dispatch
@@ -104,6 +104,8 @@ export function createDispatch(state: DispatchState): Dispatch {
     const { kind } = receiver;
     const { atMs } = deliveryOf(alert, name);
     const knows = isDealtWith(alert, name, receiver, state.versionOf(name));
+    if (knows && mustReopen(alert, receiver, atMs) && !isSilenced(alert) && mustKnow(alert, name, receiver))
+      return 'reopened';
     if (knows && kind !== 'alertmanager' && audience.needsUpdate(alert, deliveryOf(alert, name))) return 'update';
     if (knows && alert.acknowledged !== null)
       return kind === 'pagerduty' && atMs < alert.acknowledged.atMs ? 'acknowledged' : null;
@@ -167,6 +169,12 @@ export function createDispatch(state: DispatchState): Dispatch {
     knownTo: (name) => knownTo(state, name),
   };
   return dispatch;
+}
+
+/** PagerDuty has no event that undoes an acknowledgement. Only a new incident pages again. */
+function mustReopen({ state, acknowledged, unacknowledged }: AgreedAlert, receiver: Receiver, toldMs: Millis): boolean {
+  const isUndone = state === 'firing' && acknowledged === null && toldMs < (unacknowledged?.atMs ?? 0);
+  return isUndone && receiver.kind === 'pagerduty' && receiver.alertmanager === undefined;
 }
 
 /** The alert about an outage of the brokers begins when that is over. Its end only closes an incident. */

@@ -1,4 +1,4 @@
-// Names an alert in the link to the page of its host, check or cluster.
+// Names an alert in links: to its own page, and to that of its host, check or cluster. Messages keep links, so the mark must never change.
 import { hash32 } from '../hash.ts';
 
 /** An id has the labels of its alert, so it may be too long for a link. */

@@ -5,7 +5,7 @@ import { splitValues } from '../labels.ts';
 import type { LogLine } from '../log-lines/lines.ts';
 import { shownName } from '../own-hosts.ts';
 import { ageText } from '../units.ts';
-import { type AgreedAlert, alertId } from './alert-log.ts';
+import { type Acknowledgement, type AgreedAlert, alertId } from './alert-log.ts';
 import type { GroupName } from './alertmanager/routed.ts';
 import type { Naming } from './inhibitions/naming.ts';
 import type { Rule } from './rule.ts';
@@ -40,7 +40,11 @@ export interface NotifiedAlert extends Pick<AgreedAlert, Recorded> {
   /** The label `severity` for Alertmanager, if `labels` has none. Without it, the alert is known there by its other labels. */
   readonly severityLabel?: string;
   /** Who has acknowledged the alert. PagerDuty gets such an alert as an acknowledgement. */
-  readonly acknowledged?: { readonly by: string; readonly atMs: Millis } | null;
+  readonly acknowledged?: Omit<Acknowledgement, 'index'> | null;
+  /** True if an acknowledgement was undone. PagerDuty then gets an end before the trigger. */
+  readonly isReopened?: true;
+  /** True if the control group does not record the alert, so it has no page. */
+  readonly isUnrecorded?: true;
   /** True if no message about it has reached the receiver. PagerDuty then gets a trigger before the acknowledgement or the end. */
   readonly isUnheard?: boolean;
   /** Where the last message about it went, if the receiver has changed since (former-keys.ts). */
@@ -54,8 +58,8 @@ export interface NotifiedAlert extends Pick<AgreedAlert, Recorded> {
 /** The rule that a test message names. */
 export const TEST_RULE = 'notify-test';
 
-/** The fields of an alert that is about no host, and has no rule with labels or annotations. */
-export const ABOUT_CLUSTER = { subject: 'cluster', host: '', labels: {}, annotations: {} } as const;
+/** The fields of an alert that is not recorded, is about no host, and has no rule with labels or annotations. */
+export const ABOUT_CLUSTER = { subject: 'cluster', host: '', labels: {}, annotations: {}, isUnrecorded: true } as const;
 
 /** The text for a receiver that hears of an alert only after its end. */
 export const lateText = (text: string, lastedMs: Millis): string =>

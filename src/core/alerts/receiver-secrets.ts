@@ -2,11 +2,13 @@
 import { type Fields, HIDDEN, refuseChangedHidden, type Secrets } from '../control/document-kind.ts';
 import { invalidArgument } from '../errors.ts';
 import { hideSettings, restoreSettings } from './alertmanager/hidden-settings.ts';
+import { hasMailFields, shownMail, withMailUrl } from './mail-fields.ts';
 import { isRotation, maskedUrl, type Receiver } from './receiver.ts';
 import { isUrl } from '../url.ts';
 
 export const shownReceiver = ({ kind, url, secret, ca, former: _, routed: __, proxy, ...open }: Receiver) => ({
   ...{ kind, url: maskedUrl(url), ...open },
+  ...(hasMailFields({ kind, ...open }) && { mail: shownMail(url) }),
   ...(open.alertmanager && { alertmanager: hideSettings(open.alertmanager, 'alertmanager') }),
   ...(secret !== '' && { secret: HIDDEN }),
   ...(ca !== undefined && { ca: HIDDEN }),
@@ -49,9 +51,13 @@ function standInQuery({ url, kind, secret }: Fields): string {
 }
 
 export const receiverSecrets: Secrets<Receiver> = {
-  restore(written, before, isEdit) {
-    if (isRotation(written)) return written;
-    const whole = before === undefined || before.rotation !== undefined ? written : withStored(written, before, isEdit);
+  restore(given, before, isEdit) {
+    if (isRotation(given)) return given;
+    const written = withMailUrl(given, before);
+    const whole =
+      before === undefined || before.rotation !== undefined
+        ? written
+        : withStored(written, before, isEdit || written['url'] !== given['url']);
     // Earlier releases stored such a URL. That receiver can still be changed.
     const changed = (['url', 'proxy', 'secret', 'ca'] as const).filter((field) => whole[field] !== before?.[field]);
     for (const field of changed) refuseChangedHidden(field, whole[field]);
@@ -62,10 +68,13 @@ export const receiverSecrets: Secrets<Receiver> = {
       `${hidden} has ${HIDDEN} in place of a secret, but no such ${hidden} is stored: write it in full`,
     );
   },
-  standIn: (written) => ({
-    ...written,
-    ...(isMasked(written['url']) && { url: `${written['url']}${standInQuery(written)}` }),
-    ...(written['secret'] === HIDDEN && { secret: '1' }),
-    ...(written['ca'] === HIDDEN && { ca: undefined }),
-  }),
+  standIn(given) {
+    const written = withMailUrl(given, undefined, true);
+    return {
+      ...written,
+      ...(isMasked(written['url']) && { url: `${written['url']}${standInQuery(written)}` }),
+      ...(written['secret'] === HIDDEN && { secret: '1' }),
+      ...(written['ca'] === HIDDEN && { ca: undefined }),
+    };
+  },
 };

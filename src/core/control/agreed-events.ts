@@ -33,10 +33,14 @@ function wordsOf({ state, shards }: ClusterEvent): string {
 }
 
 function ofAlert(alert: AgreedAlert): AgreedEvent[] {
-  const { firedIndex, endedIndex, firedMs, sinceMs, text, acknowledged } = alert;
+  const { firedIndex, endedIndex, firedMs, sinceMs, text, acknowledged, unacknowledged } = alert;
   if (firedIndex === 0) return [];
   const event = { kind: 'alert', subject: alertId(alert) } as const;
   const events: AgreedEvent[] = [{ ...event, index: firedIndex, atMs: firedMs, state: 'firing', message: text }];
+  if (unacknowledged !== undefined) {
+    const { index, atMs, by } = unacknowledged;
+    events.push({ ...event, index, atMs, state: 'firing', message: `acknowledgement undone by ${by}: ${text}` });
+  }
   if (acknowledged !== null) {
     const { index, atMs, by } = acknowledged;
     events.push({ ...event, index, atMs, state: 'acknowledged', message: `acknowledged by ${by}: ${text}` });

@@ -25,12 +25,14 @@ const TEXT_MAX = 500;
 
 /** How the text of an acknowledgement begins. Replicas count stored records by it, so it must never change. */
 export const ACKNOWLEDGED = 'acknowledged the alert ';
+/** Likewise for its undo, which needs the format `release-0.4`. */
+export const UNACKNOWLEDGED = 'undid the acknowledgement of the alert ';
 /** Likewise for a search in logs. A broker of 0.3.0 counts it as a change, so all do until the format `release-0.4` is on. */
 export const SEARCHED = 'searched the logs ';
 
 function kindOf({ isLogin, what }: AuditRecord, features: ReadonlySet<string>): keyof typeof limits.access.audit {
   if (isLogin) return 'logins';
-  if (what.startsWith(ACKNOWLEDGED)) return 'acknowledgements';
+  if (what.startsWith(ACKNOWLEDGED) || what.startsWith(UNACKNOWLEDGED)) return 'acknowledgements';
   return what.startsWith(SEARCHED) && features.has('release-0.4') ? 'searches' : 'changes';
 }
 

@@ -182,8 +182,8 @@ export function createControlState(
       return doneResult();
     }
     if (entry.alertAcknowledged) {
-      const { id, by } = entry.alertAcknowledged;
-      if (alerts.acknowledge(id ?? '', { by: by ?? '', atMs: stampMs, index })) return doneResult();
+      const { id } = entry.alertAcknowledged;
+      if (alerts.acknowledge(entry.alertAcknowledged, stampMs, index)) return doneResult();
       return refusedResult('FAILED_PRECONDITION', `the alert ${JSON.stringify(id)} has ended`, 'id');
     }
     if (entry.alertsExplained) {

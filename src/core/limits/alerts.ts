@@ -214,8 +214,10 @@ export const alerts = {
   },
   /** A reminder may be early by this share of `repeat`, to share a message with another one. */
   reminderSlack: 0.1,
-  /** Characters in the message of a rule, and in its reason. */
+  /** Characters in the message of a rule, in its reason, and in the note of an acknowledgement. */
   textMax: 400,
+  /** The changed reason of an alert is recorded at most once in this time. */
+  reasonEveryMs: 10_000,
   /** The number of alerts that a message names. The others are only counted. */
   namedMax: 20,
   /** The alerts of at least this many hosts are one entry of a message, if only their hosts differ. */

@@ -23,16 +23,19 @@ export function HostChanges(props: { hostId: string }) {
   );
 }
 
-export function AlertChanges(props: { alert: Json<'Alert'> }) {
+/** Draws the names in a sentence of the brokers. They are in backticks, and have none themselves. */
+export const Named = (props: { text: string }) => (
+  <For each={props.text.split('`')}>{(part, at) => <>{at() % 2 === 0 ? part : <code>{part}</code>}</>}</For>
+);
+
+function AlertChanges(props: { alert: Json<'Alert'> }) {
   return (
     <Show when={props.alert.explanation}>
       {(explanation) => {
-        // Names are in backticks, and have none themselves.
-        const parts = () => findingsOf(props.alert).join(' ').split('`');
         const range = () => `?from=${explanation().startMs}&to=${explanation().endMs}&explain=1`;
         return (
           <p class="alert-changes">
-            <For each={parts()}>{(part, at) => <>{at() % 2 === 0 ? part : <code>{part}</code>}</>}</For>{' '}
+            <Named text={findingsOf(props.alert).join(' ')} />{' '}
             <Show when={props.alert.host !== ''}>
               <a href={link(hostPath(props.alert.host) + range())}>All changes</a>
             </Show>

@@ -17,7 +17,10 @@ const RESOURCES = new Map([
 const UNSHOWN: readonly string[] = ['vedette.derived_from', '__utf8__'];
 
 /** A program is named first, and then its resource. Other series have their metric first. */
-function namesOf({ metric, labels, commonLabels }: Change): { readonly title: string; readonly detail: string } {
+export function namesOf({ metric, labels, commonLabels }: Pick<Change, 'metric' | 'labels' | 'commonLabels'>): {
+  readonly title: string;
+  readonly detail: string;
+} {
   const { [PROGRAM]: program, ...others } = labels;
   const shown = (some: Change['labels']) =>
     Object.entries(some).filter(([name]) => ![...UNSHOWN, ...commonLabels].includes(name));

@@ -4,15 +4,23 @@ import { type Json, request } from '../parts/api.ts';
 import { createLoader } from '../parts/loader.ts';
 
 export type Rule = Json<'Rule'>;
-export type Alert = Json<'Alert'>;
+/** Pages show the current reason as `text`. `firstText` is that of the messages, if it differs. */
+export type Alert = Json<'Alert'> & { readonly firstText?: string };
 
 const EVERY_MS = 5_000;
 
-const [store, setStore] = createStore<Json<'AlertList'>>({ alerts: [], past: [], complete: false });
+const withCurrentText = (alert: Json<'Alert'>): Alert =>
+  alert.textNow === undefined ? alert : { ...alert, text: alert.textNow, firstText: alert.text };
+
+const [store, setStore] = createStore<Omit<Json<'AlertList'>, 'alerts'> & { alerts: readonly Alert[] }>({
+  alerts: [],
+  past: [],
+  complete: false,
+});
 const loader = createLoader(
   () => request('GET /api/v1/alerts'),
   // Keeps the objects of alerts that have not changed, so that their rows and charts stay.
-  (answer) => setStore(reconcile(answer, { key: 'id' })),
+  (answer) => setStore(reconcile({ ...answer, alerts: answer.alerts.map(withCurrentText) }, { key: 'id' })),
 );
 export const isLoaded = (): boolean => loader.loadedMs() !== null;
 /** False until the alerts are loaded, and while the brokers are catching up or have no leader. */

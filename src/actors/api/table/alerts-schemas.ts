@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { RECEIVER_KINDS } from '../../../core/alerts/receiver.ts';
 import { DAYS } from '../../../core/alerts/weekly.ts';
+import { limits } from '../../../core/limits.ts';
 import { alertmanagerSchemas, grouping } from './alertmanager-schemas.ts';
 import { Change, completeness, count, labels, mayBeOld, text, texts, time, value, version } from './common-schemas.ts';
 import { answeredOnCall, onCallSchemas, writtenOnCall } from './on-call-schemas.ts';
@@ -97,12 +98,22 @@ const Alert = z.object({
   firedMs: time.describe('The time at which the alert fired; 0 if it has not.'),
   value,
   text,
+  textNow: text.exactOptional().describe('The text with the current reason, if `text` has an earlier one.'),
+  checkHost: text.exactOptional().describe('The host that its check belongs to.'),
   labels: labels.describe('The labels of the series. Empty for a rule with `metric` and one alert for each host.'),
   to: texts.describe('The receivers that must be notified.'),
   notified: texts,
   notifiedOfEnd: texts,
   refusedBy: texts.describe('Those of `notified` that refused the message for good, wholly or in part.'),
-  acknowledged: z.object({ by: text, atMs: time }).nullable().describe('An acknowledged alert keeps its `state`.'),
+  deliveries: z
+    .array(z.object({ receiver: text, atMs: time }))
+    .optional()
+    .describe('The last message to each receiver while the alert fired. Since 0.4.0.'),
+  acknowledged: z
+    .object({ by: text, atMs: time, note: text.exactOptional(), noteBy: text.exactOptional() })
+    .nullable()
+    .describe('An acknowledged alert keeps its `state`.'),
+  unacknowledged: z.object({ by: text, atMs: time }).exactOptional().describe('The last undo of an acknowledgement.'),
   changes: z
     .array(Change)
     .describe('The notable changes on its host when it fired. Programs that use more come first.'),
@@ -147,9 +158,16 @@ const AlertList = z.object({
   ...completeness,
 });
 
-const AlertToAcknowledge = z.strictObject({
+const AlertToUnacknowledge = z.strictObject({
   id: text.describe('The id of an alert that has fired.'),
   by: text.max(100).exactOptional().describe('Your name. It counts only if the request has no token.'),
+});
+
+const AlertToAcknowledge = AlertToUnacknowledge.extend({
+  note: text
+    .max(limits.alerts.textMax)
+    .exactOptional()
+    .describe('A note for the others. It replaces an earlier one; empty removes that.'),
 });
 
 const AlertToEnd = z.strictObject({ id: text.describe('The id of an alert that has fired.') });
@@ -189,11 +207,22 @@ const logLines = z
   .exactOptional()
   .describe("True if messages have the journal's lines, which may hold secrets.");
 
+const Mail = z.strictObject({
+  server: text,
+  port: count.exactOptional().describe('587 by default, or 465 with `tls`.'),
+  security: z.enum(['starttls', 'tls']).exactOptional().describe('`tls` is TLS from the start.'),
+  user: text.exactOptional(),
+  password: text.exactOptional().describe('`…` in answers. Leave it out to keep it for the same server.'),
+  from: text,
+  to: texts,
+});
+
 const Receiver = z.object({
   name: text,
   version,
   kind: z.enum(RECEIVER_KINDS),
   url: text.describe('The URL, with its secret part masked. Empty for a rotation.'),
+  mail: Mail.exactOptional().describe('The parts of the URL of an e-mail receiver.'),
   secret: text.exactOptional().describe('`…` if it has one.'),
   ca: text.exactOptional().describe('`…` if it has certificates of its own to trust.'),
   dashboard: text,
@@ -208,6 +237,7 @@ const Receiver = z.object({
 
 const NewReceiver = z.strictObject({
   url: text.exactOptional().describe('Leave it out to keep the URL and the secrets of an existing receiver.'),
+  mail: Mail.exactOptional().describe('For e-mail, instead of `url`.'),
   version: replaced,
   ...routing,
   ...writtenOnCall,
@@ -312,6 +342,7 @@ export const alertSchemas = {
   Alert,
   AlertList,
   AlertToAcknowledge,
+  AlertToUnacknowledge,
   AlertToEnd,
   Receiver,
   NewReceiver,

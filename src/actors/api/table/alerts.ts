@@ -27,6 +27,13 @@ export const alerts = {
     body: 'AlertToAcknowledge',
     answer: 'Alert',
   },
+  'POST /api/v1/alerts/unacknowledge': {
+    summary: 'Undoes the acknowledgement of an alert. Its escalations and reminders resume.',
+    ...change,
+    access: 'operator',
+    body: 'AlertToUnacknowledge',
+    answer: 'Alert',
+  },
   'POST /api/v1/alerts/end': {
     summary: 'Ends an alert about a job or a target that is gone on purpose.',
     ...change,
@@ -70,6 +77,14 @@ export const alerts = {
     ...save,
     ...ofReceiver,
     body: 'Empty',
+    answer: 'ReceiverTest',
+    ifOutcomeUnknown: 'Check whether the receiver got the message',
+  },
+  'POST /api/v1/alerts/receivers/{name}/try': {
+    summary: 'Sends a test message to the receiver that a PUT with this body would save. It saves nothing.',
+    ...save,
+    ...ofReceiver,
+    body: 'NewReceiver',
     answer: 'ReceiverTest',
     ifOutcomeUnknown: 'Check whether the receiver got the message',
   },

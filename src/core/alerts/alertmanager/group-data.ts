@@ -2,7 +2,7 @@
 import type { Millis } from '../../ids.ts';
 import { mapOf, type Struct, type Value } from '../../templates/values.ts';
 import { isFromPrometheus } from '../alert-log.ts';
-import { linkOf, managerAnnotations } from '../messages/facts.ts';
+import { managerAnnotations, pageOf } from '../messages/facts.ts';
 import { heldDetail } from '../messages/held.ts';
 import type { NotifiedAlert } from '../notification.ts';
 import type { Receiver } from '../receiver.ts';
@@ -48,7 +48,7 @@ function groupAlert(receiver: Receiver, alert: NotifiedAlert): GroupAlert {
     annotations,
     startsAt: firedMs,
     endsAt: endedMs === null ? ZERO_TIME : Math.max(firedMs, endedMs),
-    generatorURL: linkOf(receiver, alert),
+    generatorURL: pageOf(receiver, alert),
     fingerprint: fingerprintOf(labels),
   };
 }

@@ -31,9 +31,24 @@ export function linkOf({ dashboard }: Receiver, { id, host, subject, rule, label
   return safeLink(`${dashboard}/alerts?${new URLSearchParams({ alert: id })}`) || ruleLink(dashboard, rule);
 }
 
+/** The address of the alert's page. The query lets the page lead to the host or the check when the alert is no longer kept. */
+export function pageOf(receiver: Receiver, alert: NotifiedAlert): string {
+  const { id, host, subject, labels, firedMs } = alert;
+  if (receiver.dashboard === '' || alert.isUnrecorded) return linkOf(receiver, alert);
+  const page = `${receiver.dashboard}/alerts/${linkMark(id)}`;
+  const about = host !== '' ? { host } : labels['check'] === subject ? { check: subject } : {};
+  return safeLink(`${page}?${new URLSearchParams({ ...about, at: String(firedMs) })}`) || page;
+}
+
 /** The address of all active alerts of a rule. */
 export const ruleLink = (dashboard: string, rule: string): string =>
   `${dashboard}/alerts?${new URLSearchParams({ rule })}`;
+
+export function acknowledgementOf({ acknowledged }: NotifiedAlert): string {
+  if (!acknowledged) return '';
+  const { by, note, noteBy } = acknowledged;
+  return `Acknowledged by ${by}${note === undefined ? '' : `${noteBy === by ? '' : `, with a note by ${noteBy}`}: ${note}`}`;
+}
 
 export const descriptionOf = ({ annotations }: NotifiedAlert): string =>
   annotations['description'] ?? annotations['message'] ?? '';

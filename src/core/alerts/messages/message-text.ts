@@ -10,7 +10,17 @@ import { shownName } from '../../own-hosts.ts';
 import { nameAt, type NotifiedAlert, oldestFirst } from '../notification.ts';
 import type { Receiver } from '../receiver.ts';
 import { DEFAULT_SEVERITY } from '../rule.ts';
-import { changesOf, descriptionOf, linkOf, logTextsOf, occasionOf, ruleLink, runbookOf, safeLink } from './facts.ts';
+import {
+  acknowledgementOf,
+  changesOf,
+  descriptionOf,
+  logTextsOf,
+  occasionOf,
+  pageOf,
+  ruleLink,
+  runbookOf,
+  safeLink,
+} from './facts.ts';
 import { URGENCIES, urgencyOf } from '../severity.ts';
 import { heldLines } from './held.ts';
 import { clip, cut, type Markup, oneLine } from './markup.ts';
@@ -127,14 +137,14 @@ export function messageText(
     const isFiring = alert.endedMs === null;
     const runbook = isFiring ? runbookOf(alert) : '';
     const own = hosts.length === 0 ? [changesOf(alert), alert.annotations['summary'] ?? '', descriptionOf(alert)] : [];
-    const by = alert.acknowledged ? `Acknowledged by ${alert.acknowledged.by}` : '';
+    const by = acknowledgementOf(alert);
     const why = told.has(alert.why) ? '' : alert.why;
     if (isFiring) told.add(alert.why);
     const texts = [...own, why, by, runbook !== '' && safeLink(runbook) === '' ? `Runbook: ${runbook}` : ''];
     const shown = isFiring ? [...new Set(texts.map(oneLine))].filter((text) => !headline.includes(text)) : [];
-    const chart = hosts.length === 0 ? linkOf(receiver, alert) : ruleLink(receiver.dashboard, alert.rule);
+    const page = hosts.length === 0 ? pageOf(receiver, alert) : ruleLink(receiver.dashboard, alert.rule);
     const links = [
-      [hosts.length === 0 ? 'Chart' : 'Alerts', safeLink(chart)],
+      [hosts.length === 0 ? 'Details' : 'Alerts', safeLink(page)],
       ['Runbook', safeLink(runbook)],
     ] as const;
     return [

@@ -16,6 +16,7 @@ import {
   logTextsOf,
   managerAnnotations,
   occasionOf,
+  pageOf,
   runbookOf,
   safeLink,
 } from './facts.ts';
@@ -93,6 +94,7 @@ function webhookAlert(receiver: Receiver, alert: NotifiedAlert): object {
     ...{ id, rule, host: hostOrSubject(alert), state: endedMs === null ? 'firing' : 'ended', severity },
     ...{ text: explainedText(alert), why, value, labels, annotations, firedMs, endedMs, link: linkOf(receiver, alert) },
     ...{ acknowledged: alert.acknowledged ?? null, occasion: alert.occasion ?? null },
+    page: pageOf(receiver, alert),
     changes: alert.explanation?.changes ?? [],
     ...(alert.explanation?.waitsFor && { waitsFor: alert.explanation.waitsFor }),
     ...heldFields(alert),
@@ -102,7 +104,7 @@ function webhookAlert(receiver: Receiver, alert: NotifiedAlert): object {
 
 function alertmanagerAlert(receiver: Receiver, alert: NotifiedAlert, now: Millis): object {
   const { rule, firedMs, endedMs } = alert;
-  const link = linkOf(receiver, alert);
+  const link = pageOf(receiver, alert);
   return {
     labels: managerLabels(alert),
     annotations: managerAnnotations(alert),
@@ -130,7 +132,7 @@ function pagerDutyEvent(receiver: Receiver, alert: NotifiedAlert): object {
   // A trigger with the key of an open incident adds to it, and pages nobody.
   if (alert.acknowledged && alert.occasion !== 'update') return { ...event, event_action: 'acknowledge' };
   const links = [
-    { href: safeLink(linkOf(receiver, alert)), text: 'Chart' },
+    { href: safeLink(pageOf(receiver, alert)), text: 'Details' },
     { href: safeLink(runbookOf(alert)), text: 'Runbook' },
   ];
   return {
@@ -169,7 +171,7 @@ function ntfyHeaders(receiver: Receiver, entries: readonly Entry[], now: Millis)
   const headers = {
     Title: isOnly ? clip(oneLine(name), TITLE_LENGTH_MAX) : titleOf(entries, now, TITLE_LENGTH_MAX),
     Priority: NTFY_PRIORITIES[alert.endedMs === null && !isQuiet(entries) ? urgencyOf(alert) : 'info'],
-    Click: safeLink(isOnly ? linkOf(receiver, alert) : `${receiver.dashboard}/alerts`),
+    Click: safeLink(isOnly ? pageOf(receiver, alert) : `${receiver.dashboard}/alerts`),
   };
   const { searchParams } = toUrl(receiver.url);
   const unset = Object.entries(headers).filter(

@@ -1,11 +1,27 @@
-// The button that acknowledges one alert or many. It is there only if there is something that the user may acknowledge.
+// The button that acknowledges one alert or many. It stays after it was pressed, so that the focus does: for one alert, it then writes a note.
 import { createMemo, createSignal, Show } from 'solid-js';
 import { messageOf, request } from '../../parts/api.ts';
+import { Field, FormDialog } from '../../parts/form-dialog.tsx';
 import { type Alert, reloadAlerts } from '../../store/alerts.ts';
 import { may } from '../../store/session.ts';
+import './alert-parts.css';
 
 /** A browser has six connections to a server, and the page needs some for itself. */
 const AT_ONCE = 4;
+
+function NoteDialog(props: { alert: Alert; onClose: () => void }) {
+  const [note, setNote] = createSignal(props.alert.acknowledged?.note ?? '');
+  async function save(): Promise<[]> {
+    await request('POST /api/v1/alerts/acknowledge', { body: { id: props.alert.id, note: note() } });
+    await reloadAlerts();
+    return [];
+  }
+  return (
+    <FormDialog title="A note for the others" action="Save note" save={save} onClose={props.onClose}>
+      <Field label="Note" hint="What you are doing about it" value={note()} onInput={setNote} />
+    </FormDialog>
+  );
+}
 
 /** @param props.all marks the button for a whole list, which asks first. */
 export function Acknowledge(props: { alerts: readonly Alert[]; all?: boolean }) {
@@ -13,9 +29,19 @@ export function Acknowledge(props: { alerts: readonly Alert[]; all?: boolean }) 
     props.alerts.filter(({ firedMs, acknowledged, state }) => firedMs > 0 && !acknowledged && state !== 'ended'),
   );
   const [left, setLeft] = createSignal(0);
+  const [wasPressed, setPressed] = createSignal(false);
+  const [isWriting, setWriting] = createSignal(false);
+  const taken = () => {
+    const [only, other] = props.alerts;
+    return !props.all && other === undefined && only?.acknowledged && only.state !== 'ended' ? only : undefined;
+  };
+  const isIdle = () => left() > 0 || (waiting().length === 0 && taken() === undefined);
   async function press(): Promise<void> {
+    if (isIdle()) return;
+    if (taken()) return void setWriting(true);
     const ids = waiting().map(({ id }) => id);
     if (props.all && !confirm(`Acknowledge ${ids.length} alerts?`)) return;
+    setPressed(true);
     const problems: string[] = [];
     const send = (id: string) =>
       request('POST /api/v1/alerts/acknowledge', { body: { id } }).catch((error) => problems.push(messageOf(error)));
@@ -31,18 +57,27 @@ export function Acknowledge(props: { alerts: readonly Alert[]; all?: boolean }) 
         `${ids.length === 1 ? 'The alert' : `${problems.length} of ${ids.length} alerts`} could not be acknowledged: ${problems[0]}`,
       );
   }
-  const which = () => (props.alerts.length === 1 ? '' : ` ${props.all ? 'all ' : ''}${waiting().length}`);
+  function label(): string {
+    if (left() > 1) return `${left()} left …`;
+    if (taken()) return taken()?.acknowledged?.note === undefined ? 'Add a note' : 'Edit note';
+    if (waiting().length === 0) return 'Acknowledged';
+    return props.alerts.length === 1 ? 'Acknowledge' : `Acknowledge ${props.all ? 'all ' : ''}${waiting().length}`;
+  }
   return (
-    <Show when={may('operator') && waiting().length > (props.all ? 1 : 0)}>
+    <Show when={may('operator') && (waiting().length > (props.all ? 1 : 0) || taken() !== undefined || wasPressed())}>
       <button
         type="button"
         class="acknowledge"
-        title="Stops escalations and reminders until the alert ends"
-        disabled={left() > 0}
+        data-done={waiting().length === 0}
+        title={waiting().length > 0 ? 'Stops escalations and reminders until the alert ends' : undefined}
+        aria-disabled={isIdle()}
         onClick={() => void press()}
       >
-        {left() > 1 ? `${left()} left …` : `Acknowledge${which()}`}
+        {label()}
       </button>
+      <Show when={isWriting() && taken()}>
+        {(alert) => <NoteDialog alert={alert()} onClose={() => setWriting(false)} />}
+      </Show>
     </Show>
   );
 }

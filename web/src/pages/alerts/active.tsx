@@ -1,20 +1,19 @@
-// The tab "Active". Messages link to it: `alert=ID` opens one alert above the list, and `rule=NAME` shows only those of a rule.
-import { createEffect, createMemo, For, type JSX, Show } from 'solid-js';
+// The tab "Active". Messages link to it: `rule=NAME` shows only the alerts of a rule, and `alert=ID` leads to the page of one.
+import { createEffect, createMemo, createResource, For, Show } from 'solid-js';
 import { createStore } from 'solid-js/store';
 import { rankOf } from '../../../../src/core/alerts/severity.ts';
 import { cached } from '../../../../src/core/cached.ts';
-import { link, query } from '../../frame/address.ts';
+import { go, link, query } from '../../frame/address.ts';
+import { request } from '../../parts/api.ts';
 import { count } from '../../parts/format.ts';
-import type { RuleDraft } from '../../parts/rule-dialog.tsx';
-import { activeAlerts, type Alert, isComplete, isLoaded, pastAlerts } from '../../store/alerts.ts';
+import { activeAlerts, type Alert, isComplete, isLoaded } from '../../store/alerts.ts';
+import { hostName } from '../../store/host.ts';
 import { Acknowledge } from './acknowledge.tsx';
-import { AlertActions, silencesOf } from './alert-actions.tsx';
-import { AlertDetails } from './alert-details.tsx';
-import { searchText, shownState, subjectPath } from './alert-facts.ts';
-import { AlertRow } from './alert-row.tsx';
+import { alertAddress } from './alert-address.ts';
+import { isAboutCheck, searchText, shownState, subjectPath } from './alert-facts.ts';
+import { AlertGroup, AlertRow } from './alert-row.tsx';
 import type { AlertsData } from './alerts-data.ts';
 import { createPaging, findIn } from './long-list.tsx';
-import { endOf } from './silence-text.ts';
 
 const ORDER = ['firing', 'held', 'acknowledged', 'recovering', 'pending', 'silenced'];
 const GROUPED_FROM = 3;
@@ -25,8 +24,32 @@ const byText = new Intl.Collator('en', { numeric: true }).compare;
 
 type Similar = [Alert, ...Alert[]];
 
-/** Groups alerts by state, severity and rule, with the most urgent group first. */
-function createGroups(alerts: () => readonly Alert[]): () => ReadonlyMap<string, Similar> {
+/** Says what an alert is one of, and names its subject. Sites and jobs have the same rule, but not the same urgency. */
+function createSubjects() {
+  const names = createMemo(() =>
+    activeAlerts()
+      .flatMap((alert) => (isAboutCheck(alert) ? alert.hostId : []))
+      .sort()
+      .join(),
+  );
+  const [answer] = createResource(
+    () => names() || undefined,
+    () => request('GET /api/v1/checks').catch(() => undefined),
+  );
+  const checks = createMemo(() => new Map(answer.latest?.checks.map((check) => [check.name, check])));
+  const checkOf = (alert: Alert) => (isAboutCheck(alert) ? checks().get(alert.hostId) : undefined);
+  function nounOf(alert: Alert): string {
+    const check = checkOf(alert);
+    return check === undefined ? 'alerts' : check.url === '' ? 'jobs' : 'sites';
+  }
+  return { nounOf, nameOf: (alert: Alert): string => checkOf(alert)?.title || hostName(alert.hostId) };
+}
+
+/** Groups alerts by state, severity, rule and noun, with the most urgent group first. */
+function createGroups(
+  alerts: () => readonly Alert[],
+  nounOf: (alert: Alert) => string,
+): () => ReadonlyMap<string, Similar> {
   // An alert that is acknowledged while the list is open keeps its place. Otherwise a second tap would hit another alert.
   const places = new WeakMap<Alert, number>();
   const placeOf = (alert: Alert) => places.get(alert) ?? 0;
@@ -40,7 +63,7 @@ function createGroups(alerts: () => readonly Alert[]): () => ReadonlyMap<string,
     );
     const groups = new Map<string, Alert[]>();
     for (const alert of sorted)
-      cached(groups, `${placeOf(alert)} ${alert.severity} ${alert.rule}`, () => []).push(alert);
+      cached(groups, `${placeOf(alert)} ${alert.severity} ${alert.rule} ${nounOf(alert)}`, () => []).push(alert);
     for (const group of groups.values()) group.sort((a, b) => byText(a.hostId, b.hostId) || byText(a.id, b.id));
     return groups as Map<string, Similar>;
   });
@@ -52,11 +75,13 @@ const countText = (alerts: readonly Alert[]): string =>
     return total === 0 ? [] : [`${total}\u00a0${state}`];
   }).join(' · ');
 
-function Members(props: { alerts: readonly Alert[]; row: (alert: Alert) => JSX.Element }) {
+const row = (alert: Alert) => <AlertRow alert={alert} />;
+
+function Members(props: { alerts: readonly Alert[] }) {
   const list = createPaging(() => props.alerts, ROWS_OF_GROUP);
   return (
     <div class="alert-members">
-      <For each={list.shown()}>{props.row}</For>
+      <For each={list.shown()}>{row}</For>
       <list.More />
     </div>
   );
@@ -88,75 +113,51 @@ const Calm = (props: { rules: number }) => (
   </section>
 );
 
-export function Active(props: { data: AlertsData; search: () => string; onEdit: (draft: RuleDraft | null) => void }) {
-  const linked = createMemo(() => {
-    const wanted = query('alert');
-    return [...activeAlerts(), ...pastAlerts()].find(({ id }) => id === wanted);
+export function Active(props: { data: AlertsData; search: () => string }) {
+  createEffect(() => {
+    const id = query('alert');
+    if (id) go(alertAddress({ id }), 'replace');
   });
-  const listed = createMemo(() => activeAlerts().filter((alert) => alert !== linked()));
   const found = createMemo(() => {
     const [rule, about] = [query('rule'), query('about')];
-    const chosen = listed().filter(
+    const chosen = activeAlerts().filter(
       (alert) => (!rule || alert.rule === rule) && (!about || subjectPath(alert) === about),
     );
     return findIn(chosen, searchText, props.search());
   });
-  const groups = createGroups(found);
+  const { nounOf, nameOf } = createSubjects();
+  const groups = createGroups(found, nounOf);
   const list = createPaging(() => [...groups().keys()], ROWS);
   const [opened, setOpened] = createStore<Record<string, boolean>>({});
-  // An open alert must not vanish when it joins a group.
-  const startsOpen = (key: string) =>
-    groups()
-      .get(key)
-      ?.some(({ id }) => groups().size === 1 || id in opened) ?? key === linked()?.id;
-  const isOpen = (key: string) => opened[key] ?? startsOpen(key);
-  // A silence that somebody else has just made is not in the list yet.
-  const lacksSilences = createMemo(() =>
-    activeAlerts().some((alert) => silencesOf(alert, props.data).length < alert.silencedBy.length),
-  );
-  createEffect(() => lacksSilences() && void props.data.load());
-
-  const row = (alert: Alert) => (
-    <AlertRow alerts={[alert]} isOpen={isOpen(alert.id)} onToggle={() => setOpened(alert.id, !isOpen(alert.id))}>
-      <AlertDetails alert={alert} silencedUntil={endOf(silencesOf(alert, props.data))}>
-        <AlertActions alert={alert} data={props.data} onEdit={props.onEdit} />
-      </AlertDetails>
-    </AlertRow>
-  );
+  const isOpen = (key: string) => opened[key] ?? groups().size === 1;
   const group = (key: string) => (
     <Show when={groups().get(key)}>
       {(alerts) => (
         <Show when={alerts().length >= GROUPED_FROM} fallback={<For each={alerts()}>{row}</For>}>
-          <AlertRow alerts={alerts()} isOpen={isOpen(key)} onToggle={() => setOpened(key, !isOpen(key))}>
-            <Members alerts={alerts()} row={row} />
-          </AlertRow>
+          <AlertGroup
+            alerts={alerts()}
+            noun={nounOf(alerts()[0])}
+            nameOf={nameOf}
+            isOpen={isOpen(key)}
+            onToggle={() => setOpened(key, !isOpen(key))}
+          >
+            <Members alerts={alerts()} />
+          </AlertGroup>
         </Show>
       )}
     </Show>
   );
   return (
     <>
-      <Show when={linked()} keyed>
-        {(alert) => (
-          <section class="card alert-list linked" aria-label="Linked alert">
-            {row(alert)}
-          </section>
-        )}
-      </Show>
-      <Show when={query('alert') && isComplete() && !linked()}>
-        <p class="notice" role="status">
-          The alert of this link is no longer listed.
-        </p>
-      </Show>
       <Show when={activeAlerts().length === 0}>
         <Calm rules={props.data.rules().filter(({ rule }) => !rule.off).length} />
       </Show>
-      <Show when={listed().length > 0}>
+      <Show when={activeAlerts().length > 0}>
         <section class="card alert-list">
           <header>
             <p>
               {countText(found()) || 'No active alert matches'}
-              <Show when={found().length < listed().length}>
+              <Show when={found().length < activeAlerts().length}>
                 {' · '}
                 <a href={link('/alerts')}>Show all {activeAlerts().length}</a>
               </Show>

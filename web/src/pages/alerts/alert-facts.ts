@@ -1,4 +1,5 @@
 // The state of an alert as the pages name it, and the addresses that belong to it.
+import { linkMark } from '../../../../src/core/alerts/link-mark.ts';
 import { hostPath } from '../../frame/address.ts';
 import { labelsText } from '../../parts/form-dialog.tsx';
 import type { Alert } from '../../store/alerts.ts';
@@ -10,14 +11,27 @@ export const shownState = ({ state, acknowledged, heldBy }: Alert): string =>
 export const searchText = (alert: Alert): string =>
   [alert.text, alert.rule, alert.hostId, alert.severity, shownState(alert), labelsText(alert.labels)].join(' ');
 
-export const alertPath = ({ id }: Alert): string => `/alerts?alert=${encodeURIComponent(id)}`;
+type Timed = Pick<Alert, 'firedMs'> & Partial<Pick<Alert, 'id' | 'beganMs'>>;
+
+/** The query for the time around the start of an alert. */
+export function rangeAround({ firedMs, beganMs = 0 }: Timed): string {
+  const atMs = firedMs || beganMs;
+  return `from=${atMs - 15 * 60_000}&to=${atMs + 5 * 60_000}`;
+}
+
+/** The page of a host at that time. The mark lets it open the tab that the alert is about. */
+export const aroundPath = (host: string, alert: Timed): string =>
+  `${hostPath(host)}?${rangeAround(alert)}${alert.id === undefined ? '' : `&mark=${linkMark(alert.id)}`}`;
+
+export const isAboutCheck = ({ host, hostId, labels, ruleNow }: Alert): boolean =>
+  host === '' && (labels['check'] === hostId || ruleNow?.metric.startsWith('vedette.check.') === true);
 
 export const checkPath = (name: string): string => `/checks?check=${encodeURIComponent(name)}`;
 
 /** The page of the host, check or cluster that an alert is about; '' if there is none. */
-export function subjectPath({ hostId, host, labels, ruleNow }: Alert): string {
-  const isAbout = (what: string) => ruleNow?.metric.startsWith(`vedette.${what}.`) === true;
+export function subjectPath(alert: Alert): string {
+  const { hostId, host, ruleNow } = alert;
   if (host !== '') return hostPath(host);
-  if (isAbout('check') || labels['check'] === hostId) return checkPath(hostId);
-  return hostId === 'cluster' || isAbout('broker') ? '/cluster' : '';
+  if (isAboutCheck(alert)) return checkPath(hostId);
+  return hostId === 'cluster' || ruleNow?.metric.startsWith('vedette.broker.') ? '/cluster' : '';
 }

@@ -1,37 +1,36 @@
-// One line for an alert, or for a group of similar ones. It opens to show its children.
+// One line for an alert, which leads to its page; or for a group of similar ones, which opens to show them.
 import { createMemo, type JSX, Show } from 'solid-js';
+import { link } from '../../frame/address.ts';
 import { duration, whenText } from '../../parts/format.ts';
 import { browserNow } from '../../parts/now.ts';
 import type { Alert } from '../../store/alerts.ts';
-import { hostName } from '../../store/host.ts';
 import { serverNow } from '../../stream/connection.ts';
 import { Acknowledge } from './acknowledge.tsx';
+import { alertAddress } from './alert-address.ts';
 import { shownState } from './alert-facts.ts';
 import { Severity } from './severity.tsx';
 
-/** A group names this many of its other hosts. */
-const NAMED = 3;
+type Similar = readonly [Alert, ...Alert[]];
 
-function othersText([first, ...others]: readonly Alert[]): string {
-  const hosts = [...new Set(others.map(({ host }) => host))].filter((host) => host !== '' && host !== first?.host);
-  if (hosts.length === 0) return '';
-  return `also on ${hosts.slice(0, NAMED).map(hostName).join(', ')}${hosts.length > NAMED ? ', …' : ''}`;
+/** A closed group names this many members. */
+const NAMED = 20;
+
+/** Tells each alert from the others: by its subject, and by the labels in which those of one subject differ. */
+function membersText(alerts: Similar, nameOf: (alert: Alert) => string): string {
+  const names = alerts.slice(0, NAMED).map((alert) => {
+    const { hostId, labels } = alert;
+    const twins = alerts.filter((other) => other.hostId === hostId);
+    const own = Object.entries(labels).filter(([name, value]) => twins.some((twin) => twin.labels[name] !== value));
+    return [nameOf(alert), ...own.map(([, value]) => value)].join(' ');
+  });
+  return `${names.join(', ')}${alerts.length > NAMED ? ` and ${alerts.length - NAMED} more` : ''}`;
 }
 
-function totalText(alerts: readonly Alert[]): string {
-  const hosts = new Set(alerts.flatMap(({ host }) => host || [])).size;
-  return `${alerts.length} alerts${hosts > 1 ? ` on ${hosts} hosts` : ''}`;
-}
+const stateOf = (alerts: Similar): string => shownState(alerts.find(({ acknowledged }) => !acknowledged) ?? alerts[0]);
 
-export function AlertRow(props: {
-  alerts: readonly [Alert, ...Alert[]];
-  isOpen: boolean;
-  onToggle: () => void;
-  children: JSX.Element;
-}) {
+function Cells(props: { alerts: Similar; children: JSX.Element }) {
   const first = () => props.alerts[0];
-  const isGroup = () => props.alerts.length > 1;
-  const state = createMemo(() => shownState(props.alerts.find(({ acknowledged }) => !acknowledged) ?? first()));
+  const state = createMemo(() => stateOf(props.alerts));
   const startMs = createMemo(() => Math.min(...props.alerts.map(({ firedMs, beganMs }) => firedMs || beganMs)));
   const age = () => {
     browserNow();
@@ -43,25 +42,51 @@ export function AlertRow(props: {
     return `✓ ${[...new Set(props.alerts.map(({ acknowledged }) => acknowledged?.by))].join(', ')}`;
   }
   return (
-    <article class={isGroup() ? 'alert-group' : 'alert'} data-state={state()} data-host={first().hostId}>
-      <div class="alert-row">
-        <button type="button" aria-expanded={props.isOpen} onClick={() => props.onToggle()}>
-          <Severity of={first().severity} />
-          <span class="alert-text">
-            <Show when={isGroup()}>
-              <b class="total">{totalText(props.alerts)}</b> <span class="muted">such as</span>{' '}
-            </Show>
-            {first().text} <span class="muted small">{othersText(props.alerts)}</span>
-          </span>
-          <span class="alert-rule">{first().rule}</span>
-          <span class="alert-state" title={state()}>
-            {stateText()}
-          </span>
-          <time title={`since ${whenText(startMs())}`}>{age()}</time>
-        </button>
-        <Acknowledge alerts={props.alerts} />
-      </div>
-      <Show when={props.isOpen}>{props.children}</Show>
-    </article>
+    <>
+      <Severity of={first().severity} />
+      <span class="alert-text">{props.children}</span>
+      <span class="alert-rule">{first().rule}</span>
+      <span class="alert-state" title={first().acknowledged?.note ?? state()}>
+        {stateText()}
+      </span>
+      <time title={`since ${whenText(startMs())}`}>{age()}</time>
+    </>
   );
 }
+
+export const AlertRow = (props: { alert: Alert }) => (
+  <article class="alert" data-state={shownState(props.alert)} data-host={props.alert.hostId}>
+    <div class="alert-row">
+      <a class="alert-cells" href={link(alertAddress(props.alert))}>
+        <Cells alerts={[props.alert]}>{props.alert.text}</Cells>
+      </a>
+      <Acknowledge alerts={[props.alert]} />
+    </div>
+  </article>
+);
+
+/** @param props.noun what its members are, such as `jobs`. */
+export const AlertGroup = (props: {
+  alerts: Similar;
+  noun: string;
+  nameOf: (alert: Alert) => string;
+  isOpen: boolean;
+  onToggle: () => void;
+  children: JSX.Element;
+}) => (
+  <article class="alert-group" data-state={stateOf(props.alerts)}>
+    <div class="alert-row">
+      <button type="button" class="alert-cells" aria-expanded={props.isOpen} onClick={() => props.onToggle()}>
+        <Cells alerts={props.alerts}>
+          <b class="total">
+            {props.alerts.length} {props.noun}
+          </b>{' '}
+          {membersText(props.alerts, props.nameOf)}
+          <small class="muted">such as {props.alerts[0].text}</small>
+        </Cells>
+      </button>
+      <Acknowledge alerts={props.alerts} />
+    </div>
+    <Show when={props.isOpen}>{props.children}</Show>
+  </article>
+);

@@ -1,4 +1,4 @@
-// The firing alerts of a host, a check or the cluster, on its own page. Messages link to these pages, so one tap there acknowledges.
+// The firing alerts of a host, a check or the cluster, on its own page. The `link` of a webhook leads to these pages, and marks its alert.
 import { createMemo, For, Show } from 'solid-js';
 import { linkMark } from '../../../../src/core/alerts/link-mark.ts';
 import { rankOf } from '../../../../src/core/alerts/severity.ts';
@@ -6,7 +6,8 @@ import { link, query } from '../../frame/address.ts';
 import { count } from '../../parts/format.ts';
 import { type Alert, activeAlerts } from '../../store/alerts.ts';
 import { Acknowledge } from './acknowledge.tsx';
-import { alertPath, subjectPath } from './alert-facts.ts';
+import { alertAddress } from './alert-address.ts';
+import { subjectPath } from './alert-facts.ts';
 import { Severity } from './severity.tsx';
 
 const SHOWN = 3;
@@ -28,7 +29,7 @@ export function AlertsHere(props: { path: string; firedBeforeMs?: number | undef
         <For each={alerts().slice(0, SHOWN)}>
           {(alert) => (
             <div aria-current={isLinked(alert)}>
-              <a href={link(alertPath(alert))}>
+              <a href={link(alertAddress(alert))}>
                 <Severity of={alert.severity} /> <span>{alert.text}</span>
                 <small>
                   {alert.rule}
@@ -43,9 +44,10 @@ export function AlertsHere(props: { path: string; firedBeforeMs?: number | undef
                   recovering
                 </span>
               </Show>
-              <Show when={alert.acknowledged} fallback={<Acknowledge alerts={[alert]} />}>
+              <Show when={alert.acknowledged}>
                 <span class="muted small">acknowledged by {alert.acknowledged?.by}</span>
               </Show>
+              <Acknowledge alerts={[alert]} />
             </div>
           )}
         </For>

@@ -14,5 +14,6 @@ export const alertPage: Page = {
   section: 'Alerts',
   title: () => 'Alert',
   keys: [],
-  view: lazy(async () => ({ default: (await import('./alert-page.tsx')).AlertPage })),
+  manual: 'on-call#acknowledge',
+  view: lazy(async () => ({ default: (await import('./one/alert-page.tsx')).AlertPage })),
 };

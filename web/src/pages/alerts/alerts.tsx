@@ -112,7 +112,7 @@ export function Alerts() {
       <Show when={['active', 'receivers'].includes(tab().id)}>
         <OnCall data={data} isAlways={tab().id === 'receivers'} />
       </Show>
-      <Switch fallback={<Active data={data} search={search} onEdit={setDraft} />}>
+      <Switch fallback={<Active data={data} search={search} />}>
         <Match when={tab().id === 'history'}>
           <History search={search} />
         </Match>

@@ -1,8 +1,7 @@
 // The tab "History": the alerts that have ended.
-import { createMemo, createSignal, For, Show } from 'solid-js';
+import { createMemo, For, Show } from 'solid-js';
 import { count } from '../../parts/format.ts';
 import { isComplete, pastAlerts } from '../../store/alerts.ts';
-import { AlertDetails } from './alert-details.tsx';
 import { searchText } from './alert-facts.ts';
 import { AlertRow } from './alert-row.tsx';
 import { createPaging, findIn } from './long-list.tsx';
@@ -25,14 +24,7 @@ export function History(props: { search: () => string }) {
           <span class="wide-only">Lasted</span>
         </header>
         <For each={list.shown()} fallback={<p class="empty muted">No alert matches.</p>}>
-          {(alert) => {
-            const [isOpen, setOpen] = createSignal(false);
-            return (
-              <AlertRow alerts={[alert]} isOpen={isOpen()} onToggle={() => setOpen(!isOpen())}>
-                <AlertDetails alert={alert} silencedUntil={0} />
-              </AlertRow>
-            );
-          }}
+          {(alert) => <AlertRow alert={alert} />}
         </For>
         <list.More />
       </section>

@@ -1,39 +1,50 @@
-// The journal's lines about an alert. They are requested only when somebody unfolds them, because they may hold secrets.
-import { createResource, createSignal, For, Show } from 'solid-js';
+// The journal's lines about an alert. They are requested only when they are shown, because they may hold secrets.
+import { createMemo, createResource, createSignal, For, Show } from 'solid-js';
 import { messageOf, request } from '../../parts/api.ts';
 import { timeOfDay, whenText } from '../../parts/format.ts';
 import type { Alert } from '../../store/alerts.ts';
 import { may } from '../../store/session.ts';
+import './alert-parts.css';
 
-async function linesOf({ id }: { readonly id: string }) {
+async function linesOf(id: string) {
   const { alerts, past } = await request('GET /api/v1/alerts', { query: { id, logLines: 'true' } });
   return [...alerts, ...past][0]?.logLines ?? [];
 }
 
+/** For an alert that has lines. */
+export function LineList(props: { alert: Alert }) {
+  const count = createMemo(() => may('operator') && props.alert.logLineCount);
+  const [lines] = createResource(count, () => linesOf(props.alert.id));
+  return (
+    <Show when={may('operator')} fallback={<p class="muted small">Only admins and operators see its log lines.</p>}>
+      <Show when={lines.error === undefined} fallback={<p class="muted">{messageOf(lines.error)}</p>}>
+        <ol class="line-list">
+          <For each={lines.latest}>
+            {({ atMs, unit, text }) => (
+              <li>
+                <time class="muted" title={`${unit}, ${whenText(atMs)}`}>
+                  {timeOfDay(atMs)}
+                </time>
+                <span>{text}</span>
+              </li>
+            )}
+          </For>
+        </ol>
+      </Show>
+    </Show>
+  );
+}
+
+/** The lines, folded. */
 export function LogLines(props: { alert: Alert }) {
   const [isOpen, setOpen] = createSignal(false);
   const count = () => props.alert.logLineCount ?? 0;
-  const [lines] = createResource(() => isOpen() && { id: props.alert.id, count: count() }, linesOf);
   return (
-    <Show
-      when={count() > 0 && may('operator')}
-      fallback={count() > 0 && <p class="log-lines muted small">Only admins and operators see its log lines.</p>}
-    >
+    <Show when={count() > 0}>
       <details class="log-lines small" onToggle={(event) => setOpen(event.currentTarget.open)}>
         <summary>{count() === 1 ? 'Last log line' : `Last ${count()} log lines`}</summary>
-        <Show when={lines.error === undefined} fallback={<p class="muted">{messageOf(lines.error)}</p>}>
-          <ol>
-            <For each={lines.latest}>
-              {({ atMs, unit, text }) => (
-                <li>
-                  <time class="muted" title={`${unit}, ${whenText(atMs)}`}>
-                    {timeOfDay(atMs)}
-                  </time>
-                  <span>{text}</span>
-                </li>
-              )}
-            </For>
-          </ol>
+        <Show when={isOpen()}>
+          <LineList alert={props.alert} />
         </Show>
       </details>
     </Show>

@@ -2,7 +2,7 @@
 import { createSignal, For, Show } from 'solid-js';
 import { createStore } from 'solid-js/store';
 import { dashboardUrl } from '../../frame/address.ts';
-import { type Json, request } from '../../parts/api.ts';
+import { type Json, messageOf, request } from '../../parts/api.ts';
 import {
   Field,
   FormDialog,
@@ -12,7 +12,9 @@ import {
   matchersIn,
   namesIn,
 } from '../../parts/form-dialog.tsx';
+import { ManualLink } from '../../parts/manual-link.tsx';
 import type { Receiver } from './alerts-data.ts';
+import { createMailForm, MailFields } from './mail-fields.tsx';
 import { createHoursForm, HoursFields } from './on-call/hours-fields.tsx';
 import { createRotationForm, RotationFields } from './on-call/rotation-fields.tsx';
 
@@ -39,6 +41,45 @@ const KINDS: Readonly<Record<Kind, readonly [name: string, url: string, secret?:
 /** One list: without the braces that an item may have. */
 const matchersText = (matchers: readonly string[]): string =>
   matchers.map((text) => text.trim().replace(/^\{(.*?),?\s*\}$/s, '$1')).join(', ');
+
+/** Makes a valid name of what somebody has typed: `Ops mail` becomes `ops-mail`. '' if nothing of it is left. */
+export function receiverName(typed: string): string {
+  if (/^[A-Za-z0-9][\w.-]{0,63}$/.test(typed.trim())) return typed.trim();
+  const plain = typed.normalize('NFKD').replaceAll(/\p{M}/gu, '').toLowerCase();
+  return (plain.match(/[a-z0-9]+/g) ?? []).join('-').slice(0, 64);
+}
+
+/** The address in a text that is one and no URL; otherwise ''. */
+export const mailAddressIn = (text: string): string =>
+  /^(?:mailto:)?([^\s@:/?]+@[^\s:/?]+)$/.exec(text.trim())?.[1] ?? '';
+
+/** Sends a test message with what the form has now. */
+function TestButton(props: { send: () => Promise<unknown> }) {
+  const [result, setResult] = createSignal<{ readonly text: string; readonly tone?: string }>({ text: '' });
+  let isSending = false;
+  async function test(form: HTMLFormElement | null): Promise<void> {
+    if (isSending || form?.reportValidity() === false) return;
+    isSending = true;
+    setResult({ text: 'Sending …' });
+    try {
+      await props.send();
+      setResult({ text: 'The test message was accepted. Nothing is saved yet.', tone: 'ok' });
+    } catch (error) {
+      setResult({ text: messageOf(error), tone: 'bad' });
+    }
+    isSending = false;
+  }
+  return (
+    <div class="receiver-test">
+      <button type="button" onClick={(event) => void test(event.currentTarget.form)}>
+        Send a test
+      </button>
+      <span role="status" data-tone={result().tone}>
+        {result().text}
+      </span>
+    </div>
+  );
+}
 
 function KindField(props: { kind: string; isNew: boolean; onChoose: (kind: string) => void }) {
   return (
@@ -70,11 +111,18 @@ const Switch = (props: { label: string; isOn: boolean; onChange: (isOn: boolean)
 function createReceiverForm(before: Receiver | undefined, props: { name: string; url: string }) {
   const hours = createHoursForm(before?.during);
   const rotation = createRotationForm(before?.rotation);
+  const recipient = before ? '' : mailAddressIn(props.url);
+  const mail = createMailForm(before?.mail, recipient);
   const { severity = [], hosts = [], labels = {}, matchers = [] } = before?.match ?? {};
   const [isFallback, setFallback] = createSignal(before?.fallback === true);
   const [hasLogLines, setLogLines] = createSignal(before?.logLines === true);
   const first = {
-    ...{ name: before?.name ?? props.name, url: before ? '' : props.url, kind: before?.kind ?? '', secret: '' },
+    ...{
+      name: before?.name ?? props.name,
+      url: before || recipient ? '' : props.url,
+      kind: before?.kind ?? (recipient === '' ? '' : 'email'),
+      secret: '',
+    },
     ...{
       severity: severity.join(', '),
       hosts: hosts.join(', '),
@@ -85,6 +133,10 @@ function createReceiverForm(before: Receiver | undefined, props: { name: string;
   };
   const [form, setForm] = createStore({ ...first });
   const bound = (name: keyof typeof form) => ({ value: form[name], onInput: (text: string) => setForm(name, text) });
+
+  /** A receiver of alertmanager.yml has no fields for mail. */
+  const isMail = () => form.kind === 'email' && (before?.kind !== 'email' || before.mail !== undefined);
+  const name = () => before?.name ?? (receiverName(form.name) || form.kind || 'receiver');
 
   /** A field that was not touched keeps its value, even if its text would be read differently. */
   const routing = () => ({
@@ -105,7 +157,7 @@ function createReceiverForm(before: Receiver | undefined, props: { name: string;
 
   const address = () => ({
     dashboard: form.dashboard,
-    ...(form.url !== '' && { url: form.url.trim() }),
+    ...(isMail() ? { mail: mail.body() } : form.url !== '' && { url: form.url.trim() }),
     ...(form.kind !== '' && { kind: form.kind as Kind }),
     ...(form.secret !== '' && { secret: form.secret }),
     ...(form.kind !== 'heartbeat' && hasLogLines() && { logLines: true }),
@@ -114,17 +166,31 @@ function createReceiverForm(before: Receiver | undefined, props: { name: string;
     ...(form.kind === before?.kind && before.alertmanager && { alertmanager: before.alertmanager }),
   });
 
-  async function save(): Promise<Json<'SavedReceiver'>> {
+  function call() {
     // With the version, the brokers keep the fields that the dialog does not send.
     const body: Json<'NewReceiver'> = {
       version: before?.version ?? 0,
       ...(form.kind === 'rotation' ? { rotation: rotation.body() } : address()),
       ...(form.kind !== 'heartbeat' && routing()),
     };
-    return request('PUT /api/v1/alerts/receivers/{name}', { params: { name: form.name }, body });
+    return { params: { name: name() }, body };
   }
 
-  return { form, setForm, bound, isFallback, setFallback, hasLogLines, setLogLines, hours, rotation, save };
+  return {
+    form,
+    setForm,
+    bound,
+    isFallback,
+    setFallback,
+    hasLogLines,
+    setLogLines,
+    hours,
+    rotation,
+    mail,
+    isMail,
+    name,
+    call,
+  };
 }
 
 /** @param before missing for a new receiver. */
@@ -137,10 +203,16 @@ export function ReceiverDialog(props: {
 }) {
   // A copy, because the page keeps reloading the receiver.
   const before = props.before && { ...props.before };
-  const { form, setForm, bound, isFallback, setFallback, hasLogLines, setLogLines, hours, rotation, save } =
+  const { form, setForm, bound, isFallback, setFallback, hasLogLines, setLogLines, hours, rotation, ...draft } =
     createReceiverForm(before, props);
+  async function save(): Promise<Json<'SavedReceiver'>> {
+    if (before === undefined && props.all.some(({ name }) => name === draft.name()))
+      throw new Error(`There is already a receiver ${draft.name()}. Choose another name.`);
+    return request('PUT /api/v1/alerts/receivers/{name}', draft.call());
+  }
   const about = () => (form.kind === '' ? undefined : KINDS[form.kind as Kind]);
-  const others = () => props.all.flatMap(({ name, kind }) => (kind === 'heartbeat' || name === form.name ? [] : name));
+  const others = () =>
+    props.all.flatMap(({ name, kind }) => (kind === 'heartbeat' || name === draft.name() ? [] : name));
 
   return (
     <FormDialog title={before?.name ?? 'New receiver'} action="Save receiver" save={save} onClose={props.onClose}>
@@ -150,7 +222,16 @@ export function ReceiverDialog(props: {
         </Show>
         <KindField kind={form.kind} isNew={before === undefined} onChoose={(kind) => setForm('kind', kind)} />
       </div>
-      <Show when={form.kind !== 'rotation'} fallback={<RotationFields form={rotation} names={others()} />}>
+      <Show when={form.name.trim() !== '' && draft.name() !== form.name.trim()}>
+        <p class="muted small">Rules and commands will call it {draft.name()}.</p>
+      </Show>
+      <Show when={draft.isMail()}>
+        <MailFields mail={draft.mail} />
+      </Show>
+      <Show when={form.kind === 'rotation'}>
+        <RotationFields form={rotation} names={others()} />
+      </Show>
+      <Show when={form.kind !== 'rotation' && !draft.isMail()}>
         <Field
           label="URL"
           hint={before?.url ? `unchanged: ${before.url}` : (about()?.[1] ?? 'https://… or smtp://…')}
@@ -161,6 +242,7 @@ export function ReceiverDialog(props: {
       <Show when={about()?.[2]}>
         {(label) => <Field label={label()} type="password" hint={before ? 'unchanged' : ''} {...bound('secret')} />}
       </Show>
+      <TestButton send={() => request('POST /api/v1/alerts/receivers/{name}/try', draft.call())} />
       <Show
         when={form.kind !== 'heartbeat'}
         fallback={
@@ -195,6 +277,7 @@ export function ReceiverDialog(props: {
           <Switch label="Add log lines, which may hold secrets" isOn={hasLogLines()} onChange={setLogLines} />
         </Show>
       </Show>
+      <ManualLink page="receivers" />
     </FormDialog>
   );
 }

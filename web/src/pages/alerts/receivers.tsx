@@ -8,7 +8,7 @@ import { activeAlerts } from '../../store/alerts.ts';
 import { DeleteButton } from '../../parts/delete-button.tsx';
 import { may } from '../../store/session.ts';
 import type { AlertsData, Receiver } from './alerts-data.ts';
-import { ReceiverDialog } from './receiver-dialog.tsx';
+import { mailAddressIn, ReceiverDialog, receiverName } from './receiver-dialog.tsx';
 
 /** `critical alerts of db-*, after 15 min, again every 4 h` */
 function routingText(receiver: Receiver): string {
@@ -52,6 +52,7 @@ function Words(props: { receiver: Receiver }) {
   return (
     <div class="words">
       <p>{routingText(props.receiver)}</p>
+      <Show when={props.receiver.mail}>{(mail) => <p class="small muted">to {mail().to.join(', ')}</p>}</Show>
       <For each={props.receiver.routeTimes}>{(times) => <p class="small muted">The route {times}</p>}</For>
       <Show when={failureOf(props.receiver.name)}>{(alert) => <p class="small warning">{alert().text}</p>}</Show>
       <For each={props.receiver.warnings}>{(warning) => <p class="small warning">{warning}</p>}</For>
@@ -87,10 +88,12 @@ export function Receivers(props: { data: AlertsData }) {
 
   async function add(event: SubmitEvent): Promise<void> {
     event.preventDefault();
+    const valid = receiverName(name());
+    if (valid === '' || mailAddressIn(url()) !== '') return void setOpen({});
     // With version 0, a new receiver never replaces one that has the same name.
-    const call = { params: { name: name() }, body: { url: url(), dashboard: dashboardUrl, version: 0 } };
-    if (props.data.receivers()?.some((receiver) => receiver.name === name()))
-      setProblem(`There is already a receiver ${name()}. Press its name to change it.`);
+    const call = { params: { name: valid }, body: { url: url(), dashboard: dashboardUrl, version: 0 } };
+    if (props.data.receivers()?.some((receiver) => receiver.name === valid))
+      setProblem(`There is already a receiver ${valid}. Press its name to change it.`);
     else if (await props.data.change('PUT /api/v1/alerts/receivers/{name}', call, setProblem)) clear();
   }
   function clear(): void {
@@ -155,20 +158,13 @@ export function Receivers(props: { data: AlertsData }) {
               value={url()}
               onInput={(event) => setUrl(event.currentTarget.value)}
               autocomplete="off"
-              placeholder="Webhook URL, or smtp://…"
+              placeholder="Webhook URL, or e-mail address"
               aria-label="URL of the receiver"
-              title="A webhook of Slack, Telegram, Discord, Teams, DingTalk, Feishu or WeCom; https://ntfy.sh/TOPIC; an Alertmanager; smtp://user:password@host/?from=…&to=…; or any URL that takes JSON"
+              title="A webhook of Slack, Telegram, Discord, Teams, DingTalk, Feishu or WeCom; https://ntfy.sh/TOPIC; an Alertmanager; an e-mail address; or any URL that takes JSON"
             />
             <button type="submit">Add</button>
           </form>
-          <Show
-            when={problem()}
-            fallback={
-              <p class="muted small">
-                For e-mail: smtp://USER:PASSWORD@HOST:587/?from=vedette@example.com&to=ops@example.com
-              </p>
-            }
-          >
+          <Show when={problem()}>
             <p class="notice" role="alert">
               {problem()}
             </p>

@@ -1,13 +1,13 @@
 // The small chart of an open alert.
 import { createMemo, createResource, createSignal, onCleanup, Show } from 'solid-js';
-import { type SparkData, Sparkline } from '../../charts/sparkline.tsx';
-import { ExploreLink } from '../../panels/explore-link.tsx';
-import { request } from '../../parts/api.ts';
-import { secondsOf, whenText } from '../../parts/format.ts';
-import type { Alert } from '../../store/alerts.ts';
-import { hostName } from '../../store/host.ts';
-import { seriesOf, specOf } from './alert-series.ts';
-import { forecastOf } from './forecast.ts';
+import { type SparkData, Sparkline } from '../../../charts/sparkline.tsx';
+import { ExploreLink } from '../../../panels/explore-link.tsx';
+import { request } from '../../../parts/api.ts';
+import { secondsOf, whenText } from '../../../parts/format.ts';
+import type { Alert } from '../../../store/alerts.ts';
+import { hostName } from '../../../store/host.ts';
+import { seriesOf, specOf } from '../alert-series.ts';
+import { forecastOf } from '../forecast.ts';
 
 const SECONDS = 900;
 const STEP_MS = 10_000;

@@ -1,0 +1,139 @@
+// The URL of an e-mail receiver as separate fields, for forms and exports. Only the URL is stored.
+import { type Fields, HIDDEN, refuseChangedHidden } from '../control/document-kind.ts';
+import { invalidArgument } from '../errors.ts';
+import { decoded } from '../http-url.ts';
+import { isObject } from '../is-object.ts';
+import { isUrl, toUrl } from '../url.ts';
+import { mailAddresses, maskedUrl, type Receiver } from './receiver.ts';
+
+export interface MailFields {
+  readonly server: string;
+  readonly port: number;
+  readonly security: 'starttls' | 'tls';
+  readonly user?: string;
+  readonly password?: string;
+  readonly from: string;
+  readonly to: string[];
+}
+
+const FIELDS = ['server', 'port', 'security', 'user', 'password', 'from', 'to'];
+const PORTS = { starttls: 587, tls: 465 } as const;
+const SERVER = /^(?:[\w.-]{1,253}|\[[\da-f:.]{2,45}\])$/;
+const ADDRESS = /^(?:[^\s@<>,;]+@[^\s@<>,;]+|[^\p{Cc}<>,;]*<[^\s@<>,;]+@[^\s@<>,;]+>)$/u;
+
+const loginOf = ({ username, password }: URL) => ({ user: decoded(username) ?? '', password: decoded(password) ?? '' });
+
+/** The fields without the password. Some services take a token as the user, alone or also as the password. Such a user is hidden, too. */
+export function shownMail(text: string): MailFields {
+  const url = toUrl(text);
+  const { user, password } = loginOf(url);
+  const security = url.protocol === 'smtps:' ? 'tls' : 'starttls';
+  const recipients = mailAddresses(url, 'to').split(',');
+  return {
+    server: url.hostname.toLowerCase(),
+    port: Number(url.port) || PORTS[security],
+    security,
+    ...(user !== '' && { user: password === '' || user === password ? HIDDEN : user }),
+    ...(user !== '' && password !== '' && { password: HIDDEN }),
+    from: mailAddresses(url, 'from'),
+    to: recipients.map((one) => one.trim()).filter(Boolean),
+  };
+}
+
+/** The recipients of alertmanager.yml may be templates, and are in its settings. */
+export const hasMailFields = ({ kind, alertmanager }: Pick<Receiver, 'kind' | 'alertmanager'>): boolean =>
+  kind === 'email' && alertmanager === undefined;
+
+function wrong(field: string, value: unknown, advice: string): never {
+  const found = value === undefined || value === '' ? 'missing' : JSON.stringify(value);
+  throw invalidArgument(`mail.${field}`, `mail.${field} is ${found}: ${advice}`);
+}
+
+/** No error quotes the value, which may be a secret. */
+function loginText(mail: Fields, field: 'user' | 'password'): string | undefined {
+  const text = mail[field];
+  refuseChangedHidden(`mail.${field}`, text);
+  if (text === undefined || (typeof text === 'string' && !/\p{Surrogate}/u.test(text))) return text;
+  throw invalidArgument(`mail.${field}`, `mail.${field} must be a string: put it in quotes`);
+}
+
+/** @param stored its addresses stay valid, because a URL may have any. A check cannot know them. */
+function parseMail(mail: unknown, stored: MailFields | undefined, isCheck: boolean): MailFields {
+  if (!isObject(mail) || Object.keys(mail).some((field) => !FIELDS.includes(field)))
+    throw invalidArgument('mail', `mail must have only the fields ${FIELDS.join(', ')}`);
+  const { security = 'starttls', from, to } = mail;
+  const server = typeof mail['server'] === 'string' ? mail['server'].trim().toLowerCase() : '';
+  if (!SERVER.test(server) || !isUrl(`smtp://${server}`))
+    throw invalidArgument('mail.server', 'mail.server must be a host without a port, such as smtp.example.com');
+  if (security !== 'starttls' && security !== 'tls') wrong('security', security, 'write starttls or tls');
+  // The reader of files gives a receiver's numbers as texts.
+  const { port: written = PORTS[security] } = mail;
+  const port = typeof written === 'string' && /^\d+$/.test(written) ? Number(written) : written;
+  if (typeof port !== 'number' || !Number.isInteger(port) || port < 1 || port > 65_535)
+    wrong('port', port, 'write a number from 1 to 65535, such as 587');
+  function address(field: string, value: unknown): string {
+    const text = typeof value === 'string' && !/\p{Surrogate}/u.test(value) ? value.trim() : '';
+    const isKnown = text !== '' && (isCheck || stored?.from === text || stored?.to.includes(text));
+    return isKnown || ADDRESS.test(text) ? text : wrong(field, value, 'write an address such as ops@example.com');
+  }
+  const recipients: unknown[] = Array.isArray(to) && to.length > 0 ? to : [Array.isArray(to) ? '' : to];
+  const user = loginText(mail, 'user')?.trim() ?? '';
+  const password = loginText(mail, 'password') ?? (user === '' ? '' : (stored?.password ?? ''));
+  if (user === '' && password !== '') wrong('user', '', 'a password needs a user');
+  return {
+    server,
+    port,
+    security,
+    ...(user !== '' && { user }),
+    ...(password !== '' && { password }),
+    from: address('from', from),
+    to: recipients.map((one) => address('to', one)),
+  };
+}
+
+const isSame = (one: MailFields, other: MailFields | undefined): boolean =>
+  JSON.stringify(one) === JSON.stringify(other);
+
+/** @param storedUrl gives the hidden fields, but only to the same server, port and security. */
+function urlOf(mail: MailFields, storedUrl: string | undefined): string {
+  const { server, port, security, from, to } = mail;
+  const stored = storedUrl === undefined ? undefined : shownMail(storedUrl);
+  if (storedUrl !== undefined && isSame(mail, stored)) return storedUrl;
+  const isSameServer = stored?.server === server && stored.port === port && stored.security === security;
+  const before = storedUrl === undefined ? undefined : toUrl(storedUrl);
+  function whole(field: 'user' | 'password'): string {
+    const text = mail[field] === HIDDEN ? isSameServer && before && loginOf(before)[field] : (mail[field] ?? '');
+    if (text || mail[field] === undefined) return encodeURIComponent(text || '');
+    const why = stored?.[field] ? 'it is kept only for the same server, port and security' : 'none is stored';
+    throw invalidArgument(`mail.${field}`, `write mail.${field} in full: ${why}`);
+  }
+  const login = mail.user === undefined ? '' : `${whole('user')}:${whole('password')}@`;
+  const hello = before?.searchParams.get('hello');
+  const query = Object.entries({ from, to: to.join(), ...(hello && { hello }) }).map(
+    ([name, text]) => `${name}=${encodeURIComponent(text)}`,
+  );
+  return `${security === 'tls' ? 'smtps' : 'smtp'}://${login}${server}:${port}/?${query.join('&')}`;
+}
+
+/**
+ * Replaces `mail` with the URL that it stands for. People send back what they have read, so `mail` may also come beside a new URL.
+ * @param isCheck true to accept any hidden field, as in the check of an export.
+ */
+export function withMailUrl({ mail, ...written }: Fields, before: Receiver | undefined, isCheck = false): Fields {
+  if (mail === undefined || mail === null) return written;
+  const storedUrl = before?.kind === 'email' ? before.url : undefined;
+  const stored = storedUrl === undefined ? undefined : shownMail(storedUrl);
+  const fields = parseMail(mail, stored, isCheck);
+  const { url } = written;
+  const isMasked = typeof url === 'string' && isUrl(url) && url.trim() === maskedUrl(url);
+  const isOfMail =
+    isMasked && (isCheck || url === maskedUrl(storedUrl ?? '') || shownMail(url).server === fields.server);
+  if (url === undefined || isOfMail) {
+    const standIn = isCheck && fields.user !== undefined && { user: 'user', password: 'password' };
+    return { ...written, url: urlOf({ ...fields, ...standIn }, storedUrl) };
+  }
+  // A masked URL of another server is refused later.
+  if (isCheck || isSame(fields, stored) || (typeof url === 'string' && isUrl(url) && isSame(fields, shownMail(url))))
+    return written;
+  throw invalidArgument('mail', 'url and mail say different things: leave out one of them');
+}

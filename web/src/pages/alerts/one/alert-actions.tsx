@@ -1,0 +1,133 @@
+// The buttons on the page of an alert. Operators acknowledge and silence it; admins also end it, and change its rule.
+import { createSignal, Show } from 'solid-js';
+import { request } from '../../../parts/api.ts';
+import { FormDialog } from '../../../parts/form-dialog.tsx';
+import { whenText } from '../../../parts/format.ts';
+import { RuleDialog, type RuleDraft } from '../../../parts/rule-dialog.tsx';
+import { Segmented } from '../../../parts/segmented.tsx';
+import { activeAlerts, type Alert, reloadAlerts } from '../../../store/alerts.ts';
+import { may } from '../../../store/session.ts';
+import { Acknowledge } from '../acknowledge.tsx';
+import type { AlertsData, RuleAnswer } from '../alerts-data.ts';
+import { endOf, untilText } from '../silence-text.ts';
+
+const SPANS = [
+  ['1h', '1 h'],
+  ['4h', '4 h'],
+  ['8h', '8 h'],
+  ['1d', '1 day'],
+] as const;
+
+const canEnd = ({ firedMs, ruleNow }: Alert): boolean => firedMs > 0 && ruleNow?.metric === 'vedette.job.silent';
+
+/** The alert about a failing or blind rule leads to that rule. */
+function draftOf({ ruleNow, hostId }: Alert, rules: readonly RuleAnswer[]): RuleDraft | null {
+  const failing = ruleNow?.metric.startsWith('vedette.rule.') ? rules.find(({ name }) => name === hostId) : undefined;
+  return failing === undefined ? ruleNow && { rule: ruleNow } : { rule: failing.rule, version: failing.version };
+}
+
+const Problem = (props: { text: string | null }) => (
+  <Show when={props.text}>
+    <p class="notice" role="alert">
+      {props.text}
+    </p>
+  </Show>
+);
+
+function SilenceDialog(props: { alert: Alert; data: AlertsData; onClose: () => void }) {
+  const [span, setSpan] = createSignal<(typeof SPANS)[number][0]>('1h');
+  async function save(): Promise<readonly string[]> {
+    const { id, hostId, rule, labels } = props.alert;
+    // A rule may have several alerts about a host, such as one for each disk.
+    const hasOthers = activeAlerts().some((other) => other.id !== id && other.hostId === hostId && other.rule === rule);
+    const body = { hosts: [hostId], rules: [rule], for: span(), ...(hasOthers && { labels }) };
+    const { matching } = await request('POST /api/v1/silences', { body });
+    await Promise.all([props.data.load(), reloadAlerts()]);
+    return matching.count === 0 ? ['The silence matches no active alert.'] : [];
+  }
+  return (
+    <FormDialog title="Silence this alert" action="Silence" save={save} onClose={props.onClose}>
+      <p>{props.alert.text}</p>
+      <Segmented label="For" choices={SPANS} chosen={span()} onChoose={setSpan} />
+    </FormDialog>
+  );
+}
+
+function statusOf({ acknowledged, escalations, firedMs }: Alert, silencedUntil: number): string {
+  const silenced = silencedUntil > 0 ? ` Silenced ${untilText(silencedUntil)}.` : '';
+  if (acknowledged) return `Acknowledged by ${acknowledged.by} at ${whenText(acknowledged.atMs)}.${silenced}`;
+  const [next] = escalations.toSorted((a, b) => a.atMs - b.atMs);
+  const ahead = next ? ` ${next.receiver} is told at ${whenText(next.atMs)}.` : '';
+  return `${firedMs > 0 ? 'Not acknowledged.' : 'It has not fired yet.'}${silenced || ahead}`;
+}
+
+/** Undo is apart from Acknowledge, so that a double tap is harmless. */
+export function AlertActions(props: { alert: Alert; data: AlertsData }) {
+  let bar!: HTMLDivElement;
+  const [problem, setProblem] = createSignal<string | null>(null);
+  const [isSilencing, setSilencing] = createSignal(false);
+  const silences = () => props.data.silences().filter(({ id }) => props.alert.silencedBy.includes(id));
+  /** Users end wider and weekly silences in the list of silences. */
+  const ownSilences = () => silences().filter(({ hosts, weekly }) => hosts.join() === props.alert.hostId && !weekly);
+  async function endSilences(): Promise<void> {
+    for (const id of ownSilences().map((each) => each.id))
+      await props.data.change('DELETE /api/v1/silences/{id}', { params: { id } }, setProblem);
+  }
+  async function undo(): Promise<void> {
+    await props.data.change('POST /api/v1/alerts/unacknowledge', { body: { id: props.alert.id } }, setProblem);
+    // The button that had the focus is gone.
+    if (document.activeElement === document.body) bar.querySelector('button')?.focus();
+  }
+  return (
+    <Show when={props.alert.state !== 'ended'}>
+      <div class="alert-actions" ref={bar}>
+        <Acknowledge alerts={[props.alert]} />
+        <Show when={may('operator')}>
+          <button type="button" onClick={() => (ownSilences().length > 0 ? void endSilences() : setSilencing(true))}>
+            {ownSilences().length > 0 ? 'End silence' : 'Silence…'}
+          </button>
+        </Show>
+        <p>
+          <span role="status">{statusOf(props.alert, endOf(silences()))}</span>
+          <Show when={may('operator') && props.alert.acknowledged}>
+            <button type="button" class="plain" onClick={() => void undo()}>
+              Undo
+            </button>
+          </Show>
+        </p>
+        <Problem text={problem()} />
+        <Show when={isSilencing()}>
+          <SilenceDialog alert={props.alert} data={props.data} onClose={() => setSilencing(false)} />
+        </Show>
+      </div>
+    </Show>
+  );
+}
+
+export function AdminActions(props: { alert: Alert; data: AlertsData }) {
+  const [problem, setProblem] = createSignal<string | null>(null);
+  const [draft, setDraft] = createSignal<RuleDraft | null>(null);
+  const end = () => void props.data.change('POST /api/v1/alerts/end', { body: { id: props.alert.id } }, setProblem);
+  function close(): void {
+    setDraft(null);
+    void props.data.load();
+  }
+  return (
+    <Show when={may('admin') && props.alert.ruleNow !== null}>
+      <p class="links">
+        <button type="button" onClick={() => setDraft(draftOf(props.alert, props.data.rules()))}>
+          Edit rule
+        </button>
+        <Show when={props.alert.state !== 'ended' && canEnd(props.alert)}>
+          <button type="button" title="For a job that is gone on purpose" onClick={end}>
+            End
+          </button>
+        </Show>
+      </p>
+      <Problem text={problem()} />
+      <Show when={draft()} keyed>
+        {(start) => <RuleDialog start={start} onClose={close} />}
+      </Show>
+    </Show>
+  );
+}

@@ -1,0 +1,160 @@
+// The page of one alert, in the order in which somebody who was woken asks: what is broken, why, and who knows of it.
+import { createEffect, createMemo, createResource, Show } from 'solid-js';
+import { linkMark } from '../../../../../src/core/alerts/link-mark.ts';
+import { hostPath, link, query } from '../../../frame/address.ts';
+import { request } from '../../../parts/api.ts';
+import { labelsText } from '../../../parts/form-dialog.tsx';
+import { duration, whenText } from '../../../parts/format.ts';
+import { browserNow } from '../../../parts/now.ts';
+import { activeAlerts, type Alert, isComplete, isLoaded, pastAlerts } from '../../../store/alerts.ts';
+import { hostName } from '../../../store/host.ts';
+import { serverNow } from '../../../stream/connection.ts';
+import { aroundPath, checkPath, isAboutCheck, shownState, subjectPath } from '../alert-facts.ts';
+import { createAlertsData } from '../alerts-data.ts';
+import { Severity } from '../severity.tsx';
+import { AdminActions, AlertActions } from './alert-actions.tsx';
+import { AlertChart } from './alert-chart.tsx';
+import { Annotations } from './annotations.tsx';
+import { Cause, Changes, HeldBack, Lines } from './cause.tsx';
+import { Part } from './part.tsx';
+import { Told } from './told.tsx';
+import './alert-page.css';
+
+/** False if there is nothing to draw: the rule was deleted, or uses a fact that the brokers know (`vedette.…`) instead of samples. */
+const isSampled = ({ ruleNow }: Alert) =>
+  ruleNow !== null && (ruleNow.promql !== undefined || !ruleNow.metric.startsWith('vedette.'));
+
+function timeText({ state, firedMs, beganMs, sinceMs }: Alert): string {
+  browserNow();
+  const startMs = firedMs || beganMs;
+  if (state === 'ended') return `lasted ${duration(sinceMs - startMs)}, from ${whenText(startMs)}`;
+  return `for ${duration(Math.max(0, serverNow() - startMs))}, since ${whenText(startMs)}`;
+}
+
+function Subject(props: { alert: Alert }) {
+  const [check] = createResource(
+    () => isAboutCheck(props.alert) && props.alert.hostId,
+    (name) => request('GET /api/v1/checks/{name}', { params: { name } }).catch(() => undefined),
+  );
+  function path(): string {
+    const { id, host, state } = props.alert;
+    if (host === '') return subjectPath(props.alert);
+    return state === 'ended' ? aroundPath(host, props.alert) : `${hostPath(host)}?mark=${linkMark(id)}`;
+  }
+  return (
+    <Show when={path()}>
+      <p>
+        <a href={link(path())}>Open {check.latest?.title || hostName(props.alert.hostId)}</a>{' '}
+        <span class="muted">{check.latest?.url}</span>
+      </p>
+    </Show>
+  );
+}
+
+function Head(props: { alert: Alert }) {
+  const state = () => shownState(props.alert);
+  const isOver = () => state() === 'ended' || state() === 'recovering';
+  return (
+    <div class="alert-title">
+      <p class="alert-facts">
+        <Severity of={props.alert.severity} />
+        <Show when={state() !== 'firing'}>
+          <span class="pill" data-tone={isOver() ? 'ok' : undefined}>
+            {state() === 'ended' ? `✓ ended at ${whenText(props.alert.sinceMs)}` : state()}
+          </span>
+        </Show>
+        <span class="muted">{timeText(props.alert)}</span>
+      </p>
+      <h1>
+        <Show when={state() === 'ended'}>
+          <span class="muted">Ended: </span>
+        </Show>
+        {props.alert.text}
+      </h1>
+      <Show when={props.alert.firstText}>{(text) => <p class="muted">The messages say: {text()}</p>}</Show>
+      <Subject alert={props.alert} />
+    </div>
+  );
+}
+
+function Known(props: { alert: Alert }) {
+  const data = createAlertsData();
+  createEffect(() => (document.title = `${props.alert.text} · vedette`));
+  return (
+    <div class="alert-page" data-state={props.alert.state}>
+      <div class="alert-head">
+        <Head alert={props.alert} />
+        <AlertActions alert={props.alert} data={data} />
+      </div>
+      <div class="alert-column">
+        <Cause alert={props.alert} />
+        <Changes alert={props.alert} />
+        <Lines alert={props.alert} />
+        <Show when={props.alert.state !== 'ended' && isSampled(props.alert)}>
+          <Part title="Values">
+            <AlertChart alert={props.alert} />
+          </Part>
+        </Show>
+      </div>
+      <div class="alert-column">
+        <HeldBack alert={props.alert} />
+        <Told alert={props.alert} data={data} />
+        <Part
+          title={`Rule ${props.alert.rule}`}
+          more={['History', `/alerts?tab=history&q=${encodeURIComponent(`${props.alert.rule} ${props.alert.hostId}`)}`]}
+        >
+          <Show when={props.alert.why !== (props.alert.annotations['description'] ?? '')}>
+            <p>{props.alert.why}</p>
+          </Show>
+          <Annotations alert={props.alert} />
+          <Show when={labelsText(props.alert.labels)}>{(text) => <p class="muted small">{text()}</p>}</Show>
+          <AdminActions alert={props.alert} data={data} />
+        </Part>
+      </div>
+    </div>
+  );
+}
+
+/** The link in a message also names the host or the check, and the time (src/core/alerts/messages/facts.ts). */
+function Unknown() {
+  const firedMs = () => (/^\d{13}$/.test(query('at') ?? '') ? Number(query('at')) : serverNow());
+  return (
+    <section class="card empty">
+      <h1>
+        {isComplete()
+          ? 'This alert is no longer listed'
+          : isLoaded()
+            ? 'This alert is not known now'
+            : 'Asking the brokers …'}
+      </h1>
+      <Show when={isLoaded()}>
+        <p class="muted">
+          {isComplete()
+            ? 'It is not active, and not among the last alerts that ended.'
+            : 'The brokers are catching up or have no leader, so it may still be active.'}
+        </p>
+        <p class="ways-out">
+          <Show when={query('host')}>
+            {(host) => (
+              <a href={link(aroundPath(host(), { firedMs: firedMs() }))}>
+                {hostName(host())} at {whenText(firedMs())}
+              </a>
+            )}
+          </Show>
+          <Show when={query('check')}>{(name) => <a href={link(checkPath(name()))}>Open {name()}</a>}</Show>
+          <a href={link('/alerts')}>Active alerts</a>
+        </p>
+      </Show>
+    </section>
+  );
+}
+
+/** @param props.id the mark of the alert. */
+export function AlertPage(props: { id: string }) {
+  const found = createMemo(() => [...activeAlerts(), ...pastAlerts()].find(({ id }) => linkMark(id) === props.id));
+  return (
+    <Show when={found()} fallback={<Unknown />}>
+      {(alert) => <Known alert={alert()} />}
+    </Show>
+  );
+}

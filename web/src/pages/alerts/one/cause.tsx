@@ -1,0 +1,210 @@
+// The parts about why an alert fires: its likely cause with the evidence, what changed, its log lines, and what it causes in turn.
+import { createMemo, createResource, For, Show } from 'solid-js';
+import { beforeAndDuring } from '../../../../../src/core/explain/shown-values.ts';
+import { Named } from '../../../explain/alert-changes.tsx';
+import { namesOf } from '../../../explain/change-list.tsx';
+import { hostPath, link } from '../../../frame/address.ts';
+import { request } from '../../../parts/api.ts';
+import { count, whenText } from '../../../parts/format.ts';
+import { activeAlerts, type Alert, pastAlerts } from '../../../store/alerts.ts';
+import { hostName } from '../../../store/host.ts';
+import { may } from '../../../store/session.ts';
+import { alertAddress } from '../alert-address.ts';
+import { findingsOf, holderOf } from '../alert-cause.ts';
+import { aroundPath, rangeAround } from '../alert-facts.ts';
+import { LineList } from '../log-lines.tsx';
+import { createPaging } from '../long-list.tsx';
+import { Severity } from '../severity.tsx';
+import { Part } from './part.tsx';
+
+const SHOWN = 5;
+/** A change may take a while to do harm, so this looks further back than an explanation. */
+const HOURS_BEFORE = 6;
+
+const ownHost = ({ host, checkHost }: Alert): string => host || (checkHost ?? '');
+/** The host at which the waits end, or else that of the alert. */
+const suspectOf = (alert: Alert): string => alert.waitsFor?.at(-1)?.host || ownHost(alert);
+
+function AlertLinks(props: { alerts: readonly Alert[] }) {
+  const list = createPaging(() => props.alerts, SHOWN);
+  return (
+    <>
+      <ul class="alert-lines">
+        <For each={list.shown()}>
+          {(alert) => (
+            <li>
+              <Severity of={alert.severity} />
+              <a href={link(alertAddress(alert))}>{alert.text}</a>
+            </li>
+          )}
+        </For>
+      </ul>
+      <list.More />
+    </>
+  );
+}
+
+/** The other alerts of the suspect host: those that fire, or that fired at the same time as an alert that has ended. */
+function neighboursOf(alert: Alert): Alert[] {
+  const host = suspectOf(alert);
+  const isOver = alert.state === 'ended';
+  const overlaps = ({ firedMs, state, sinceMs }: Alert) =>
+    firedMs > 0 && (!isOver || (firedMs < alert.sinceMs && (state !== 'ended' || sinceMs > alert.firedMs)));
+  const isElsewhere = ({ id, heldBy }: Alert) => id === alert.id || id === alert.heldBy || heldBy === alert.id;
+  return [...activeAlerts(), ...(isOver ? pastAlerts() : [])].filter(
+    (other) => host !== '' && other.host === host && overlaps(other) && !isElsewhere(other),
+  );
+}
+
+function Waits(props: { alert: Alert }) {
+  return (
+    <ol class="waits" aria-label="Who waits for whom">
+      <li>{hostName(props.alert.hostId)}</li>
+      <For each={props.alert.waitsFor}>
+        {({ host, program, address }) => (
+          <li>
+            <span class="muted">{props.alert.state === 'ended' ? 'waited' : 'waits'} for </span>
+            <Show when={host !== ''} fallback={address}>
+              <a href={link(aroundPath(host, { firedMs: props.alert.firedMs }))}>
+                <b>{program || 'a program'}</b> on {hostName(host)}
+              </a>{' '}
+              <span class="muted small">{address}</span>
+            </Show>
+          </li>
+        )}
+      </For>
+    </ol>
+  );
+}
+
+export function Cause(props: { alert: Alert }) {
+  const findings = () => findingsOf(props.alert);
+  const holder = () => holderOf(props.alert);
+  const neighbours = createMemo(() => neighboursOf(props.alert));
+  const none = () => (
+    <>
+      <p class="lead">None found</p>
+      <p class="muted">
+        {ownHost(props.alert) === ''
+          ? 'The alert belongs to no host on which to look for one.'
+          : `No wait or change on ${hostName(ownHost(props.alert))} is known to be tied to it.`}
+      </p>
+    </>
+  );
+  return (
+    <Show when={props.alert.firedMs > 0}>
+      <Part title="Likely cause">
+        <Show when={holder()}>
+          {(cause) => (
+            <p class="lead">
+              <a href={link(alertAddress(cause()))}>{cause().text}</a>
+            </p>
+          )}
+        </Show>
+        <For each={findings()} fallback={!holder() && none()}>
+          {(text, at) => (
+            <p class="alert-changes" classList={{ lead: at() === 0 && !holder() }}>
+              <Named text={text} />
+            </p>
+          )}
+        </For>
+        <Show when={props.alert.waitsFor}>
+          <Waits alert={props.alert} />
+        </Show>
+        <Show when={findings().length > 0}>
+          <p class="muted small">As seen at {whenText(props.alert.firedMs)}, when the alert fired.</p>
+        </Show>
+        <Show when={neighbours().length > 0}>
+          <h3>
+            {props.alert.state === 'ended' ? 'At that time' : 'Also'} on {hostName(suspectOf(props.alert))}
+          </h3>
+          <AlertLinks alerts={neighbours()} />
+        </Show>
+      </Part>
+    </Show>
+  );
+}
+
+export function Changes(props: { alert: Alert }) {
+  const hosts = createMemo(() => {
+    const waited = props.alert.waitsFor?.map(({ host }) => host) ?? [];
+    return [...new Set([ownHost(props.alert), ...waited])].filter(Boolean).join();
+  });
+  const question = createMemo(() => hosts() && `${hosts()} ${props.alert.state}`);
+  const [noted] = createResource(
+    () => question() || undefined,
+    () => {
+      const { beganMs, sinceMs, state } = props.alert;
+      const start = String(beganMs - HOURS_BEFORE * 3_600_000);
+      const query = { start, hosts: hosts(), limit: `${SHOWN}`, ...(state === 'ended' && { end: `${sinceMs}` }) };
+      return request('GET /api/v1/annotations', { query }).catch(() => null);
+    },
+  );
+  const annotations = () => noted.latest?.annotations ?? [];
+  function allPath(): string {
+    const { host, explanation } = props.alert;
+    if (host === '' || explanation === null) return aroundPath(suspectOf(props.alert), props.alert);
+    return `${hostPath(host)}?from=${explanation.startMs}&to=${explanation.endMs}&explain=1`;
+  }
+  return (
+    <Show when={annotations().length + props.alert.changes.length > 0 || noted.latest === null}>
+      <Part title="What changed" more={['All changes', allPath()]}>
+        <ul class="alert-lines">
+          <For each={annotations()}>
+            {({ atMs, text, hosts: about }) => (
+              <li>
+                <time>{whenText(atMs)}</time>
+                <span>
+                  <bdi>{text}</bdi> <small>{about.slice(0, 3).map(hostName).join(', ')}</small>
+                </span>
+              </li>
+            )}
+          </For>
+          <For each={props.alert.changes}>
+            {(change) => (
+              <li>
+                <time>{whenText(props.alert.firedMs)}</time>
+                <span>
+                  <bdi>{namesOf({ ...change, commonLabels: [] }).title}</bdi> went from{' '}
+                  {beforeAndDuring(change).join(' to ')}{' '}
+                  <small>{namesOf({ ...change, commonLabels: [] }).detail}</small>
+                </span>
+              </li>
+            )}
+          </For>
+        </ul>
+        <Show when={noted.latest === null || noted.latest?.complete === false}>
+          <p class="muted small">
+            {noted.latest ? 'There are more changes.' : 'Upgrades and deploys could not be read.'}
+          </p>
+        </Show>
+      </Part>
+    </Show>
+  );
+}
+
+export function Lines(props: { alert: Alert }) {
+  const host = () => suspectOf(props.alert);
+  const search = () => `/logs?host=${encodeURIComponent(host())}&${rangeAround(props.alert)}`;
+  const maySearch = () => host() !== '' && may('operator');
+  return (
+    <Show when={props.alert.logLineCount || maySearch()}>
+      <Part title="Last log lines" more={maySearch() ? [`Search on ${hostName(host())}`, search()] : undefined}>
+        <Show when={props.alert.logLineCount} fallback={<p class="muted">None are kept with this alert.</p>}>
+          <LineList alert={props.alert} />
+        </Show>
+      </Part>
+    </Show>
+  );
+}
+
+export function HeldBack(props: { alert: Alert }) {
+  const held = createMemo(() => activeAlerts().filter(({ heldBy }) => heldBy === props.alert.id));
+  return (
+    <Show when={held().length > 0}>
+      <Part title={`Holds back ${count(held().length, 'alert')}`}>
+        <AlertLinks alerts={held()} />
+      </Part>
+    </Show>
+  );
+}
