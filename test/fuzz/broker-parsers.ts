@@ -171,6 +171,8 @@ export const brokerParsers: readonly Parser[] = [
       'PUT /api/v1/checks/own {"url":"dns://10.0.0.1:53/example.com?type=MX","timeout":"1s"}',
       'PUT /api/v1/checks/own {"heartbeat":"25h","version":0}',
       'POST /api/v1/checks/own/ping',
+      'PUT /api/v1/checks/own {"title":"Web shop"}',
+      'GET /api/v1/checks/own/history',
       'PUT /api/v1/checks/own {"cron":"*/5 1-3 1,15 jan mon","zone":"Europe/Berlin","grace":"30m","paused":false}',
       'GET /api/v1/checks/own/ping/1',
       'GET /api/v1/checks/own/ping/killed/TERM/?status=down&msg=a+b',
