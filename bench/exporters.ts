@@ -97,10 +97,18 @@ interface FileWriting {
   evict?(): Promise<void>;
 }
 
+/** True if this broker reads files for the newest samples that can leave memory. */
+async function readsFiles(broker: number): Promise<boolean> {
+  const http = `http://127.0.0.1:${PORT + 2 * broker + 1}`;
+  const count = async () => (await readMetrics(`${http}/metrics`))('vedette_promql_file_samples_total');
+  const before = await count();
+  const query = earlier(`query?query=count_over_time(node_load1[1m])&time=${endMs / 1000}&nocache=1`);
+  await (await fetch(`${http}/prometheus/api/v1/${query}`)).arrayBuffer();
+  return (await count()) > before;
+}
+
+/** The samples may have left already by their age, so the memory need not shrink. */
 async function evict(brokers: Store): Promise<void> {
-  const http = (n: number) => `http://127.0.0.1:${PORT + 2 * n + 1}`;
-  const bytesOf = async (n: number) => (await readMetrics(`${http(n)}/metrics`))('vedette_series_bytes');
-  const before = await Promise.all(brokers.processes.map((_, n) => bytesOf(n)));
   const set = spawnSync(program, [
     'cluster',
     'config',
@@ -111,8 +119,8 @@ async function evict(brokers: Store): Promise<void> {
   ]);
   if (set.status !== 0) throw new Error(`the memory of the brokers cannot be set: ${String(set.stderr)}`);
   const until = now() + 2 * limits.series.sweepEveryMs;
-  for (const [n, bytes] of before.entries())
-    while ((await bytesOf(n)) >= bytes) {
+  for (const broker of brokers.processes.keys())
+    while (!(await readsFiles(broker))) {
       if (now() > until) throw new Error('no samples have left memory: use more --hosts or --minutes');
       await sleep(500);
     }
@@ -175,7 +183,7 @@ async function sendAll(name: string, url: string, files: FileWriting): Promise<n
   let samples = 0;
   for (let time = startMs; time < endMs; time += SCRAPE_MS) {
     report.progress(`${name}: minute ${Math.floor((time - startMs) / 60_000)} of ${flags.minutes}`);
-    if (time > startMs && (time - startMs) % HOUR_MS === 0) files.endHour();
+    if (time > startMs && (endMs - time) % HOUR_MS === 0) files.endHour();
     await Promise.all(
       queues.map(async (requestsAt) => {
         for (const request of requestsAt(time)) {
