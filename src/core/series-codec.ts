@@ -51,7 +51,7 @@ export const definitionBytes = ({ metric, labels, unit }: SeriesDefinition): num
 /** The approximate size of labels; never too low. */
 export function labelBytes(labels: Readonly<Record<string, string>>): number {
   let bytes = 0;
-  for (const [key, value] of Object.entries(labels)) bytes += LABEL_BYTES + textBytes(key) + textBytes(value);
+  for (const name in labels) bytes += LABEL_BYTES + textBytes(name) + textBytes(labels[name] ?? '');
   return bytes;
 }
 

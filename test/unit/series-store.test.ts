@@ -2,6 +2,7 @@
 import { deepStrictEqual } from 'node:assert';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { decodeEntry, EntryDraft } from '../../src/actors/shard/shard-entry.ts';
 import { createSchemaTable } from '../../src/actors/shard/schema-table.ts';
 import { createSchemaCache, schemaOf } from '../../src/actors/shard/schemas.ts';
 import { SeriesMemory } from '../../src/actors/shard/series/series-memory.ts';
@@ -173,7 +174,7 @@ test('a query that has paused does not see the series that took the place of a d
   assert.equal([found.newest, store.samples(found, NEVER, ALWAYS).times.length], [START + 1, 0]);
 });
 
-test('series whose definitions have the same hash stay apart', () => {
+function podsWithOneHash(): [string, string] {
   const byHash = new Map<number, string>();
   let twins: string[] = [];
   for (let pod = 0; twins.length === 0; pod++) {
@@ -181,7 +182,11 @@ test('series whose definitions have the same hash stay apart', () => {
     if (byHash.has(hash)) twins = [byHash.get(hash) ?? '', `${pod}`];
     byHash.set(hash, `${pod}`);
   }
-  const [a = '', b = ''] = twins;
+  return [twins[0] ?? '', twins[1] ?? ''];
+}
+
+test('series whose definitions have the same hash stay apart', () => {
+  const [a, b] = podsWithOneHash();
   const { store, add, read } = open();
   add('one', schemaWith(a), START, [1]);
   assert.equal(read('one', b), []);
@@ -191,6 +196,29 @@ test('series whose definitions have the same hash stay apart', () => {
   assert.equal([read('one', a), store.index.size], [[[START, 1]], 1]);
   store.forget('one' as HostId);
   assert.equal([store.index.size, store.index.bytes], [0, 0]);
+});
+
+test('metrics with equal labels share them, and labels that only have the same hash stay apart', () => {
+  const { intern } = createSchemaCache();
+  const of = (metric: string, pod: string): SeriesDefinition => ({ metric, labels: { pod }, unit: '', kind: 'gauge' });
+  const [a, b] = podsWithOneHash();
+  const given = [of('ready', a), of('restarts', a), of('phase', b)];
+  const { series } = intern(given);
+  assert.equal(series, given);
+  assert.is(series[1]?.labels, series[0]?.labels);
+});
+
+test('a broker that has the schema of an entry does not decode it, and any other does', () => {
+  const leader = createSchemaCache();
+  const follower = createSchemaCache();
+  const schema = leader.intern(schemaWith('a', 'b').series);
+  const draft = new EntryDraft();
+  const samples = { times: Float64Array.of(START), columns: Uint16Array.of(1), values: Float64Array.of(5) };
+  draft.addSamples({ host: 'one' as HostId, schema, ...samples }, false);
+  const entry = draft.finish(START);
+  const refuse = () => assert.unreachable('the series were decoded') as never;
+  assert.is(decodeEntry(1, entry, createSchemaTable(leader), refuse).samples[0]?.schema, schema);
+  assert.equal(decodeEntry(1, entry, createSchemaTable(follower), follower.intern).samples[0]?.schema, schema);
 });
 
 test('a counter that is scraped regularly takes less than three bytes a sample', () => {

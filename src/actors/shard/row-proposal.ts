@@ -4,7 +4,7 @@ import type { HostId } from '../../core/ids.ts';
 import type { Outcome } from '../../core/outcome.ts';
 import { vedette } from '../../core/proto.ts';
 import { decodeHead, decodeRecords, encodeRecords } from './rows-codec.ts';
-import { changeToProto, schemaFromProto, schemaToProto } from './schema-codec.ts';
+import { changeToProto, namedSchemaToProto, schemaFromProto } from './schema-codec.ts';
 import type { SchemaCache } from './schemas.ts';
 
 /** The data that an agent reported about its host. */
@@ -48,7 +48,7 @@ export function encodeProposal(
   const unknownSchemas = [...schemasOf(proposal)].filter((schema) => !isKnown(schema));
   const head = vedette.v1.ShardProposal.encode({
     schemas: unknownSchemas.map((schema) =>
-      asChanges && schema.change ? changeToProto(schema.hash, schema.change) : schemaToProto(schema),
+      asChanges && schema.change ? changeToProto(schema.hash, schema.change) : namedSchemaToProto(schema),
     ),
     hosts: hosts.map(({ host, labels }) => ({ hostId: host, labels: { ...labels } })),
     ...(proposal.mayWait === true && { mayWait: true }),
@@ -68,7 +68,7 @@ export function decodeProposal(bytes: Uint8Array, schemas: Pick<SchemaCache, 'fi
   const included = new Map<string, Schema>();
   const find = (hash: string) => included.get(hash) ?? schemas.find(hash);
   for (const given of includedSchemas) {
-    const schema = schemaFromProto(given, find, schemas.intern);
+    const schema = schemaFromProto(given, find, schemas.intern, schemas.find);
     included.set(schema.hash, schema);
   }
   return {

@@ -38,6 +38,12 @@ export function definitionsIn({ series }: vedette.v1.ISchemaSeries): SeriesDefin
 
 export const schemaToProto = ({ series }: Schema): vedette.v1.ISchemaSeries => ({ series: series.map(encodeOne) });
 
+/** With the hash, a broker that has the schema in its cache need not decode the series. Older releases ignore it. */
+export const namedSchemaToProto = (schema: Schema): vedette.v1.ISchemaSeries => ({
+  ...schemaToProto(schema),
+  hash: Buffer.from(schema.hash, 'latin1'),
+});
+
 export const changeToProto = (hash: string, { baseHash, added, runs }: SchemaChange): vedette.v1.ISchemaSeries => ({
   hash: Buffer.from(hash, 'latin1'),
   baseHash: Buffer.from(baseHash, 'latin1'),
@@ -50,16 +56,20 @@ export const changeBytes = ({ added, runs }: SchemaChange): number => 32 + serie
 
 const hashIn = (bytes?: Uint8Array | null): string => (bytes?.length === 8 ? String.fromCharCode(...bytes) : '');
 
-/** @throws UnknownSchema if `find` does not know the base of a change, Error if the change does not fit it. */
+/**
+ * @param findCached returns what `intern` would for the series with this hash, if it has them.
+ * @throws UnknownSchema if `find` does not know the base of a change, Error if the change does not fit it.
+ */
 export function schemaFromProto(
   encoded: vedette.v1.ISchemaSeries,
   find: (hash: string) => Schema | undefined,
   intern: InternSchema,
+  findCached?: (hash: string) => Schema | undefined,
 ): Schema {
   const { hash, baseHash: baseBytes, runs: given } = encoded;
-  const added = definitionsIn(encoded);
   const baseHash = hashIn(baseBytes);
-  if (baseHash === '') return intern(added);
+  if (baseHash === '') return findCached?.(hashIn(hash)) ?? intern(definitionsIn(encoded));
+  const added = definitionsIn(encoded);
   const base = find(baseHash);
   if (base === undefined) throw new UnknownSchema(baseHash);
   const runs = given ?? [];

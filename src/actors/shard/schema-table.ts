@@ -26,6 +26,8 @@ export interface UsedSchema {
 
 export interface SchemaTable {
   find(hash: string): Schema | undefined;
+  /** Looks only in the broker's cache, which may have a schema before the log does. */
+  readonly findCached: SchemaCache['find'];
   /** Notes that the entry at `index` uses this schema. */
   noteUse(schema: Schema, index: LogIndex): void;
   /** True if an entry that is proposed now can use the schema without its series. */
@@ -87,6 +89,7 @@ export function createSchemaTable(
   }
 
   return {
+    findCached: cache.find,
     find(hash) {
       const kept = byHash.get(hash);
       if (kept === undefined) return undefined;

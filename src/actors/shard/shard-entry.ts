@@ -7,7 +7,7 @@ import type { HostId, LogIndex, Millis } from '../../core/ids.ts';
 import { vedette } from '../../core/proto.ts';
 import { seriesBytes } from '../../core/series-codec.ts';
 import { decodeHead, decodeRecords, encodeRecords, recordBytes, sampleRecordBytes } from './rows-codec.ts';
-import { changeBytes, changeToProto, schemaFromProto, schemaToProto, usableChange } from './schema-codec.ts';
+import { changeBytes, changeToProto, namedSchemaToProto, schemaFromProto, usableChange } from './schema-codec.ts';
 import type { SchemaTable } from './schema-table.ts';
 
 const FORMAT = 2;
@@ -71,7 +71,10 @@ export class EntryDraft {
   #addSchema(schema: Schema): void {
     if (this.#schemas.has(schema.hash)) return;
     const change = usableChange(schema, (hash) => this.#schemas.has(hash) || this.#isLogged({ hash }));
-    this.#schemas.set(schema.hash, change === undefined ? schemaToProto(schema) : changeToProto(schema.hash, change));
+    this.#schemas.set(
+      schema.hash,
+      change === undefined ? namedSchemaToProto(schema) : changeToProto(schema.hash, change),
+    );
     this.#bytes += change === undefined ? seriesBytes(schema.series) : changeBytes(change);
     this.#hasChanges ||= change !== undefined;
   }
@@ -120,7 +123,7 @@ export function decodeEntry(
     if (base !== undefined) schemas.noteUse(base, index);
     return base;
   };
-  for (const schema of included) schemas.noteUse(schemaFromProto(schema, useBase, intern), index);
+  for (const schema of included) schemas.noteUse(schemaFromProto(schema, useBase, intern, schemas.findCached), index);
   const { rows, samples } = decodeRecords(payload, rowsOffset, (hash) => schemas.find(hash));
   let last: Schema | null = null;
   for (const { schema } of rows) {

@@ -52,17 +52,22 @@ export type PromqlType = 'counter' | 'gauge' | 'histogram' | 'summary' | 'unknow
  * @returns the series and the name of its host, for `hostIdFrom`: the label `instance`, or '' if there is none. If no host can have that
  * name, the series keeps the label, so that `problemWithSeries` refuses it.
  */
-export function fromPromqlLabels(
-  labels: PromqlLabels,
+export const fromPromqlLabels = (labels: PromqlLabels, type?: PromqlType): ReturnType<typeof fromLabelMap> =>
+  fromLabelMap(new Map(Object.entries(labels)), type);
+
+/** Like `fromPromqlLabels`. An object of labels is slow to make, so this makes only that of the series. */
+export function fromLabelMap(
+  labels: ReadonlyMap<string, string>,
   type: PromqlType = 'unknown',
 ): { readonly host: string; readonly series: SeriesDefinition } {
-  const { __name__: name = '', instance = '', ...others } = labels;
-  const given = Object.entries(others).filter(([, value]) => value !== '');
+  const name = labels.get('__name__') ?? '';
+  const instance = labels.get('instance') ?? '';
+  const given = [...labels].filter(([label, value]) => value !== '' && label !== '__name__' && label !== 'instance');
   const isClassic = (name === '' || CLASSIC_METRIC.test(name)) && given.every(([label]) => isClassicLabel(label));
   if (!isClassic) given.push([VERBATIM, 'true']);
   if (!isInstance(instance)) given.push(['instance', instance]);
   // Micrometer has a `process_cpu_usage`, too, which is a share.
-  const isForeign = name.startsWith('process_') && !Object.hasOwn(others, promqlLabel(PROGRAM_NAME));
+  const isForeign = name.startsWith('process_') && !labels.has(promqlLabel(PROGRAM_NAME));
   const ownMetric = isClassic && !isForeign ? OWN_METRICS.get(name) : undefined;
   const own = given
     .map(([label, value]) => [ownMetric === undefined ? label : (OWN_LABELS.get(label) ?? label), value] as const)

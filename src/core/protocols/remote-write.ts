@@ -2,7 +2,7 @@
 // that, their bytes find it (series-blocks.ts). Fields may come in any order.
 import { checkCount } from '../decoded-size.ts';
 import { limits } from '../limits.ts';
-import { fromPromqlLabels, type PromqlType } from '../prometheus/series.ts';
+import { fromLabelMap, fromPromqlLabels, type PromqlType } from '../prometheus/series.ts';
 import { labelsText } from '../promql/samples.ts';
 import { STALE } from '../series/sample-record.ts';
 import { sizeText } from '../units.ts';
@@ -216,7 +216,7 @@ class SeriesFinder {
       return `the series ${labelsText(Object.fromEntries(labels)).slice(0, 200)} has no label __name__, which names its metric`;
     const word = this.#text(...this.#boundsOfUnit(unit));
     if (word === null) return `the unit of ${labels.get('__name__') ?? 'a series'} is not valid UTF-8`;
-    const { host, series } = fromPromqlLabels(Object.fromEntries(labels), TYPES[type]);
+    const { host, series } = fromLabelMap(labels, TYPES[type]);
     const hasUnit = word === '' || series.unit !== '' || /_(?:bucket|count)$/.test(series.metric);
     return this.#batch.learn(hostIdFrom(host), hasUnit ? series : { ...series, unit: unitOf(word) }, key);
   }

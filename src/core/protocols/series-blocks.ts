@@ -17,8 +17,6 @@ import { limits } from '../limits.ts';
 import { labelOf } from '../names.ts';
 import { DefinitionMap } from '../series/definition-map.ts';
 import { definitionHeapMax, DefinitionPool, type PooledDefinition } from '../series/definition-pool.ts';
-import { sharedLabels } from '../series-codec.ts';
-import { sharedText } from '../shared-text.ts';
 import type { Work } from '../work.ts';
 import { LabelCache } from './label-cache.ts';
 
@@ -117,7 +115,7 @@ export class SeriesBlocks {
   /** Adds a series that `find` does not know. */
   add(id: HostId, definition: SeriesDefinition, hash: number): KnownSeries {
     const host = cached(this.#hosts, id, newHost);
-    const shared = this.#definitions.hold('intake', definition, hash, sharedDefinition);
+    const shared = this.#definitions.hold('intake', definition, hash);
     const block = blockWithRoom(host, shared.bytes);
     const upOfJob = definition.metric === 'up' ? (labelOf(definition.labels, 'job') ?? '') : null;
     const series = { shared, upOfJob, block, column: 0, round: this.#round };
@@ -167,14 +165,6 @@ const newHost = (id: HostId): HostBlocks => ({
   series: new DefinitionMap(({ shared }) => shared.definition),
   blocks: new Set(),
   open: null,
-});
-
-/** The hash of a schema depends on the order of the labels, and replicas read them sorted. */
-const sharedDefinition = ({ metric, labels, unit, kind }: SeriesDefinition): SeriesDefinition => ({
-  metric: sharedText(metric),
-  labels: sharedLabels(labels),
-  unit,
-  kind,
 });
 
 function* formAnew(host: HostBlocks, blocks: readonly Block[], oldest: number): Work<void> {

@@ -8,12 +8,17 @@ import type { SeriesDefinition } from '../frame.ts';
 import { hash32 } from '../hash.ts';
 import { sameLabels, sortedLabels } from '../names.ts';
 
+const HASH_MASK = 2 ** 30 - 1;
+
 /** It does not depend on the order of the labels. It has 30 bits, which V8 keeps as a small integer. */
 export function definitionHash({ metric, labels }: SeriesDefinition): number {
   let hash = hash32(metric);
   for (const name in labels) hash = (hash + Math.imul(hash32(name) | 1, hash32(labels[name] ?? ''))) | 0;
-  return hash >>> 2;
+  return hash & HASH_MASK;
 }
+
+/** The part of a `definitionHash` that comes from the labels. */
+export const labelsHash = ({ metric }: SeriesDefinition, hash: number): number => (hash - hash32(metric)) & HASH_MASK;
 
 /** For a definition that is asked for again and again, as those of schemas are. */
 export const rememberedHash = remembered(definitionHash);

@@ -1,8 +1,11 @@
 // Keeps each definition of a series once, however many hosts or schemas have it, and only as long as one has. The intake of a broker
-// and its cache of schemas share a pool, and the stores get their definitions from the schemas.
+// and its cache of schemas share a pool, and the stores get their definitions from the schemas. Metrics of one thing, such
+// as a pod, have equal labels, so their definitions share that object.
 import type { SeriesDefinition } from '../frame.ts';
-import { definitionBytes } from '../series-codec.ts';
-import { DefinitionMap, rememberedHash } from './definition-map.ts';
+import { sameLabels } from '../names.ts';
+import { definitionBytes, sharedLabels } from '../series-codec.ts';
+import { sharedText } from '../shared-text.ts';
+import { DefinitionMap, labelsHash, rememberedHash } from './definition-map.ts';
 
 /** Each has a limit of its own, so the pool counts for each. */
 type User = 'intake' | 'schemas';
@@ -28,21 +31,13 @@ export class DefinitionPool {
     ({ definition }) => definition,
     ({ unit, kind }) => `${kind} ${unit}`,
   );
+  /** By `labelsHash`: one definition whose labels a new one can share. */
+  readonly #byLabels = new Map<number, PooledDefinition>();
   /** The definitions that each user holds, and the sum of their `definitionBytes`. */
   readonly held = { intake: { count: 0, bytes: 0 }, schemas: { count: 0, bytes: 0 } };
 
-  /** @param kept returns the definition that the pool keeps, if it has no equal one. */
-  hold(
-    user: User,
-    definition: SeriesDefinition,
-    hash = rememberedHash(definition),
-    kept = (given: SeriesDefinition) => given,
-  ): PooledDefinition {
-    let pooled = this.#all.get(definition, hash);
-    if (pooled === undefined) {
-      pooled = { definition: kept(definition), hash, bytes: definitionBytes(definition), intake: 0, schemas: 0 };
-      this.#all.add(pooled, hash);
-    }
+  hold(user: User, definition: SeriesDefinition, hash = rememberedHash(definition)): PooledDefinition {
+    const pooled = this.#all.get(definition, hash) ?? this.#add(user, definition, hash);
     if (pooled[user]++ === 0) this.#count(user, pooled, 1);
     return pooled;
   }
@@ -50,7 +45,24 @@ export class DefinitionPool {
   release(user: User, pooled: PooledDefinition): void {
     if (--pooled[user] > 0) return;
     this.#count(user, pooled, -1);
-    if (pooled.intake + pooled.schemas === 0) this.#all.delete(pooled, pooled.hash);
+    if (pooled.intake + pooled.schemas > 0) return;
+    this.#all.delete(pooled, pooled.hash);
+    const key = labelsHash(pooled.definition, pooled.hash);
+    if (this.#byLabels.get(key) === pooled) this.#byLabels.delete(key);
+  }
+
+  #add(user: User, given: SeriesDefinition, hash: number): PooledDefinition {
+    const { metric, unit, kind } = given;
+    const key = labelsHash(given, hash);
+    const other = this.#byLabels.get(key)?.definition.labels;
+    const isEqual = other !== undefined && sameLabels(other, given.labels);
+    // The hash of a schema depends on the order of the labels, and replicas read them sorted. Those of a schema are sorted and shared already.
+    const labels = isEqual ? other : user === 'intake' ? sharedLabels(given.labels) : given.labels;
+    const definition = labels === given.labels ? given : { metric: sharedText(metric), labels, unit, kind };
+    const pooled = { definition, hash, bytes: definitionBytes(definition), intake: 0, schemas: 0 };
+    this.#all.add(pooled, hash);
+    if (!isEqual) this.#byLabels.set(key, pooled);
+    return pooled;
   }
 
   #count(user: User, { bytes }: PooledDefinition, sign: 1 | -1): void {
