@@ -4,6 +4,7 @@ import { promises as dns } from 'node:dns';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { test } from 'uvu';
+import * as assert from 'uvu/assert';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
 import { tempDirectory } from '../support/temp.ts';
@@ -69,6 +70,37 @@ test('a client finds a broker at its new address, if the old one is silent', asy
   await until('the broker answers at the new address', answersAt(old.port), 40_000);
   old.stop();
   moved.stop();
+});
+
+/** Resolves when a channel that has failed, and carries no session, has connected again by itself. */
+async function whenRetried(): Promise<void> {
+  const { port, stop } = await startRelay('127.0.0.1', 0);
+  stop();
+  await answersAt(port)();
+  const returned = await startRelay('127.0.0.1', port);
+  await until('the channel has connected', () => returned.sockets.length > 0);
+  returned.stop();
+}
+
+test('an agent does not connect to a broker that has returned until it needs it', async () => {
+  const { port, stop } = await startRelay((named = '127.0.0.1'), 0);
+  stop();
+  const { inbox } = clients.get(`127.0.0.1:${port}`).reportMetrics();
+  await new Promise((error) => inbox.subscribe({ error }));
+  // The attempt that was due when the session failed is still made.
+  await whenRetried();
+  const returned = await startRelay('127.0.0.1', port);
+  await whenRetried();
+  await whenRetried();
+  const unneeded = returned.sockets.length;
+  await until('the broker answers', () =>
+    clients
+      .get(`127.0.0.1:${port}`)
+      .listBrokers({})
+      .then(Boolean, () => false),
+  );
+  returned.stop();
+  assert.is(unneeded, 0);
 });
 
 test.run();

@@ -102,6 +102,7 @@ function createMonitorClient(address: string, credentials: Credentials, settings
       const end = (error?: ServiceError) => {
         if (!isOpen) return;
         isOpen = false;
+        moving.rest();
         if (error === undefined) inbox.complete();
         else inbox.error(fromStatus(error));
       };

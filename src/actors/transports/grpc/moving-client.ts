@@ -10,6 +10,11 @@ const CONNECT_MAX_MS = 15_000;
 export interface MovingClient {
   /** The client for the next call. */
   current(): GrpcClient;
+  /**
+   * Stops a channel that has failed to connect from trying again before the next call. Otherwise every agent would connect to every broker
+   * that returns, although it needs only one.
+   */
+  rest(): void;
   close(): void;
 }
 
@@ -21,18 +26,25 @@ export function createMovingClient(address: string, credentials: Credentials, se
   const mayMove = isIP(splitAddress(address).host) === 0;
   let client = createGrpcClient(address, credentials, settings);
   let unconnectedSince: number | null = null;
+  const stateNow = () => client.client.getChannel().getConnectivityState(false);
+
+  function renew(): void {
+    client.client.close();
+    client = createGrpcClient(address, credentials, settings);
+    unconnectedSince = null;
+  }
+
   return {
     current() {
       if (!mayMove) return client;
-      const state = client.client.getChannel().getConnectivityState(false);
+      const state = stateNow();
       if (state !== connectivityState.CONNECTING && state !== connectivityState.TRANSIENT_FAILURE)
         unconnectedSince = null;
-      else if (performance.now() - (unconnectedSince ??= performance.now()) > CONNECT_MAX_MS) {
-        client.client.close();
-        client = createGrpcClient(address, credentials, settings);
-        unconnectedSince = null;
-      }
+      else if (performance.now() - (unconnectedSince ??= performance.now()) > CONNECT_MAX_MS) renew();
       return client;
+    },
+    rest() {
+      if (stateNow() === connectivityState.TRANSIENT_FAILURE) renew();
     },
     close: () => client.client.close(),
   };
