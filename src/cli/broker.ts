@@ -320,6 +320,7 @@ async function runBroker(values: Values): Promise<number> {
     certificates,
     gate,
     audit,
+    handshakeWaited: broker.handshakeWaited,
   });
   const figures = watchProcess(realClock, certificateExpiresMs, () => disk.free(directory), peers.pulses);
   const metrics = () => prometheusText(broker, figures());
@@ -357,9 +358,8 @@ async function runBroker(values: Values): Promise<number> {
     announced ||= ready;
   });
 
-  const left = firstValueFrom(broker.left).then(
-    () => `it has left cluster ${identity.identity.cluster}. You can delete ${directory}`,
-  );
+  const whyLeft = () => `it has left cluster ${identity.identity.cluster}. You can delete ${directory}`;
+  const left = firstValueFrom(broker.left).then(whyLeft);
   say(`${id} is stopping: ${await Promise.race([stopSignal(), left])}`);
   grpc.serving(false);
   ownRows.stop();
