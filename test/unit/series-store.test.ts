@@ -3,12 +3,14 @@ import { deepStrictEqual } from 'node:assert';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { decodeEntry, EntryDraft } from '../../src/actors/shard/shard-entry.ts';
+import type { HostUpdate } from '../../src/actors/shard/hosts/host-records.ts';
+import { createJobWatcher } from '../../src/actors/shard/hosts/watch-jobs.ts';
 import { createSchemaTable } from '../../src/actors/shard/schema-table.ts';
 import { createSchemaCache, schemaOf } from '../../src/actors/shard/schemas.ts';
 import { SeriesMemory } from '../../src/actors/shard/series/series-memory.ts';
 import { encodeSeries } from '../../src/actors/shard/series/series-snapshot.ts';
 import { SeriesStore } from '../../src/actors/shard/series/series-store.ts';
-import type { Schema, SeriesDefinition } from '../../src/core/frame.ts';
+import type { HostRecord, SampleRecord, Schema, SeriesDefinition } from '../../src/core/frame.ts';
 import type { HostId } from '../../src/core/ids.ts';
 import { ColumnCursor, columnBytesMax } from '../../src/core/series/column-codec.ts';
 import { limits } from '../../src/core/limits.ts';
@@ -16,6 +18,7 @@ import { definitionHash } from '../../src/core/series/definition-map.ts';
 import { STALE } from '../../src/core/series/sample-record.ts';
 import { finish } from '../../src/core/work.ts';
 import { createRandom } from '../../src/streams/random.ts';
+import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { fc } from '../support/fast-check.ts';
 
 const test = suite('series store');
@@ -219,6 +222,42 @@ test('a broker that has the schema of an entry does not decode it, and any other
   const refuse = () => assert.unreachable('the series were decoded') as never;
   assert.is(decodeEntry(1, entry, createSchemaTable(leader), refuse).samples[0]?.schema, schema);
   assert.equal(decodeEntry(1, entry, createSchemaTable(follower), follower.intern).samples[0]?.schema, schema);
+});
+
+test('a large host whose series grow is not sorted into jobs every second, but its new job is found', () => {
+  const { store, add } = open();
+  const clock = createVirtualClock();
+  const host = 'one' as HostId;
+  const announced: HostUpdate[] = [];
+  const hosts = new Map([[host, { host, state: 'online', labels: {} } as HostRecord]]);
+  const watcher = createJobWatcher({
+    series: () => store,
+    hosts,
+    mayLogJobs: () => true,
+    announce: (update) => announced.push(update),
+    clock,
+  });
+  function report(job: string, count: number): void {
+    const labelsOf = (pod: number) => ({ job, pod: `${pod}` });
+    const schema = schemaOf(
+      Array.from({ length: count }, (_, pod) => ({ metric: 'ready', labels: labelsOf(pod), unit: '', kind: 'gauge' })),
+    );
+    add(
+      host,
+      schema,
+      clock.now(),
+      schema.series.map(() => 1),
+    );
+    watcher.stored([{ host } as SampleRecord]);
+    clock.advance(1_000);
+  }
+  const jobs = () => announced.at(-1)?.jobs?.map(({ labels }) => labels['job']);
+  watcher.begin();
+  report('large', limits.jobs.replanSeriesPerSecond);
+  report('new', 1);
+  assert.equal(jobs(), ['large']);
+  report('new', 1);
+  assert.equal(jobs(), ['large', 'new']);
 });
 
 test('a counter that is scraped regularly takes less than three bytes a sample', () => {

@@ -63,6 +63,8 @@ export const jobs = {
   everyMs: 1_000,
   recheckMs: 15_000,
   replanMs: 60_000,
+  /** A host whose series change is sorted again only after a second for so many of them. Otherwise a first scrape would take quadratic time. */
+  replanSeriesPerSecond: 20_000,
   /** A job of one host is silent after `quietMs`. `job-silent` fires after `silentMs`. */
   quietMs: 150_000,
   silentMs: 315_000,

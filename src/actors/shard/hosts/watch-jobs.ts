@@ -62,7 +62,7 @@ interface Seen extends JobSeries {
 
 const { everyMs, recheckMs, replanMs, quietMs, silentMs, togetherMs, machineWaitMs, bytesMax, seriesAtOnce } =
   limits.jobs;
-const { beginsWithinMs } = limits.jobs;
+const { beginsWithinMs, replanSeriesPerSecond } = limits.jobs;
 const RANKS = ['reporting', 'silent', 'ended'];
 
 const keyOf = ({ labels }: Pick<HostJob, 'labels'>): string => seriesKey({ metric: '', labels });
@@ -201,7 +201,9 @@ export function createJobWatcher(ports: JobWatcherPorts): JobWatcher {
     const host = store.hosts.get(id);
     if (record === undefined || record.state === 'retired' || !ports.mayLogJobs('jobs')) return Number(all.delete(id));
     const shape = `${host?.series.size} ${host?.activeSeries}`;
-    const kept = watched.plan?.shape === shape && at - watched.plan.at < replanMs ? watched.plan : null;
+    const keptMs =
+      watched.plan?.shape === shape ? replanMs : (1_000 * (host?.series.size ?? 0)) / replanSeriesPerSecond;
+    const kept = watched.plan !== null && at - watched.plan.at < keptMs ? watched.plan : null;
     const plan = kept ?? { shape, at, jobs: host === undefined ? [] : jobSeriesOf(host) };
     const seen = plan.jobs.flatMap((job) => look(store, job, ports.mayLogJobs('release-0.4')));
     const jobs = nextJobs(watched, seen, record, clock);
