@@ -21,5 +21,5 @@ export default defineConfig({
     license: { fileName: 'licenses.md' },
     rollupOptions: { input: ['index', 'inspect', 'login', 'login-link'].map((page) => `${root}${page}.html`) },
   },
-  server: { proxy: { '/api': { target: 'http://127.0.0.1:8080', ws: true } } },
+  server: { proxy: { '^/(api|prometheus)/': { target: 'http://127.0.0.1:8080', ws: true } } },
 });

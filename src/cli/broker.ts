@@ -386,12 +386,14 @@ function watchProcess(
   const pauses = watchPauses(clock, say);
   let pulses = 0;
   received.subscribe(() => pulses++);
+  const version = programVersion();
   return () => ({
     ...processFigures(),
     certificateExpiresMs: certificateExpiresMs(),
     diskFreeBytes: diskFreeBytes(),
     pauses,
     pulses,
+    version,
   });
 }
 

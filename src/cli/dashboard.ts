@@ -106,6 +106,7 @@ const PAGES = [
   /^\/checks$/,
   /^\/targets$/,
   /^\/dashboards(?:\/[^/]+)?$/,
+  /^\/upkeep$/,
   /^\/cluster$/,
   /^\/inspector$/,
   /^\/settings$/,
@@ -115,7 +116,7 @@ const PAGES = [
 const STREAM_PATH = '/api/v1/stream';
 
 /** A release accepted these as a base path, before the dashboard had them. They are then missing only behind a proxy that removes the path. */
-const NEWER_PATHS = new Set(['targets', 'ping', 'status', 'settings', 'mcp', 'manual']);
+const NEWER_PATHS = new Set(['targets', 'ping', 'status', 'settings', 'mcp', 'manual', 'upkeep']);
 
 const isOwnSegment = (segment: string): boolean =>
   segment === 'assets' ||

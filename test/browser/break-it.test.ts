@@ -46,7 +46,8 @@ const allRowsArrived = (page: Page) =>
     .waitFor();
 
 test('after the leader crashes, another broker leads, and no row is missing', async ({ page, cluster }) => {
-  await page.goto(`${cluster.url}/cluster`);
+  await page.goto(cluster.url);
+  await page.getByRole('link', { name: 'Open the failure demo' }).click();
   // On a slow connection, the page may learn of the election before it gets the response to the crash.
   const request = new Promise<Route>((resolve) => void page.route('**/api/v1/faults/*', resolve, { times: 1 }));
   await page.locator('.offers').getByRole('button', { name: 'Crash the leader' }).click();

@@ -84,7 +84,7 @@ test('panels are moved and edited, but an unseen change is not overwritten', asy
   await press('Move up: One');
   await shows('.dashboard h2', 'One', 'Memory');
 
-  await page.getByRole('link', { name: 'Edit Memory' }).click();
+  await page.getByRole('link', { name: 'Edit in Explore: Memory' }).click();
   await shows('.results .legend span', 'web-1');
   await press('Table');
   await press('Save');
@@ -94,7 +94,7 @@ test('panels are moved and edited, but an unseen change is not overwritten', asy
   assert.equal(edited.panels[1], { ...panels[0], kind: 'table' });
 
   await press('Edit');
-  await page.getByRole('link', { name: 'Edit One' }).click();
+  await page.getByRole('link', { name: 'Edit in Explore: One' }).click();
   await send('PUT', PATH, { ...edited, panels });
   await press('Save');
   await press('Save');

@@ -43,7 +43,7 @@ function decoded(text: string): string {
 function Missing() {
   return (
     <section class="card empty">
-      <h2>There is no page at {path()}</h2>
+      <h1>There is no page at {path()}</h1>
       <p class="muted">
         Begin at <a href={link('/')}>the first page</a>, or see <a href={link('/hosts')}>all hosts</a>.
       </p>

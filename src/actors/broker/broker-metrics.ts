@@ -24,15 +24,18 @@ export interface BrokerProcessFigures extends ProcessFigures {
   /** A simulated process has none. */
   readonly pauses?: PauseTotals;
   readonly pulses?: number;
+  readonly version?: string;
 }
 
 const ownProcessMetrics = ({
   diskFreeBytes,
   pauses,
   pulses = 0,
+  version = '',
   ...process
 }: BrokerProcessFigures): readonly Metric[] => [
   ...processMetrics(process),
+  ['vedette_build_info', 'gauge', 'Always 1. Label: version.', [[{ version }, 1]]],
   ['vedette_disk_free_bytes', 'gauge', 'Free disk space for the data directory.', diskFreeBytes],
   ['vedette_pulses_received_total', 'counter', 'Pulses of other brokers; by default, ten a second from each.', pulses],
   [

@@ -1,6 +1,6 @@
 // The entries of the bar, the menu "System", and the tabs of an entry that has several pages.
 import { For, Show } from 'solid-js';
-import { firing } from '../store/alerts.ts';
+import { firing, isUrgent } from '../store/alerts.ts';
 import { link } from './address.ts';
 import { closesLikeAMenu } from './menu.ts';
 import { entryOf, type Section, sectionsOf } from './sections.ts';
@@ -19,7 +19,7 @@ const ENTRIES = [
 const current = (is: boolean) => (is ? 'page' : undefined);
 
 export function Entries(props: { section: Section | null }) {
-  const tone = () => (firing().some(({ severity }) => severity === 'critical') ? 'bad' : 'warn');
+  const tone = () => (firing().some(isUrgent) ? 'bad' : 'warn');
   return (
     <nav class="entries" aria-label="Pages">
       <For each={ENTRIES}>

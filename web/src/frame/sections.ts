@@ -26,6 +26,7 @@ const PLACES = [
   { label: 'Explore', entry: 'Explore', href: '/explore', key: 'e', tab: 'Metrics' },
   { label: 'Logs', entry: 'Explore', href: '/logs', key: 'l', needs: 'operator' },
   { label: 'Dashboards', entry: 'Explore', href: '/dashboards', key: 'd' },
+  { label: 'Upkeep', entry: 'System', href: '/upkeep', key: 'u', about: 'Versions, disks, backups and certificates' },
   { label: 'Cluster', entry: 'System', href: '/cluster', key: 'c', about: 'Brokers and shards' },
   { label: 'Inspector', entry: 'System', href: '/inspector', key: 'i', about: 'The statecharts, live' },
   {

@@ -1,5 +1,6 @@
 // The light or dark theme: the system's preference until the user chooses. index.html sets the initial theme before the page is painted.
 import { createSignal } from 'solid-js';
+import { stored } from './stored.ts';
 
 type Theme = 'light' | 'dark';
 
@@ -13,15 +14,6 @@ export { theme };
 function apply(next: Theme): void {
   root.dataset['theme'] = next;
   setTheme(next);
-}
-
-/** Local storage may be disabled in the browser. Then the choice is lost when the page is reloaded. */
-function stored<T>(access: () => T): T | null {
-  try {
-    return access();
-  } catch {
-    return null;
-  }
 }
 
 systemPrefersDark.addEventListener('change', ({ matches }) => {

@@ -1,6 +1,6 @@
 import { alertPage, alertsPage } from './alerts/alerts-page.ts';
 import { checksPage } from './checks/checks-page.ts';
-import { clusterPage } from './cluster/cluster-page.tsx';
+import { clusterPage } from './cluster/cluster-page.ts';
 import { comparePage } from './compare/compare-page.ts';
 import { explorePage } from './explore/explore-page.ts';
 import { dashboardListPage, dashboardPage } from './dashboards/dashboards-page.ts';
@@ -9,12 +9,15 @@ import { hostsPage } from './hosts/hosts-page.tsx';
 import { inspectorPage } from './inspector/inspector-page.ts';
 import { logsPage } from './logs/logs-page.ts';
 import { manualPage } from './manual/manual-page.ts';
+import { overviewPage } from './overview/overview-page.tsx';
 import type { Page } from './page.ts';
 import { settingsPage } from './settings/settings-page.ts';
 import { targetsPage } from './targets/targets-page.tsx';
 import { topPage } from './top/top-page.tsx';
+import { upkeepPage } from './upkeep/upkeep-page.ts';
 
 export const pages: readonly Page[] = [
+  overviewPage,
   hostsPage,
   hostPage,
   targetsPage,
@@ -27,6 +30,7 @@ export const pages: readonly Page[] = [
   checksPage,
   dashboardListPage,
   dashboardPage,
+  upkeepPage,
   clusterPage,
   inspectorPage,
   settingsPage,

@@ -1,7 +1,7 @@
 // The state of a host: a mark, and a text if something is wrong.
 import { Show } from 'solid-js';
 import { hostPath, link } from '../frame/address.ts';
-import { alertsOf } from '../store/alerts.ts';
+import { alertsOf, isUrgent } from '../store/alerts.ts';
 import { isClusterUnavailable } from '../store/cluster.ts';
 import { type Host, hostName } from '../store/host.ts';
 import { linkState, serverNow } from '../stream/connection.ts';
@@ -73,7 +73,7 @@ export const AlertNote = (props: { hostId: string }) => {
     <Show when={alerts().length > 0}>
       <a
         class="pill"
-        data-tone="bad"
+        data-tone={alerts().some(isUrgent) ? 'bad' : 'warn'}
         href={link(`/alerts?about=${encodeURIComponent(hostPath(props.hostId))}`)}
         title={alerts()
           .map(({ text }) => text)

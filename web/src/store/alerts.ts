@@ -1,5 +1,6 @@
 // The alerts of the cluster, which are requested every few seconds. docs/alerts.md describes the responses.
 import { createStore, reconcile } from 'solid-js/store';
+import { rankOf } from '../../../src/core/alerts/severity.ts';
 import { type Json, request } from '../parts/api.ts';
 import { createLoader } from '../parts/loader.ts';
 
@@ -23,6 +24,8 @@ const loader = createLoader(
   (answer) => setStore(reconcile({ ...answer, alerts: answer.alerts.map(withCurrentText) }, { key: 'id' })),
 );
 export const isLoaded = (): boolean => loader.loadedMs() !== null;
+/** Says when the alerts were last loaded, and why the last request failed. */
+export const alertsLoader = loader;
 /** False until the alerts are loaded, and while the brokers are catching up or have no leader. */
 export const isComplete = (): boolean => store.complete;
 
@@ -30,6 +33,8 @@ export const activeAlerts = () => store.alerts;
 export const pastAlerts = () => store.past;
 /** The alerts that need attention. */
 export const firing = () => activeAlerts().filter(({ state }) => state === 'firing');
+/** True for the severities that are drawn in red. */
+export const isUrgent = ({ severity }: Alert): boolean => rankOf(severity) < rankOf('warning');
 export const alertsOf = (hostId: string) => firing().filter((alert) => alert.hostId === hostId);
 
 /** If a request fails, the old data stays. */

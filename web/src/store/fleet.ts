@@ -1,9 +1,9 @@
 // All hosts with their main figures. The list is requested after each event of a host, and periodically. The rows of the last minutes come
 // from a subscription.
-import { type Accessor, batch, createSignal, onCleanup, type Setter } from 'solid-js';
+import { type Accessor, batch, createEffect, createSignal, onCleanup, type Setter, untrack } from 'solid-js';
 import { createStore, reconcile } from 'solid-js/store';
 import { isTransient, messageOf, request } from '../parts/api.ts';
-import { serverNow, subscribe } from '../stream/connection.ts';
+import { serverNow, subscribe, type SubscriptionHandlers } from '../stream/connection.ts';
 import { devicesOf, totalOf } from './agent-series.ts';
 import type { Host } from './host.ts';
 import { createHostRows, type HostRows } from './host-rows.ts';
@@ -19,6 +19,8 @@ export interface Fleet {
   /** True after the first list of hosts has arrived. */
   readonly isLoaded: Accessor<boolean>;
   readonly problem: Accessor<string | null>;
+  /** The time of the last list by the clock of the browser, and the reason if it was incomplete. Null before the first. */
+  readonly answered: Accessor<{ readonly atMs: number; readonly lacking: string } | null>;
   rowsOf(hostId: string): LiveRows;
   reload(): Promise<void>;
 }
@@ -46,7 +48,9 @@ const [hosts, setHosts] = createStore<readonly Host[]>([]);
 const [isLoaded, setLoaded] = createSignal(false);
 const live = new Map<string, GrowingRows>();
 
-export function createFleet(): Fleet {
+/** @param streamed the hosts whose rows are wanted. */
+export function createFleet(streamed: Accessor<readonly string[]> = () => ['*']): Fleet {
+  const [answered, setAnswered] = createSignal<ReturnType<Fleet['answered']>>(null);
   const [problem, setProblem] = createSignal<string | null>(null);
   const undrawn = new Set<string>();
   let loading: Promise<void> | null = null;
@@ -60,6 +64,7 @@ export function createFleet(): Fleet {
         // An incomplete, empty list does not mean that there are no hosts.
         if (answer.complete || answer.hosts.length > 0) setLoaded(true);
         setProblem(null);
+        setAnswered({ atMs: Date.now(), lacking: answer.complete ? '' : answer.reason || 'the list is incomplete' });
       });
       if (answer.complete) forget(new Set(answer.hosts.map(({ hostId }) => hostId)));
     } catch (error) {
@@ -107,27 +112,26 @@ export function createFleet(): Fleet {
     });
   }
 
-  const unsubscribe = subscribe(
-    { hosts: ['*'], metrics: METRICS, delivery: 'latest', backfillMs: FLEET_SECONDS * 1000, events: true },
-    {
-      data({ rows, events }) {
-        if (undrawn.size === 0 && rows.length > 0) drawSoon();
-        for (const part of rows) {
-          if (!live.has(part.hostId)) void reload();
-          rowsOf(part.hostId).rows.add(part);
-          undrawn.add(part.hostId);
-        }
-        if (events.some(({ kind }) => kind === 'host')) void reload();
-      },
-      error: (_code, message) => setProblem(message),
+  const handlers: SubscriptionHandlers = {
+    data({ rows, events }) {
+      if (undrawn.size === 0 && rows.length > 0) drawSoon();
+      for (const part of rows) {
+        if (!live.has(part.hostId)) void reload();
+        rowsOf(part.hostId).rows.add(part);
+        undrawn.add(part.hostId);
+      }
+      if (events.some(({ kind }) => kind === 'host')) void reload();
     },
-  );
+    error: (_code, message) => setProblem(message),
+  };
+  createEffect(() => {
+    const wanted = [...streamed()];
+    const options = { metrics: METRICS, delivery: 'latest', backfillMs: FLEET_SECONDS * 1000, events: true } as const;
+    if (wanted.length > 0) onCleanup(untrack(() => subscribe({ hosts: wanted, ...options }, handlers)));
+  });
   const timer = setInterval(() => void reload(), RELOAD_MS);
   void reload();
-  onCleanup(() => {
-    clearInterval(timer);
-    unsubscribe();
-  });
+  onCleanup(() => clearInterval(timer));
 
-  return { hosts, isLoaded, problem, rowsOf, reload };
+  return { hosts, isLoaded, problem, answered, rowsOf, reload };
 }

@@ -22,6 +22,7 @@ function stateOf(
 
 export function Brokers(props: { data: ClusterData }) {
   const shards = () => props.data.status?.shards.length ?? 0;
+  const isCluster = () => props.data.brokers.length > 1;
   const pill = (broker: Broker) => stateOf(broker, lacksHistory(props.data, broker.id));
   /** The connections of a broker to the others, as it reports them. */
   const links = (id: string) => {
@@ -38,7 +39,7 @@ export function Brokers(props: { data: ClusterData }) {
     <section class="card part">
       <header>
         <h2>Brokers</h2>
-        <Show when={props.data.status}>
+        <Show when={isCluster() && props.data.status}>
           {(status) => (
             <span class="muted small">
               {status().leader === null ? 'no leader' : `${status().leader} leads`} · term {status().term}
@@ -76,7 +77,7 @@ export function Brokers(props: { data: ClusterData }) {
                     </span>
                   </td>
                   <td>
-                    <span class="pill" data-tone={broker.role === 'leader' ? 'lead' : undefined}>
+                    <span class="pill" data-tone={broker.role === 'leader' && isCluster() ? 'lead' : undefined}>
                       {broker.role}
                     </span>
                   </td>

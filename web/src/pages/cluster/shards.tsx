@@ -20,6 +20,8 @@ export function Shards(props: { data: ClusterData }) {
   const shards = () => props.data.status?.shards ?? [];
   const moves = createMemo(() => shards().filter(({ moving }) => moving !== undefined));
   const replicas = () => Math.max(0, ...shards().map((shard) => shard.replicas.length));
+  /** Yellow tells leaders from followers. With one broker it would only look like a warning. */
+  const isAlone = () => props.data.brokers.length === 1;
   const leaderless = () => shards().filter(({ leader }) => leader === null).length;
   const isUp = (id: string) => props.data.brokers.some((broker) => broker.id === id && broker.state === 'up');
   const replicaState = (shard: Shard, id: string) => {
@@ -32,14 +34,15 @@ export function Shards(props: { data: ClusterData }) {
       <header>
         <h2>Shards</h2>
         <span class="muted small">
-          {count(shards().length, 'shard')}, each on {count(replicas(), 'broker')}; yellow leads
+          {count(shards().length, 'shard')}, each on {count(replicas(), 'broker')}
+          {isAlone() ? '' : '; yellow leads'}
         </span>
       </header>
       <Show
         when={shards().length <= DRAWN_MAX}
         fallback={<p class="muted">The table of brokers shows how many shards each of them leads.</p>}
       >
-        <div class="shards" style={{ '--shards': shards().length }}>
+        <div class="shards" data-alone={isAlone()} style={{ '--shards': shards().length }}>
           <For each={props.data.brokers}>
             {({ id }) => (
               <div

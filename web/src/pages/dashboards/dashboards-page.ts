@@ -5,6 +5,7 @@ import type { Page } from '../page.ts';
 export const dashboardListPage: Page = {
   path: /^\/dashboards$/,
   section: 'Dashboards',
+  manual: 'dashboards',
   title: () => 'Dashboards',
   keys: [['/', 'search']],
   view: lazy(async () => ({ default: (await import('./dashboard-list.tsx')).DashboardList })),
@@ -13,6 +14,7 @@ export const dashboardListPage: Page = {
 export const dashboardPage: Page = {
   path: /^\/dashboards\/([^/]+)$/,
   section: 'Dashboards',
+  manual: 'dashboards',
   title: (name) => name,
   keys: [['/', 'hosts'], ...TIME_KEYS],
   view: lazy(async () => ({ default: (await import('./dashboard-view.tsx')).DashboardView })),

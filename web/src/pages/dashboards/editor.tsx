@@ -151,7 +151,7 @@ function Tools(props: { panel: Panel; editing: Editing }) {
         ✎
       </Tool>
       <Show when={props.panel.queries.length > 0}>
-        <a href={link(inExplore(props.panel))} aria-label={`Edit ${about()}`}>
+        <a href={link(inExplore(props.panel))} aria-label={`Edit in Explore: ${about()}`}>
           Edit in Explore
         </a>
       </Show>

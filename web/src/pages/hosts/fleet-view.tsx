@@ -39,8 +39,7 @@ export interface FleetView {
 
 export const WITH_ALERTS = 'with alerts';
 
-export function createLiveFleet(): FleetView {
-  const fleet = createFleet();
+export function createLiveFleet(fleet = createFleet()): FleetView {
   function show(host: Host): ShownHost {
     const { rows, version } = fleet.rowsOf(host.hostId);
     const figures = createMemo(() => {

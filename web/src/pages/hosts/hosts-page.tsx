@@ -237,8 +237,9 @@ function ToTargets() {
 }
 
 export const hostsPage: Page = {
-  path: /^\/(?:hosts)?$/,
+  path: /^\/hosts$/,
   section: 'Hosts',
+  manual: 'compare#find-hosts',
   title: () => 'Hosts',
   keys: [['/', 'search'], ...MOMENT_KEYS],
   view: () => (

@@ -37,7 +37,7 @@ export function Context(props: { source: Source; id: string }) {
   return (
     <section class="card context">
       <h2>Context</h2>
-      <dl>
+      <dl tabindex="0">
         <For each={names()} fallback={<p class="muted">Not known.</p>}>
           {(name) => (
             <>

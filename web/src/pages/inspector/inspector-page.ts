@@ -4,6 +4,7 @@ import type { Page } from '../page.ts';
 export const inspectorPage: Page = {
   path: /^\/inspector$/,
   section: 'Inspector',
+  manual: 'architecture#how-charts-are-run',
   title: () => 'Inspector',
   keys: [
     ['/', 'search'],

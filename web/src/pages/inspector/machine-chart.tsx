@@ -46,7 +46,7 @@ export function MachineChart(props: { source: Source; machine: string; shown: Sh
   }
 
   return (
-    <div class="machine-chart">
+    <div class="machine-chart" tabindex="0">
       <Show when={chart.error}>
         <p class="notice" role="alert">
           The chart could not be drawn: {String(chart.error?.message ?? chart.error)}

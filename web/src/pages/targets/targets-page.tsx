@@ -9,6 +9,7 @@ const Scraped = lazy(async () => ({ default: (await import('./scraped.tsx')).Scr
 export const targetsPage: Page = {
   path: /^\/targets$/,
   section: 'Targets',
+  manual: 'scraping#the-page-targets',
   title: () => 'Targets',
   keys: [['/', 'search']],
   view: () => (

@@ -264,6 +264,7 @@ function Top() {
 export const topPage: Page = {
   path: /^\/top$/,
   section: 'Top',
+  manual: 'compare',
   title: () => `Top ${ranksPrograms() ? 'programs' : metricOf(query('metric') ?? 'cpu').label}`,
   keys: [['/', 'choose a metric'], ...MOMENT_KEYS],
   view: () => (

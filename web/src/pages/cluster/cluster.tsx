@@ -3,7 +3,6 @@ import { createMemo, Show } from 'solid-js';
 import './cluster.css';
 import type { Host } from '../../store/host.ts';
 import { AlertsHere } from '../alerts/alerts-here.tsx';
-import type { Page } from '../page.ts';
 import { BreakIt } from './break-it/break-it.tsx';
 import { createFaults } from './break-it/faults.ts';
 import { Brokers } from './brokers.tsx';
@@ -18,7 +17,7 @@ const POLL_MS = 1_000;
 /** The polling interval if users can crash or freeze brokers. */
 const FAST_POLL_MS = 250;
 
-function Cluster() {
+export function Cluster() {
   const { data, problem } = createClusterData();
   const faults = createFaults();
   const mayBreak = () => faults.conditions().size > 0 && may('admin');
@@ -64,11 +63,3 @@ function Cluster() {
     </>
   );
 }
-
-export const clusterPage: Page = {
-  path: /^\/cluster$/,
-  section: 'Cluster',
-  title: () => 'Cluster',
-  keys: [],
-  view: Cluster,
-};

@@ -1,0 +1,154 @@
+// What the first page and the page "Upkeep" conclude from the answers of the brokers.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Json } from '../../src/actors/api/table/json.ts';
+import { type Facts, problemsOf, verdictOf } from '../../web/src/pages/overview/verdict.ts';
+import { kindsOfChecks, kindsOfHosts } from '../../web/src/pages/overview/watched.ts';
+import {
+  agentFindings,
+  backupFindings,
+  type BrokerFacts,
+  certificateFindings,
+  diskFindings,
+  type Finding,
+  versionFindings,
+} from '../../web/src/pages/upkeep/findings.ts';
+
+const test = suite('overview');
+const NOW = Date.UTC(2027, 0, 4);
+const DAY_MS = 86_400_000;
+
+/** Each of these has only the fields that the pages read. */
+const alert = (id: string, fields: Partial<Json<'Alert'>> = {}) =>
+  ({
+    id,
+    text: id,
+    hostId: id,
+    host: '',
+    severity: 'warning',
+    state: 'firing',
+    firedMs: 1,
+    heldBy: '',
+    acknowledged: null,
+    ...fields,
+  }) as Json<'Alert'>;
+const host = (hostId: string, fields: Partial<Json<'Host'>> = {}) =>
+  ({ hostId, kind: 'host', state: 'online', current: true, jobs: [], services: [], ...fields }) as Json<'Host'>;
+const check = (name: string, fields: Partial<Json<'Check'>> = {}) =>
+  ({ name, url: 'https://shop.example', state: 'up', ...fields }) as Json<'Check'>;
+const receiver = (fields: Partial<Json<'Receiver'>> = {}) => ({ kind: 'webhook', ...fields }) as Json<'Receiver'>;
+
+type Case = Partial<Facts> & { hosts?: Json<'Host'>[]; checks?: Json<'Check'>[] };
+
+function says({ hosts = [host('db-1')], checks = [], alerts = [], ...facts }: Case): string {
+  const { tone, title } = verdictOf({
+    nowMs: NOW,
+    isLoading: false,
+    lost: null,
+    doubts: [],
+    alerts,
+    problems: problemsOf(alerts, NOW),
+    lastEndedMs: null,
+    things: Object.values({ ...kindsOfHosts(hosts), ...kindsOfChecks(checks) }).flatMap(({ things }) => things),
+    brokersDown: 0,
+    receivers: [receiver()],
+    ...facts,
+  });
+  return `${tone}: ${title}`;
+}
+
+test('all is right if nothing is wrong and somebody would be told, also beside a paused check or a notice', () => {
+  const cases: Case[] = [
+    {},
+    { checks: [check('shop', { state: 'unknown', paused: true })] },
+    { alerts: [alert('Watchdog', { severity: 'none' })] },
+    { hosts: [host('db-1'), host('old', { state: 'removed' })] },
+  ];
+  for (const one of cases) assert.is(says(one), 'ok: Everything is all right');
+});
+
+test('it is not green when it cannot know, or when nobody would be told', () => {
+  const untold = 'none: All is quiet, but nobody would be told';
+  const cases: [Case, string][] = [
+    [{ isLoading: true }, 'none: Asking the brokers …'],
+    [{ lost: { sinceMs: null, reason: '' } }, 'warn: No data'],
+    [{ doubts: ['The checks are not all known.'] }, 'warn: It is not known whether all is well'],
+    [{ hosts: [] }, 'none: Nothing is watched yet'],
+    [{ hosts: [host('db-1', { current: false })] }, 'none: The state of db-1 is not known'],
+    [{ checks: [check('shop', { state: 'unknown' })] }, 'none: The state of shop is not known'],
+    [{ receivers: [] }, untold],
+    [{ receivers: [receiver({ kind: 'heartbeat' })] }, untold],
+    [{ receivers: [receiver({ duty: { now: '', untilMs: null, next: '' } })] }, untold],
+  ];
+  for (const [one, expected] of cases) assert.is(says(one), expected);
+});
+
+test('what is down is named, also if its rule is off', () => {
+  assert.is(says({ hosts: [host('db-1', { state: 'offline' })] }), 'warn: db-1 is offline');
+  assert.is(says({ checks: [check('shop', { state: 'down', title: 'The shop' })] }), 'warn: The shop is down');
+  const services = [{ name: 'redis', port: 6379, state: 'read' as const, down: true }];
+  assert.is(says({ hosts: [host('db-1', { services })] }), 'warn: redis on db-1 is down');
+  assert.is(says({ brokersDown: 1 }), 'warn: 1 broker is down');
+  const silenced = { hosts: [host('db-1', { state: 'offline' })], alerts: [alert('db-1', { state: 'silenced' })] };
+  assert.is(says(silenced), 'none: Only silenced alerts are active');
+});
+
+test('the worst alert is the headline, unless one as bad holds it back, or somebody has taken it before', () => {
+  const critical = { severity: 'critical' };
+  const shop = alert('shop', { ...critical, firedMs: 9 });
+  assert.is(says({ alerts: [alert('disk'), shop], doubts: ['The hosts are not all known.'] }), 'bad: shop');
+  assert.is(says({ alerts: [{ ...shop, heldBy: 'db' }, alert('db', critical)] }), 'bad: db');
+  assert.is(says({ alerts: [{ ...shop, heldBy: 'db' }, alert('db', { severity: 'info' })] }), 'bad: shop');
+  assert.is(says({ alerts: [{ ...shop, heldBy: 'db' }, alert('db', { state: 'silenced' })] }), 'bad: shop');
+  const taken = (atMs: number) => ({ ...shop, acknowledged: { by: 'Anna', atMs } });
+  assert.is(says({ alerts: [taken(NOW - 1), alert('db', critical)] }), 'bad: db');
+  assert.is(says({ alerts: [taken(NOW + 1), alert('db', critical)] }), 'bad: shop');
+});
+
+const broker = (id: string, fields: Partial<BrokerFacts> = {}): BrokerFacts => ({
+  id,
+  version: '0.10.0',
+  freeBytes: 2 ** 34,
+  daysUntilFull: 30,
+  isRemovingEarly: false,
+  certificateEndMs: NOW + 300 * DAY_MS,
+  ...fields,
+});
+const upkeep = (fields: Partial<Json<'Upkeep'>> = {}): Json<'Upkeep'> => ({
+  dashboards: [],
+  backups: [],
+  lastOutage: null,
+  complete: true,
+  ...fields,
+});
+const lines = (findings: readonly Finding[]) => findings.map(({ tone, text }) => `${tone}: ${text}`);
+
+test('the upkeep names old versions, by their numbers', () => {
+  const brokers = [broker('b1'), broker('b2', { version: '0.9.0' }), broker('b3', { version: undefined })];
+  assert.equal(lines(versionFindings(brokers, upkeep())), [
+    'ok: vedette 0.10.0',
+    'warn: vedette 0.9.0',
+    'note: No version is reported',
+  ]);
+  const hosts = [host('new', { agentVersion: '0.10.0' }), host('old', { agentVersion: '0.9.0' }), host('exporter')];
+  const agents = agentFindings('0.10.0', hosts);
+  assert.equal(lines(agents), ['warn: 1 agent runs 0.9.0', 'ok: 1 agent runs 0.10.0']);
+  assert.equal(agents[0]?.hostIds, ['old']);
+});
+
+test('the upkeep warns of disks, backups and certificates that need somebody', () => {
+  const disks = [broker('b1'), broker('b2', { daysUntilFull: 3 }), broker('b3', { freeBytes: 2 ** 20 })];
+  const tones = (findings: readonly Finding[]) => findings.map(({ tone }) => tone);
+  assert.equal(tones(diskFindings(disks, {} as Json<'ClusterStatus'>)), ['ok', 'warn', 'bad']);
+  const backup = { broker: 'b1', directory: '/srv', dueMs: NOW, savedMs: NOW - 3_600_000, problem: '' };
+  assert.equal(
+    lines(backupFindings(upkeep({ backups: [backup, { ...backup, problem: 'has failed: no room' }] }), NOW)),
+    ['ok: The backup of b1 was made 1 h 0 min ago', 'bad: The backup of b1 has failed: no room'],
+  );
+  const certificate = { name: 'mon.example', expiresMs: NOW + 5 * DAY_MS, problem: '' };
+  const dashboards = [{ name: 'mon', version: '0.10.0', seenMs: NOW, answers: true, certificate }];
+  const brokers = [broker('b1', { certificateEndMs: NOW + DAY_MS }), broker('b2', { certificateEndMs: NOW })];
+  assert.equal(tones(certificateFindings(brokers, upkeep({ dashboards }), NOW)), ['ok', 'warn', 'bad']);
+});
+
+test.run();

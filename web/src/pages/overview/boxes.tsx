@@ -1,0 +1,186 @@
+// The smaller parts of the first page.
+import { createMemo, Index, Show } from 'solid-js';
+import { link } from '../../frame/address.ts';
+import { type Json, request } from '../../parts/api.ts';
+import { count, day, duration, shortDuration, timeOfDay, whenText } from '../../parts/format.ts';
+import { createPolled } from '../../parts/polled.ts';
+import { clusterHealth } from '../../store/cluster.ts';
+import { hostName } from '../../store/host.ts';
+import { may } from '../../store/session.ts';
+import { serverNow } from '../../stream/connection.ts';
+import type { OverviewData } from './overview-data.ts';
+import { namesText } from './verdict.ts';
+import { byTone, type Check, checkThing, isJob, type Kind } from './watched.ts';
+
+const CHECKS = 7;
+const CHANGES = 5;
+const RARELY_MS = 30_000;
+/** Fewer brokers have no majority after a crash. */
+const DEMO_BROKERS = 3;
+
+function Tile(props: { kind: Kind; isKnown: boolean }) {
+  // What is paused is not counted as long as there is something else.
+  const worst = () => props.kind.things.find(({ state }) => state !== 'paused') ?? props.kind.things[0];
+  const alike = createMemo(() => props.kind.things.filter(({ state }) => state === worst()?.state));
+  const tone = () => (props.isKnown ? (worst()?.tone ?? 'none') : 'none');
+  const isOne = () => tone() !== 'ok' && alike().length === 1;
+  function detail(): string {
+    if (!props.isKnown || alike().length === 0) return '';
+    if (tone() !== 'ok') return namesText(alike().map(({ name }) => name));
+    const paused = props.kind.things.length - alike().length;
+    return paused > 0 ? `${paused} paused` : '';
+  }
+  return (
+    <a href={link((isOne() && worst()?.path) || props.kind.path)} data-tone={tone()}>
+      <span>{props.kind.title}</span>{' '}
+      <b>
+        <i class="sign" data-tone={tone()} />
+        {props.isKnown ? (alike().length === 0 ? 'none' : `${alike().length} ${worst()?.state}`) : 'unknown'}
+      </b>{' '}
+      <span>{detail()}</span>
+    </a>
+  );
+}
+
+export function Tiles(props: { data: OverviewData }) {
+  const { ofHosts, ofChecks, isKnown } = props.data;
+  return (
+    <nav class="card tiles" aria-label="What is watched">
+      <Tile kind={ofHosts().hosts} isKnown={isKnown('hosts')} />
+      <Tile kind={ofChecks().sites} isKnown={isKnown('checks')} />
+      <Tile kind={ofChecks().jobs} isKnown={isKnown('checks')} />
+      <Tile kind={ofHosts().services} isKnown={isKnown('hosts')} />
+      <Show when={ofHosts().targets.things.length > 0}>
+        <Tile kind={ofHosts().targets} isKnown={isKnown('hosts')} />
+      </Show>
+    </nav>
+  );
+}
+
+function resultOf(check: Check): string {
+  if (check.paused) return 'paused';
+  if (check.state !== 'up') return check.reason === '' ? check.state : `${check.state}: ${check.reason}`;
+  if (!isJob(check)) return check.durationMs === null ? 'up' : `up, ${shortDuration(check.durationMs)}`;
+  return check.lastPingMs === null ? 'not due yet' : `called ${duration(serverNow() - check.lastPingMs)} ago`;
+}
+
+export function SitesAndJobs(props: { data: OverviewData }) {
+  const all = createMemo(() =>
+    (props.data.checks()?.checks ?? []).map((check) => ({ check, ...checkThing(check) })).sort(byTone),
+  );
+  return (
+    <Show when={all().length > 0}>
+      <section class="card box">
+        <header>
+          <h2>Sites and jobs</h2>
+          <Show when={all().length > CHECKS}>
+            <span class="muted small">
+              {CHECKS} of {all().length}, the worst first
+            </span>
+          </Show>
+          <a href={link('/checks')}>All checks</a>
+        </header>
+        <ul class="rows">
+          <Index each={all().slice(0, CHECKS)}>
+            {(row) => (
+              <li data-tone={props.data.isKnown('checks') ? row().tone : 'none'}>
+                <i class="sign" data-tone={props.data.isKnown('checks') ? row().tone : 'none'} />
+                <a class="grow" href={link(row().path)}>
+                  {row().name} <span class="muted small">{isJob(row().check) ? 'job' : ''}</span>
+                </a>
+                <span class="check-result">{resultOf(row().check)}</span>
+              </li>
+            )}
+          </Index>
+        </ul>
+      </section>
+    </Show>
+  );
+}
+
+export function LatestChanges() {
+  const { answer } = createPolled(
+    () => request('GET /api/v1/annotations', { query: { end: `${Math.ceil(serverNow())}`, limit: `${CHANGES}` } }),
+    () => RARELY_MS,
+  );
+  return (
+    <Show when={answer()?.annotations.length}>
+      <section class="card box">
+        <header>
+          <h2>What changed</h2>
+        </header>
+        <ul class="rows">
+          <Index each={answer()?.annotations}>
+            {(change) => (
+              <li>
+                <time title={whenText(change().atMs)}>
+                  {day(change().atMs) === day(serverNow()) ? timeOfDay(change().atMs, false) : day(change().atMs)}
+                </time>
+                <span class="grow">
+                  <bdi class="brief">{change().text}</bdi>
+                  <small>{namesText(change().hosts.map(hostName))}</small>
+                </span>
+              </li>
+            )}
+          </Index>
+        </ul>
+      </section>
+    </Show>
+  );
+}
+
+function backupText({ backups, complete }: Json<'Upkeep'>): string {
+  if (backups.length === 0) return complete ? 'No backups are scheduled' : '';
+  if (backups.some(({ problem }) => problem !== '')) return 'A backup has failed or is late';
+  const oldestMs = Math.min(...backups.map(({ savedMs }) => savedMs ?? 0));
+  return oldestMs === 0 ? 'The first backup is scheduled' : `Last backup: ${whenText(oldestMs)}`;
+}
+
+function brokersText(): string {
+  const { state, brokers, brokersUp } = clusterHealth();
+  if (state === 'unknown' || state === 'silent') return 'The state of the brokers is not known';
+  return `${brokersUp} of ${count(brokers, 'broker')} up`;
+}
+
+export function Itself(props: { upkeep: Json<'Upkeep'> | undefined }) {
+  const Entry = (entry: { path: string; title: string; text: string }) => (
+    <li>
+      <a class="grow" href={link(entry.path)}>
+        {entry.title} <small>{entry.text}</small>
+      </a>
+    </li>
+  );
+  return (
+    <section class="card box">
+      <header>
+        <h2>vedette itself</h2>
+      </header>
+      <ul class="rows">
+        <Entry path="/upkeep" title="Upkeep" text={props.upkeep === undefined ? '' : backupText(props.upkeep)} />
+        <Entry path="/cluster" title="Cluster" text={brokersText()} />
+        <Entry path="/inspector" title="Inspector" text="The statecharts, live" />
+      </ul>
+    </section>
+  );
+}
+
+/** Only `vedette up` lets users crash its brokers. */
+export function FailureDemo() {
+  const { answer } = createPolled(
+    () => request('GET /api/v1/faults'),
+    () => 10 * RARELY_MS,
+  );
+  return (
+    <Show when={may('admin') && (answer()?.brokers.length ?? 0) >= DEMO_BROKERS}>
+      <section class="card failure-demo">
+        <p class="grow">
+          <b>Try to break it.</b> {answer()?.brokers.length} brokers run on this machine. Crash their leader, and see
+          the others take over without losing a sample.
+        </p>
+        <a class="as-button" href={link('/cluster')}>
+          Open the failure demo
+        </a>
+      </section>
+    </Show>
+  );
+}

@@ -1,0 +1,47 @@
+// The first page: whether everything is all right, then checks, jobs and services, then the live hosts.
+import './overview.css';
+import { request } from '../../parts/api.ts';
+import { createPolled } from '../../parts/polled.ts';
+import type { Page } from '../page.ts';
+import { FailureDemo, Itself, LatestChanges, SitesAndJobs, Tiles } from './boxes.tsx';
+import { FirstSteps } from './first-steps.tsx';
+import { createShownFleet, FleetSummary } from './fleet-summary.tsx';
+import { createOverviewData } from './overview-data.ts';
+import { VerdictCard } from './verdict-card.tsx';
+
+const UPKEEP_EVERY_MS = 30_000;
+
+function Overview() {
+  const shown = createShownFleet();
+  const data = createOverviewData(shown.fleet);
+  const upkeep = createPolled(
+    () => request('GET /api/v1/upkeep'),
+    () => UPKEEP_EVERY_MS,
+  );
+  return (
+    <div class="overview">
+      <VerdictCard data={data} />
+      <FailureDemo />
+      <Tiles data={data} />
+      <FirstSteps data={data} upkeep={upkeep.answer()} />
+      <div class="overview-columns">
+        <div>
+          <FleetSummary shown={shown} isKnown={data.isKnown('hosts') && data.isKnown('alerts')} />
+          <SitesAndJobs data={data} />
+        </div>
+        <div>
+          <LatestChanges />
+          <Itself upkeep={upkeep.answer()} />
+        </div>
+      </div>
+    </div>
+  );
+}
+
+export const overviewPage: Page = {
+  path: /^\/$/,
+  section: 'Overview',
+  title: () => 'Overview',
+  keys: [],
+  view: Overview,
+};

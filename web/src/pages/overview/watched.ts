@@ -1,0 +1,92 @@
+// Counts what is watched, by kind, and names what is not well. It goes by states and not by alerts, because a rule may be off.
+import type { Json } from '../../parts/api.ts';
+import { type Host, hostName } from '../../store/host.ts';
+
+export type Check = Json<'Check'>;
+/** `none` is for what is not known, or wanted so. */
+export type Tone = 'bad' | 'warn' | 'none' | 'ok';
+
+export const WORST_FIRST: readonly Tone[] = ['bad', 'warn', 'none', 'ok'];
+
+export interface Thing {
+  readonly name: string;
+  /** The `hostId` of its alerts. */
+  readonly subject: string;
+  /** Follows "is". */
+  readonly state: string;
+  readonly tone: Tone;
+  readonly path: string;
+}
+
+export interface Kind {
+  readonly title: string;
+  readonly path: string;
+  /** The worst first. */
+  readonly things: readonly Thing[];
+}
+
+const HOST_STATES: Readonly<Record<string, readonly [state: string, tone: Tone]>> = {
+  online: ['online', 'ok'],
+  suspect: ['late', 'warn'],
+  stale: ['without data', 'warn'],
+  offline: ['offline', 'bad'],
+};
+const GONE = new Set(['removed', 'retired']);
+
+const pathOf = (hostId: string) => `/hosts/${encodeURIComponent(hostId)}`;
+
+export function hostThing({ hostId, state: own, current, jobs }: Host): Thing {
+  const about = { name: hostName(hostId), subject: hostId, path: pathOf(hostId) };
+  const [state, tone] = (current ? HOST_STATES[own] : undefined) ?? ['unknown', 'none'];
+  const isFailing = tone === 'ok' && jobs.some((job) => job.state === 'reporting' && job.isDown);
+  return isFailing ? { ...about, state: 'partly down', tone: 'warn' } : { ...about, state, tone };
+}
+
+export const isJob = ({ url }: Check): boolean => url === '';
+
+export function checkThing(check: Check): Thing {
+  const about = {
+    name: check.title || check.name,
+    subject: check.name,
+    path: `/checks?check=${encodeURIComponent(check.name)}`,
+  };
+  if (check.paused) return { ...about, state: 'paused', tone: 'none' };
+  if (check.state === 'down') return { ...about, state: 'down', tone: 'bad' };
+  if (check.state !== 'up') return { ...about, state: 'unknown', tone: 'none' };
+  return { ...about, state: isJob(check) ? 'on time' : 'up', tone: 'ok' };
+}
+
+function serviceThings({ hostId, services, state, current }: Host): Thing[] {
+  return services
+    .filter((service) => service.state === 'read')
+    .map(({ name, down }) => {
+      const about = { name: `${name} on ${hostName(hostId)}`, subject: hostId, path: `${pathOf(hostId)}?tab=services` };
+      // The last word of an agent that has gone says nothing about its services now.
+      if (!current || (state !== 'online' && state !== 'suspect')) return { ...about, state: 'unknown', tone: 'none' };
+      return down ? { ...about, state: 'down', tone: 'bad' } : { ...about, state: 'up', tone: 'ok' };
+    });
+}
+
+export const byTone = (a: { readonly tone: Tone }, b: { readonly tone: Tone }): number =>
+  WORST_FIRST.indexOf(a.tone) - WORST_FIRST.indexOf(b.tone);
+
+const kind = (title: string, path: string, things: Thing[]): Kind => ({ title, path, things: things.sort(byTone) });
+
+export const isWatched = ({ state }: Host): boolean => !GONE.has(state);
+
+export function kindsOfHosts(all: readonly Host[]): Record<'hosts' | 'services' | 'targets', Kind> {
+  const ofKind = (wanted: Host['kind']) => all.filter((host) => host.kind === wanted && isWatched(host));
+  const hosts = ofKind('host');
+  return {
+    hosts: kind('Hosts', '/hosts', hosts.map(hostThing)),
+    services: kind('Services', '/targets', hosts.flatMap(serviceThings)),
+    targets: kind('Targets', '/targets?kind=target', ofKind('target').map(hostThing)),
+  };
+}
+
+export function kindsOfChecks(all: readonly Check[]): Record<'sites' | 'jobs', Kind> {
+  return {
+    sites: kind('Sites', '/checks', all.filter((check) => !isJob(check)).map(checkThing)),
+    jobs: kind('Jobs', '/checks', all.filter(isJob).map(checkThing)),
+  };
+}

@@ -1,0 +1,183 @@
+// The lines of the page "Upkeep". Only what somebody must act on is amber or red.
+import { cached } from '../../../../src/core/cached.ts';
+import type { Json } from '../../parts/api.ts';
+import { bytes, count, dayAndTime, duration, longDuration, wholeDuration } from '../../parts/format.ts';
+import { hostName } from '../../store/host.ts';
+
+export interface Finding {
+  /** `note` is for what is not set up, or not known. */
+  readonly tone: 'ok' | 'note' | 'warn' | 'bad';
+  readonly text: string;
+  readonly detail?: string;
+  readonly hostIds?: readonly string[];
+  readonly command?: string;
+}
+
+/** The newest samples that a broker has stored about itself. A value is missing if there is none. */
+export interface BrokerFacts {
+  readonly id: string;
+  readonly version: string | undefined;
+  readonly freeBytes: number | undefined;
+  readonly daysUntilFull: number | undefined;
+  readonly isRemovingEarly: boolean;
+  readonly certificateEndMs: number | undefined;
+}
+
+const DAY_MS = 86_400_000;
+/** These are the levels of the built-in rules `broker-disk-full`, `history-fills-disk` and `certificate-expires`. */
+const FULL_BYTES = 2 ** 30;
+const FULL_DAYS = 7;
+const SOON_MS = 14 * DAY_MS;
+
+const byNumbers = new Intl.Collator('en', { numeric: true }).compare;
+/** A version with a suffix, such as 0.4.0-rc.1, counts as its release. */
+const compareVersions = (a: string, b: string) => byNumbers(a.replace(/[-+~].*/, ''), b.replace(/[-+~].*/, ''));
+
+const partsOf = (brokers: readonly BrokerFacts[], { dashboards }: Json<'Upkeep'>) => [
+  ...brokers.map(({ id, version }) => ({ name: `broker ${id}`, version })),
+  ...dashboards.flatMap(({ name, version, answers }) => (answers ? { name: `the dashboard on ${name}`, version } : [])),
+];
+
+/** The newest version among the brokers and the installed dashboards; undefined if none reports one. */
+export const serverVersion = (brokers: readonly BrokerFacts[], upkeep: Json<'Upkeep'>): string | undefined =>
+  partsOf(brokers, upkeep)
+    .flatMap(({ version }) => version ?? [])
+    .sort(compareVersions)
+    .at(-1);
+
+export function versionFindings(brokers: readonly BrokerFacts[], upkeep: Json<'Upkeep'>): Finding[] {
+  const names = new Map<string | undefined, string[]>();
+  for (const { name, version } of partsOf(brokers, upkeep)) cached(names, version, () => []).push(name);
+  return Array.from(names, ([version, parts]) => {
+    const detail = `On ${parts.join(', ')}.`;
+    if (version === undefined)
+      return {
+        tone: 'note',
+        text: 'No version is reported',
+        detail: `${detail} A broker that is down, or older than 0.4.0, reports none.`,
+      };
+    return { tone: version === serverVersion(brokers, upkeep) ? 'ok' : 'warn', text: `vedette ${version}`, detail };
+  });
+}
+
+export function agentFindings(own: string | undefined, hosts: readonly Json<'Host'>[]): Finding[] {
+  const versions = new Map<string, string[]>();
+  for (const { hostId, agentVersion } of hosts)
+    if (agentVersion !== undefined) cached(versions, agentVersion, () => []).push(hostId);
+  if (versions.size === 0) return [{ tone: 'note', text: 'No agent has reported its version' }];
+  return [...versions]
+    .sort(([a], [b]) => compareVersions(a, b))
+    .map(([version, hostIds]) => {
+      const text = `${count(hostIds.length, 'agent runs', 'agents run')} ${version}`;
+      const order = own !== undefined && /^\d/.test(version) ? compareVersions(version, own) : 0;
+      if (order === 0) return { tone: version === own ? 'ok' : 'note', text };
+      const detail =
+        order < 0 ? 'That is older than the server.' : 'That is newer than the server. Upgrade the server.';
+      return { tone: 'warn', text, detail, hostIds: hostIds.sort((a, b) => byNumbers(hostName(a), hostName(b))) };
+    });
+}
+
+function diskFinding({ id, freeBytes, daysUntilFull = FULL_DAYS, isRemovingEarly }: BrokerFacts): Finding {
+  if (freeBytes === undefined) return { tone: 'note', text: `Broker ${id} reports no free space` };
+  const text = `${bytes(freeBytes)} free on broker ${id}`;
+  if (freeBytes < FULL_BYTES) return { tone: 'bad', text };
+  if (daysUntilFull < FULL_DAYS)
+    return { tone: 'warn', text, detail: `The history will fill it in ${duration(daysUntilFull * DAY_MS)}.` };
+  if (isRemovingEarly)
+    return {
+      tone: 'warn',
+      text,
+      detail: 'It removes samples early, because the history has reached --retention-bytes.',
+    };
+  return { tone: 'ok', text };
+}
+
+export function diskFindings(brokers: readonly BrokerFacts[], { retention }: Json<'ClusterStatus'>): Finding[] {
+  if (retention === undefined) return brokers.map(diskFinding);
+  const { bytesUsed = 0, bytesMax } = retention;
+  const text = `The history takes ${bytes(bytesUsed)}${bytesMax === 0 ? '' : ` of at most ${bytes(bytesMax)}`}`;
+  const history: Finding = {
+    tone: 'ok',
+    text,
+    ...(brokers.length > 1 && { detail: 'On the broker that has answered.' }),
+  };
+  return [...brokers.map(diskFinding), history];
+}
+
+export function retentionFindings({ retention }: Json<'ClusterStatus'>): Finding[] {
+  if (retention === undefined) return [{ tone: 'note', text: 'The broker has no limit, or keeps no history' }];
+  const { samplesMs, minutesMs, removedBeforeMs } = retention;
+  const text = `Samples stay for ${wholeDuration(samplesMs)}, and values of each minute for ${wholeDuration(minutesMs)}`;
+  return [
+    {
+      tone: 'ok',
+      text,
+      ...(removedBeforeMs && { detail: `Samples before ${dayAndTime(removedBeforeMs)} are removed.` }),
+    },
+  ];
+}
+
+export function backupFindings({ backups }: Json<'Upkeep'>, nowMs: number): Finding[] {
+  if (backups.length === 0) {
+    const command = 'sudo vedette install backup --to /srv/vedette-backups';
+    return [
+      {
+        tone: 'note',
+        text: 'No backups are scheduled',
+        detail: 'On an installed server, this makes one every night:',
+        command,
+      },
+    ];
+  }
+  return backups.map(({ broker, directory, savedMs, problem }) => {
+    const last = savedMs === null ? 'has not run yet' : `was made ${longDuration(nowMs - savedMs)} ago`;
+    const tone = problem !== '' ? 'bad' : savedMs === null ? 'note' : 'ok';
+    const good = problem !== '' && savedMs !== null ? `. The last good one is of ${dayAndTime(savedMs)}.` : '';
+    return { tone, text: `The backup of ${broker} ${problem || last}`, detail: `In ${directory}${good}` };
+  });
+}
+
+function validity(whose: string, endMs: number | null, nowMs: number): Finding {
+  const about = `The certificate of ${whose}`;
+  if (endMs === null) return { tone: 'note', text: `${about} has not been issued yet` };
+  if (endMs <= nowMs) return { tone: 'bad', text: `${about} has expired` };
+  const left = endMs - nowMs < 2 * DAY_MS ? duration(endMs - nowMs) : `${Math.floor((endMs - nowMs) / DAY_MS)} days`;
+  return { tone: 'ok', text: `${about} is valid for ${left}` };
+}
+
+export function certificateFindings(brokers: readonly BrokerFacts[], upkeep: Json<'Upkeep'>, nowMs: number): Finding[] {
+  // A dashboard says itself when somebody must act, because it may renew a short certificate in time.
+  const ofDashboards = upkeep.dashboards.flatMap(({ name, answers, certificate }): Finding[] => {
+    if (!answers || certificate === undefined) return [];
+    const whose = `the dashboard on ${name}`;
+    const problem: Finding = { tone: 'bad', text: `The certificate of ${whose} ${certificate.problem}` };
+    return [
+      { ...(certificate.problem ? problem : validity(whose, certificate.expiresMs, nowMs)), detail: certificate.name },
+    ];
+  });
+  const ofBrokers = brokers.flatMap(({ id, certificateEndMs: endMs }): Finding[] => {
+    if (endMs === undefined) return [];
+    const finding = validity(`broker ${id}`, endMs, nowMs);
+    return [finding.tone === 'ok' && endMs - nowMs < SOON_MS ? { ...finding, tone: 'warn' } : finding];
+  });
+  const all = [...ofDashboards, ...ofBrokers];
+  return all.length > 0 ? all : [{ tone: 'note', text: 'No broker or dashboard reports a certificate' }];
+}
+
+export function watchFindings({ lastOutage }: Json<'Upkeep'>, receivers: readonly Json<'Receiver'>[]): Finding[] {
+  const heartbeat = receivers.find(({ kind }) => kind === 'heartbeat');
+  const watcher: Finding =
+    heartbeat === undefined
+      ? {
+          tone: 'note',
+          text: 'Nobody is told if vedette itself dies',
+          detail: 'A receiver of the kind heartbeat does that.',
+        }
+      : { tone: 'ok', text: `The receiver ${heartbeat.name} expects heartbeats` };
+  if (lastOutage === null) return [watcher];
+  const { fromMs, toMs } = lastOutage;
+  return [
+    watcher,
+    { tone: 'note', text: `No broker ran for ${longDuration(toMs - fromMs)}, from ${dayAndTime(fromMs)}` },
+  ];
+}
