@@ -29,6 +29,13 @@ import { parseUnitList, parseUnitStates } from '../../src/core/systemd/unit-stat
 import { createLogParser } from '../../src/core/log-search/container-log.ts';
 import { parseEntry } from '../../src/core/log-search/journal-entries.ts';
 import { parsePatterns } from '../../src/core/log-search/patterns.ts';
+import { addDisks, savedDisks, withCounts } from '../../src/core/disks/known-disks.ts';
+import { addThinPools } from '../../src/core/disks/thin-pools.ts';
+import { parsePluginOutput } from '../../src/core/scripts/plugin-output.ts';
+import { savedVerdict } from '../../src/core/scripts/results.ts';
+import { parseScripts } from '../../src/core/scripts/script-file.ts';
+import { Page } from '../../src/core/services/page.ts';
+import { ataDisk, attribute } from '../support/fake-disks.ts';
 import { parseJournal } from '../../src/core/log-lines/journal.ts';
 import { readConfig as readScrapeConfig } from '../../src/core/scrape-targets/config.ts';
 import { jsonCommentAt } from '../../src/core/json-comments.ts';
@@ -469,6 +476,32 @@ export const diskParsers: readonly Parser[] = [
     'log patterns',
     [{ a: '(?i)time ?out', b: { pattern: '^panic', unit: ['app'], container: 'web-*' } }],
     (file) => parsePatterns(file, ['*']),
+  ),
+  ofText('scripts: their file', ['a:\n  command: [/bin/x, -w, "1:"]\n  every: 5m\n  timeout: 3s\n'], (text) =>
+    parseScripts(readConfig(text)),
+  ),
+  ofText('scripts: their output', ["OK - fine|'a b'=1,5ms;~:2;@3:4;0;9 c=U\nmore|d=7%\ne=1KB"], parsePluginOutput),
+  ofValues('scripts: saved verdicts', [{ level: 2, warns: true, reason: 'down', sinceMs: 5 }], savedVerdict),
+  ofValues(
+    'smartctl',
+    [
+      ataDisk('A', [attribute(197, 'Current_Pending_Sector', 8), attribute(231, 'SSD_Life_Left', 9)], {
+        rotation_rate: 0,
+      }),
+      { nvme_smart_health_information_log: { critical_warning: 4, media_errors: 1 }, smart_status: { passed: false } },
+    ].map((answer) => [{ device: 'sda', answer, readMs: 9, counts: { pending: { now: 1, before: 0, grewMs: 5 } } }]),
+    (saved) => {
+      const known = savedDisks(saved);
+      addDisks(
+        new Page(),
+        known.map((disk) => withCounts(disk, known)),
+        [],
+        10,
+      );
+    },
+  ),
+  ofText('thin pools', ['a--b-c-tpool: 0 2048 thin-pool 7 10/100 4/400 - rw\n'], (text) =>
+    addThinPools(new Page(), text),
   ),
   ofText(
     'files of the kernel',

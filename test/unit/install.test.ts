@@ -80,6 +80,16 @@ test('the sandbox of an agent does not hide the processes of other users', () =>
   assert.not.match(unit, /ProtectProc|ProcSubset|PrivatePIDs|PrivateUsers/);
 });
 
+test('an agent comes with a timer that may open the disks, and gets no such right itself', () => {
+  const unitOf = (name: string, ...flags: [string, string][]) =>
+    textOf(planInstall('agent', new Map(flags), archive), `/etc/systemd/system/vedette-${name}.service`);
+  assert.match(unitOf('disks'), /\nExecStart=\/opt\/vedette\/bin\/vedette read-disks\n.*\nPrivateNetwork=yes\n/s);
+  assert.not.match(unitOf('disks'), /PrivateDevices|ProtectClock|DevicePolicy/);
+  assert.match(unitOf('agent'), '\nCapabilityBoundingSet=\n');
+  assert.is(unitOf('disks', ['disks', 'off']), '');
+  assert.is(unitOf('disks', ['disks', '/srv/disks.prom']), '');
+});
+
 test('an agent comes with relays that have no network, and pass on lines only with --journal', () => {
   const relayOf = (...flags: [string, string][]) =>
     textOf(planInstall('agent', new Map(flags), archive), '/etc/systemd/system/vedette-podman.service');

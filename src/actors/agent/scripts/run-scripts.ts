@@ -25,7 +25,6 @@ import type { Clock } from '../../../streams/clock.ts';
 import { withDeadline } from '../../../streams/run-work.ts';
 import type { CounterFile } from '../host/counter-file.ts';
 import { createProblemLog } from '../problem-log.ts';
-import type { OwnPage } from '../scrape/scraper.ts';
 
 export interface ScriptPorts {
   readonly clock: Clock;
@@ -102,7 +101,7 @@ class RunningScript {
   }
 }
 
-export function startScripts(scripts: readonly Script[], ports: ScriptPorts): OwnPage & { stop(): void } {
+export function startScripts(scripts: readonly Script[], ports: ScriptPorts) {
   const { clock, file } = ports;
   const saved = new Map(Object.entries(objectOf(parsed(file.load(ANY_BOOT)))));
   const all = scripts.map((script) => new RunningScript(script, savedVerdict(saved.get(script.name)), ports));
@@ -144,7 +143,7 @@ export function startScripts(scripts: readonly Script[], ports: ScriptPorts): Ow
         yield await Promise.resolve(page.text);
       }
     },
-    stop() {
+    stop: () => {
       for (const stop of stops.values()) stop();
     },
   };

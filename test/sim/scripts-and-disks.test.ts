@@ -1,0 +1,165 @@
+// level: slow
+// runs: beside
+// The messages about scripts and disks. An agent and a whole broker run on virtual time.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
+import { type OwnPage, startScraper } from '../../src/actors/agent/scrape/scraper.ts';
+import { startScripts } from '../../src/actors/agent/scripts/run-scripts.ts';
+import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
+import { openQueue } from '../../src/actors/stores/queue.ts';
+import { present } from '../../src/core/assert.ts';
+import { crc32c } from '../../src/core/crc32c.ts';
+import type { AgentId, HostId } from '../../src/core/ids.ts';
+import { limits } from '../../src/core/limits.ts';
+import { parseScripts } from '../../src/core/scripts/script-file.ts';
+import { createRandom } from '../../src/streams/random.ts';
+import { fakeDisks, withPending } from '../support/fake-disks.ts';
+import { allReady, answerOf, startAgent } from '../support/scenes.ts';
+
+const test = suite('scripts and disks');
+const MINUTE = 60_000;
+const warn = () => {};
+
+async function scene() {
+  const told: string[] = [];
+  const sendMessage: SendMessage = (_, { body }) => {
+    const { alerts } = JSON.parse(body) as { alerts: { text: string; state: string }[] };
+    told.push(...alerts.map(({ text, state }) => `${state}: ${text}`));
+    return Promise.resolve();
+  };
+  const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, sendMessage });
+  const { clock } = cluster;
+  const id = present(cluster.ids[0], () => 'there is a broker');
+  cluster.start(id);
+  await cluster.until('the broker is ready', allReady(cluster));
+  await answerOf(cluster, 'a receiver', cluster.broker(id).alerts.putReceiver('ops', { url: 'https://example.com/' }));
+  let agent: { stop(): void } | undefined;
+  let life = 0;
+  return {
+    clock,
+    /** Stops the agent that runs, and starts one with this page. */
+    restart(start: () => OwnPage & { stop?(): void }): void {
+      agent?.stop();
+      ({ agent } = startAgent(cluster, 'web-1', ++life, 5_000, {
+        startScraper: (broker) =>
+          startScraper({
+            clock,
+            warn,
+            broker,
+            clients: cluster.client,
+            random: createRandom('scraper'),
+            hostId: 'web-1' as HostId,
+            agentId: `agent-web-1-${life}` as AgentId,
+            intervalMs: 15_000,
+            targets: [],
+            fetchPage: () => assert.unreachable() as never,
+            queue: openQueue({
+              disk: createMemoryDisk(clock),
+              directory: '/',
+              clock,
+              crc32c,
+              warn,
+              limits: limits.agent,
+            }),
+            startPages(add) {
+              const page = start();
+              add(page);
+              return () => page.stop?.();
+            },
+          }),
+      }));
+    },
+    async toldWithin(ms: number): Promise<string[]> {
+      await cluster.advance(ms);
+      return told.splice(0).sort();
+    },
+  };
+}
+
+/** Each run takes the next exit code of its script; the last one stays. Its words are never the same. */
+async function withScripts(codes: Record<string, number[]>, every = '1m') {
+  const { clock, restart, toldWithin } = await scene();
+  let saved = '';
+  let runs = 0;
+  const start = () =>
+    startScripts(
+      parseScripts(Object.fromEntries(Object.keys(codes).map((name) => [name, { command: [name], every }]))),
+      {
+        clock,
+        warn,
+        file: { load: () => saved, save: (_, text) => (saved = text) },
+        run([name = '']) {
+          const own = codes[name] ?? [];
+          const code = (own.length > 1 ? own.shift() : own[0]) ?? 0;
+          return Promise.resolve({
+            code,
+            stdout: `${name} says ${code} in run ${++runs}|n=${runs}`,
+            stderr: '',
+            isCut: false,
+          });
+        },
+      },
+    );
+  restart(start);
+  return {
+    restart: () => restart(start),
+    toldWithin: async (ms: number) => (await toldWithin(ms)).map((text) => text.replace(/ in run \d+/, '')),
+  };
+}
+
+test('an outage has one message and one end, through changing words, unknown results and a restart', async () => {
+  const codes = { mail: [2, 2, 0, 2, 3], blip: [2, 0, 3, 0, 1, 0] };
+  const { restart, toldWithin } = await withScripts(codes);
+  assert.equal(await toldWithin(4 * MINUTE), ['firing: Script mail on web-1 fails: mail says 2']);
+  restart();
+  assert.equal(await toldWithin(4 * MINUTE), []);
+  codes.mail = [0];
+  assert.equal(await toldWithin(2.5 * MINUTE), ['ended: Script mail on web-1 fails: mail says 2']);
+});
+
+test('a warning does not end when it gets worse, and a script that stays unknown is told', async () => {
+  const codes: Record<string, number[]> = { disk: [1], ups: [3] };
+  const { restart, toldWithin } = await withScripts(codes, '30s');
+  assert.equal(await toldWithin(1.5 * MINUTE), [
+    'firing: Script disk on web-1 warns: disk says 1',
+    'firing: Script ups on web-1 warns: its result is unknown: ups says 3',
+  ]);
+  codes['disk'] = [2];
+  assert.equal(await toldWithin(2 * MINUTE), ['firing: Script disk on web-1 fails: disk says 2']);
+  delete codes['ups'];
+  restart();
+  assert.equal(await toldWithin(5 * MINUTE), [
+    'ended: Script ups on web-1 warns: its result is unknown: ups says 3 (it is no longer watched)',
+  ]);
+});
+
+test('a script that runs once a day is told within a minute or two', async () => {
+  const { toldWithin } = await withScripts({ backup: [2] }, '1d');
+  assert.equal(await toldWithin(1.5 * MINUTE), ['firing: Script backup on web-1 fails: backup says 2']);
+});
+
+test('a dying disk has one message, while its errors grow and its name changes', async () => {
+  const { clock, restart, toldWithin } = await scene();
+  const host = fakeDisks(clock);
+  const start = (): OwnPage => ({
+    job: 'vedette-disks',
+    url: 'disks.prom',
+    intervalMs: limits.disks.pageEveryMs,
+    async *read() {
+      yield await host.read();
+    },
+  });
+  host.disks = { sda: withPending('OLD', 40), sdb: withPending('NEW', 0) };
+  restart(start);
+  assert.equal(await toldWithin(MINUTE), []);
+  host.disks['sdb'] = withPending('NEW', 8);
+  assert.equal(await toldWithin(MINUTE), [
+    'firing: Disk Spinner 4TB with the serial number NEW on web-1 is failing: sdb has had new sectors that cannot be read now (0 before, 8 now)',
+  ]);
+  host.disks = { sda: withPending('NEW', 24), sdb: withPending('OLD', 40) };
+  assert.equal(await toldWithin(2 * MINUTE), []);
+});
+
+test.run();

@@ -1,0 +1,198 @@
+// The file of --scripts, the output of plugins, and real processes. sim/scripts-and-disks.test.ts has the alerts.
+import { chmodSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { startScripts } from '../../src/actors/agent/scripts/run-scripts.ts';
+import { loadScripts } from '../../src/cli/common/scripts.ts';
+import { readYaml } from '../../src/cli/common/yaml.ts';
+import { present } from '../../src/core/assert.ts';
+import { limits } from '../../src/core/limits.ts';
+import { parsePluginOutput } from '../../src/core/scripts/plugin-output.ts';
+import { addFigure, resultOf } from '../../src/core/scripts/results.ts';
+import { parseScripts } from '../../src/core/scripts/script-file.ts';
+import { Page } from '../../src/core/services/page.ts';
+import { createRealClock } from '../../src/streams/real-clock.ts';
+import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { tempDirectory } from '../support/temp.ts';
+import { until } from '../support/until.ts';
+
+const test = suite('scripts');
+const file = { load: () => '', save() {} };
+
+const valuesIn = (output: string): string[] =>
+  parsePluginOutput(output).figures.map(({ label, value, unit }) => `${label}=${value} ${unit}`.trim());
+
+async function textOf(page: { read(): AsyncIterable<string> }): Promise<string> {
+  let text = '';
+  for await (const piece of page.read()) text += piece;
+  return text;
+}
+
+test('figures are read in base units, however a plugin writes them', () => {
+  for (const [output, values] of [
+    [
+      'OK | a=70ms b=5us c=1.5s d=50% e=12c',
+      ['a=0.07 seconds', 'b=0.000005 seconds', 'c=1.5 seconds', 'd=0.5 ratio', 'e=12 counter'],
+    ],
+    ['OK|a=2KB b=1MiB c=-1e3 d=230V', ['a=2048 bytes', 'b=1048576 bytes', 'c=-1000', 'd=230 V']],
+    [
+      "OK|'C:\\ used'=1 'it''s=so'=2 /var/log=3 free space=4",
+      ['C:\\ used=1', "it's=so=2", '/var/log=3', 'free space=4'],
+    ],
+    ['OK|load=0,25;1,5;2,5 time=1,5ms, size=7,', ['load=0.25', 'time=0.0015 seconds', 'size=7']],
+    ['\r\nOK | a=1\r\nthe limit is b=2\r\nmore | c=3\r\nd=4\r\n', ['a=1', 'c=3', 'd=4']],
+    ['OK|a=U;1;2 b=2', ['a=NaN', 'b=2']],
+    ['CRITICAL: x=1', []],
+  ] as const) {
+    assert.equal(valuesIn(output), values);
+    assert.equal(parsePluginOutput(output).unread, []);
+  }
+});
+
+test('a wrong figure costs only itself, and is never read as another number', () => {
+  const wrong = ['a=yes', 'b=1,234.5', 'c=', 'd=10:30', 'e=2026-01-02', 'good=9'];
+  const output = `OK|good=1 ${wrong.join(' ')} last=2`;
+  assert.equal(valuesIn(output), ['good=1', 'last=2']);
+  assert.equal(parsePluginOutput(output).unread, wrong);
+  const { figures } = resultOf({ code: 0, stdout: 'OK|a=1 b=12', stderr: '', isCut: true });
+  assert.is(figures.length, 1);
+});
+
+test('thresholds and ranges become series', () => {
+  const page = new Page();
+  for (const figure of parsePluginOutput('|a=5%;80;90:;0;100 b=1;~:3;@4:5,5 c=U;;').figures)
+    addFigure(page, 's', figure);
+  assert.equal(
+    page.text
+      .replaceAll(/^#.*\n|script="s",|script_|\w+=|"/gm, '')
+      .trim()
+      .split('\n'),
+    [
+      'value{a} 0.05',
+      'value{b} 1',
+      'value_info{a,ratio} 1',
+      'value_info{b,} 1',
+      'value_min{a} 0',
+      'value_max{a} 1',
+      'threshold{a,warning,above} 0.8',
+      'threshold{a,critical,below} 0.9',
+      'threshold{b,warning,above} 3',
+      'threshold{b,critical,from} 4',
+      'threshold{b,critical,to} 5.5',
+    ],
+  );
+});
+
+test('arguments stay as they were typed, and a wrong file says what would be right', () => {
+  const parse = (text: string) => parseScripts(readYaml(text));
+  assert.equal(parse('a:\n  command: [x, 010, 1.50, true, 80%, "", "5,4"]'), [
+    { name: 'a', command: ['x', '010', '1.50', 'true', '80%', '', '5,4'], everyMs: 60_000, timeoutMs: 10_000 },
+  ]);
+  for (const [text, message] of [
+    ['a: {command: x --password secret}', /"a": command must be a list(?!.*secret)/],
+    ['a: {command: [x, -w, 10:]}', /item 3 of command is no text. Put it in quotes/],
+    ['a: {command: [x], evry: 1m}', /"evry" is not one of .*every/],
+    ['a: {command: [x], every: 60}', /"a": every "60" is not a duration: it has no unit/],
+    ['a: {command: [x], every: 0s}', /every must be between 1s and 7d, not 0s/],
+    ['a: [x]', /write its fields below its name/],
+    ['- x', /write an entry for each script/],
+  ] as const)
+    assert.throws(() => parse(text), message);
+});
+
+test('a file that others may write or replace is refused', () => {
+  const directory = tempDirectory('scripts');
+  const path = `${directory}/open/scripts.yaml`;
+  mkdirSync(`${directory}/open`);
+  writeFileSync(path, Buffer.from('\ufeffa:\r\n  command: [x]\r\n', 'utf16le'), { mode: 0o644 });
+  symlinkSync(path, `${directory}/link.yaml`);
+  assert.ok(loadScripts(path, false));
+  chmodSync(path, 0o664);
+  assert.throws(() => loadScripts(path, false), /chmod g-w/);
+  chmodSync(path, 0o646);
+  assert.throws(() => loadScripts(path, false), /chmod o-w .*scripts.yaml$/);
+  chmodSync(path, 0o644);
+  chmodSync(`${directory}/open`, 0o777);
+  assert.throws(() => loadScripts(`${directory}/link.yaml`, false), /chmod o-w .*open$/);
+});
+
+test('real programs get no shell and no token, and leave no process behind', async () => {
+  const directory = tempDirectory('scripts');
+  const shell = (script: string) => ['sh', '-c', script];
+  const commands = {
+    words: ['echo', '$HOME; *|n=1'],
+    token: shell('echo "[$VEDETTE_TOKEN]"; exit 2'),
+    hangs: shell('trap "" TERM; sleep 999 & echo $! >hangs.pid; wait'),
+    forks: shell('sleep 999 & echo $! >forks.pid'),
+    floods: shell('echo "full|a=1"; head -c 3000000 /dev/zero; exit 1'),
+    crashes: shell('echo "no module" >&2; kill -9 $$'),
+    missing: ['./missing'],
+    plain: ['./plain'],
+    open: ['./open'],
+  };
+  writeFileSync(`${directory}/plain`, '', { mode: 0o644 });
+  writeFileSync(`${directory}/open`, '');
+  chmodSync(`${directory}/open`, 0o777);
+  const entries = Object.entries(commands).map(([name, command]) => [
+    name,
+    { command, every: '1s', timeout: name === 'hangs' ? '500ms' : '30s' },
+  ]);
+  writeFileSync(`${directory}/scripts.yaml`, JSON.stringify(Object.fromEntries(entries)), { mode: 0o600 });
+  process.env['VEDETTE_TOKEN'] = 'secret';
+  const warnings: string[] = [];
+  const start = present(loadScripts(`${directory}/scripts.yaml`, false), () => 'there are scripts');
+  const scripts = start({ clock: createRealClock(), warn: (text) => warnings.push(text), file });
+  let page = '';
+  const reasons = () =>
+    Array.from(page.matchAll(/script="(\w+)",reason="(.*)"/g), ([, name, text]) => `${name}: ${text}`);
+  await until(
+    'each has run twice',
+    async () => (page = await textOf(scripts)) !== '' && reasons().length === 7,
+  ).finally(scripts.stop);
+  assert.equal(
+    reasons().map((text) => text.replaceAll(directory, '.')),
+    [
+      'token: []',
+      'hangs: its result is unknown: timeout after 500ms',
+      'floods: full',
+      'crashes: its result is unknown: killed by SIGKILL, no module',
+      'missing: its result is unknown: ./missing is not found',
+      'plain: its result is unknown: it cannot start: ./plain cannot be opened: permission denied',
+      'open: its result is unknown: everybody may write ./open, and so run commands as the agent. Run: chmod o-w ./open',
+    ],
+  );
+  assert.match(page, 'script_value{script="words",label="n"} 1\n');
+  assert.match(page, 'script_status{script="hangs"} 3\n');
+  assert.match(warnings.join(), 'floods: all after the first 64 KiB is left out');
+  const isAlive = (name: string) => {
+    const stat = `/proc/${readFileSync(`${directory}/${name}.pid`, 'utf8').trim() || 0}/stat`;
+    return existsSync(stat) && !readFileSync(stat, 'utf8').includes(') Z ');
+  };
+  await until('their children have ended', () => !isAlive('hangs') && !isAlive('forks'));
+});
+
+test('a process that cannot be killed is not started again, and labels that keep changing have a limit', async () => {
+  const clock = createVirtualClock();
+  const runs = { stuck: 0, pids: 0 };
+  const scripts = startScripts(parseScripts({ stuck: { command: ['stuck'] }, pids: { command: ['pids'] } }), {
+    clock,
+    warn() {},
+    file,
+    run([name]) {
+      if (name === 'stuck') return new Promise(() => runs.stuck++);
+      const figures = Array.from({ length: limits.scripts.labelsMax }, () => `p${runs.pids++}=1`);
+      return Promise.resolve({ code: 0, stdout: `|p0=2 ${figures.join(' ')}`, stderr: '', isCut: false });
+    },
+  });
+  for (let second = 0; second < 200; second++) {
+    clock.advance(1_000);
+    await new Promise(setImmediate);
+  }
+  scripts.stop();
+  const page = await textOf(scripts);
+  assert.is(runs.stuck, 1);
+  assert.match(page, 'reason="its result is unknown: its last run was killed, but still hangs"');
+  assert.equal(page.match(/^script_value\{.*/gm), ['script_value{script="pids",label="p0"} 2']);
+});
+
+test.run();
