@@ -32,6 +32,12 @@ const NEEDS = {
     debian: 'prometheus-mysqld-exporter',
     variable: 'VEDETTE_MYSQLD_EXPORTER',
   },
+  'nagios-plugins': {
+    // They are not on PATH. This leads to them from /usr/sbin.
+    programs: ['../lib/nagios/plugins/check_tcp'],
+    debian: 'monitoring-plugins-basic',
+    variable: 'VEDETTE_CHECK_TCP',
+  },
   ip: { programs: ['ip'], debian: 'iproute2', variable: 'VEDETTE_IP' },
   'postgres-exporter': {
     programs: ['prometheus-postgres-exporter'],
