@@ -57,8 +57,15 @@ test('a failing plugin and a dying disk reach a receiver', async () => {
 
 test('the timer has only its three capabilities, and writes nowhere else', async () => {
   // systemd-nspawn withholds CAP_SYS_RAWIO.
-  assert.match(await machine.run("cat /var/lib/vedette/disks/rights"), /\t0+82[02]0000\n/);
+  assert.match(await machine.run('cat /var/lib/vedette/disks/rights'), /\t0+82[02]0000\n/);
   assert.not.ok(await machine.succeeds('test -e /srv/written'));
+});
+
+test('a file that the agent could not read changes nothing', async () => {
+  const refusal = await machine.run(
+    'cp /etc/scripts.yaml /root; chmod 600 /root/scripts.yaml; ! vedette install agent --scripts /root/scripts.yaml 2>&1',
+  );
+  assert.match(refusal, "the agent's user cannot read it");
 });
 
 test('--disks off removes the timer with its readings, and keeps --scripts', async () => {

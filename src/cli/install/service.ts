@@ -3,7 +3,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../../actors/stores/package-root.ts';
-import { VedetteError } from '../../core/errors.ts';
+import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { splitAddress } from '../../core/units.ts';
 import { checkFree } from '../common/check-free.ts';
 import type { Command, Flag, Flags, Values } from '../common/flags.ts';
@@ -12,7 +12,8 @@ import { earlierFlags } from './kept.ts';
 import { PACKAGE_DIRECTORY, PROGRAM_DIRECTORY } from './paths.ts';
 import { LISTEN_FLAGS, type Plan, planInstall, type Program } from './plan.ts';
 import type { Role } from './roles.ts';
-import { dataDirectoryOf } from './unit.ts';
+import { canRead } from './system.ts';
+import { dataDirectoryOf, serviceUser } from './unit.ts';
 
 export const printFlag: Flag = { help: 'print the plan, but change nothing' };
 
@@ -50,6 +51,16 @@ const PATHS = new Set([
 const isPath = (flag: string, value: string): boolean =>
   flag === 'disks' ? value.includes('/') : PATHS.has(flag) && (value !== '' || flag !== 'scripts');
 
+/** Root may read the file of --scripts, but an agent that may not would fail to start. */
+function checkReadable(scripts: string): void {
+  if (scripts === '' || canRead('agent', resolve(scripts))) return;
+  const remedy = `If it has passwords, install the agent without it first, and run: chgrp ${serviceUser('agent')} FILE; chmod 640 FILE`;
+  throw invalidArgument(
+    'scripts',
+    `--scripts ${scripts}: the agent's user cannot read it. Move it to /etc, and let everybody read it. ${remedy}`,
+  );
+}
+
 export async function openService(role: Role): Promise<Service> {
   const command = await COMMANDS[role]();
   const { check: _, ...flags } = command.flags;
@@ -72,6 +83,7 @@ export async function openService(role: Role): Promise<Service> {
     },
     async check(values) {
       await command.run({ ...values, switch: (name) => name === 'check' || values.switch(name) });
+      if (role === 'agent') checkReadable(values.optional('scripts') ?? '');
     },
     async checkAddresses(values) {
       const [installed] = installedSettings([role]);

@@ -22,6 +22,19 @@ export function ensureUser(role: Role): boolean {
   return true;
 }
 
+const NOBODY = 65_534;
+
+/** The user or group id of a service. Before its installation, that of nobody. */
+function idOf(role: Role, kind: 'user' | 'group'): number {
+  const { status, stdout } = spawnSync('id', [`-${kind[0]}`, serviceUser(role)], { encoding: 'utf8' });
+  return status === 0 ? Number(stdout) : NOBODY;
+}
+
+/** Only root can find out. For others it is true. */
+export const canRead = (role: Role, path: string): boolean =>
+  process.getuid?.() !== 0 ||
+  spawnSync('test', ['-r', path], { uid: idOf(role, 'user'), gid: idOf(role, 'group') }).status !== 1;
+
 /** Creates a directory that all services can enter. If it exists, its mode is corrected. */
 export function makeSharedDirectory(path: string): void {
   mkdirSync(path, { recursive: true });
