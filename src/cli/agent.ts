@@ -130,7 +130,7 @@ async function runAgent(values: Values): Promise<number> {
     node?.isScraped ||
     targets.length > 0 ||
     textfile !== undefined ||
-    pages.hasScripts ||
+    pages.needScraper ||
     watchConfig !== null ||
     hasRecords(disk, scrapes);
   const loaded = isScraping ? await loadScraping() : null;
@@ -175,7 +175,7 @@ async function runAgent(values: Values): Promise<number> {
           scraping.start(options, {
             ...{ ...ports, hostId, broker, group, targets, found, nodeMetrics },
             ...(textfile !== undefined && { textfiles: { job: TEXTFILE_JOB, directory: resolve(textfile) } }),
-            startPages: pages.starter({ clock, warn, directory, mayWrite }),
+            ...pages.portsOfScraper({ clock, warn, directory, mayWrite }),
             intervalMs: scrapeMs,
             queue: queueIn(scrapes, (message) => warn(`scrapes: ${message}`)),
             ...(watchConfig && { watchConfig: (changed) => watchConfig(ports, changed) }),

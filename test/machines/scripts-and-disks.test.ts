@@ -31,6 +31,8 @@ echo 'pve-data-tpool: 0 2048 thin-pool 7 10/100 100/400 - rw'`;
 const told = async () =>
   (await machine.run('grep -E "^(Script|Disk Spinner|Thin|The health)" /srv/told | sort')).trim();
 
+const query = (text: string) => machine.run(`vedette api GET '/prometheus/api/v1/query?query=${text}'`);
+
 test.after(() => machine.stop());
 
 test('a failing plugin and a dying disk reach a receiver', async () => {
@@ -50,7 +52,6 @@ test('a failing plugin and a dying disk reach a receiver', async () => {
     'Disk Spinner 4TB with the serial number Z1 on shop is failing: sda has had new sectors that cannot be read now (2 before, 9 now)',
     'Script closed on shop fails: connect to address 127.0.0.1 and port 7002: Connection refused',
   ]);
-  const query = (text: string) => machine.run(`vedette api GET '/prometheus/api/v1/query?query=${text}'`);
   assert.match(await query('script_value'), /"label": ?"time"/);
   assert.match(await query('lvm_thin_pool_used_ratio'), '"0.25"');
 });
@@ -69,9 +70,11 @@ test('a file that the agent could not read changes nothing', async () => {
 });
 
 test('--disks off removes the timer with its readings, and keeps --scripts', async () => {
+  assert.match(await query('up'), 'vedette-disks');
   await machine.run('vedette install agent --disks off');
   assert.is(await machine.run('find /etc/systemd /var/lib/vedette -name "*disks*"'), '');
   assert.match(await machine.run('cat /etc/vedette/agent.yaml'), 'scripts: /etc/scripts.yaml\n');
+  await until('its job has ended', async () => !(await query('up')).includes('vedette-disks'), WAIT_MS);
 });
 
 test.run();

@@ -39,8 +39,8 @@ async function scene() {
   let life = 0;
   return {
     clock,
-    /** Stops the agent that runs, and starts one with this page. */
-    restart(start: () => OwnPage & { stop?(): void }): void {
+    /** Stops the agent that runs, and starts one with this page. Without one, the scripts are switched off. */
+    restart(start?: () => Omit<OwnPage, 'job'> & { stop?(): void }): void {
       agent?.stop();
       ({ agent } = startAgent(cluster, 'web-1', ++life, 5_000, {
         startScraper: (broker) =>
@@ -63,10 +63,11 @@ async function scene() {
               warn,
               limits: limits.agent,
             }),
+            endedJobs: start ? [] : ['own'],
             startPages(add) {
-              const page = start();
-              add(page);
-              return () => page.stop?.();
+              const page = start?.();
+              if (page) add({ ...page, job: 'own' });
+              return () => page?.stop?.();
             },
           }),
       }));
@@ -105,6 +106,7 @@ async function withScripts(codes: Record<string, number[]>, every = '1m') {
   restart(start);
   return {
     restart: () => restart(start),
+    switchOff: () => restart(),
     toldWithin: async (ms: number) => (await toldWithin(ms)).map((text) => text.replace(/ in run \d+/, '')),
   };
 }
@@ -135,16 +137,19 @@ test('a warning does not end when it gets worse, and a script that stays unknown
   ]);
 });
 
-test('a script that runs once a day is told within a minute or two', async () => {
-  const { toldWithin } = await withScripts({ backup: [2] }, '1d');
+test('a script that runs once a day is told soon, and switching scripts off only ends its alert', async () => {
+  const { switchOff, toldWithin } = await withScripts({ backup: [2] }, '1d');
   assert.equal(await toldWithin(1.5 * MINUTE), ['firing: Script backup on web-1 fails: backup says 2']);
+  switchOff();
+  assert.equal(await toldWithin(8 * MINUTE), [
+    'ended: Script backup on web-1 fails: backup says 2 (it is no longer watched)',
+  ]);
 });
 
 test('a dying disk has one message, while its errors grow and its name changes', async () => {
   const { clock, restart, toldWithin } = await scene();
   const host = fakeDisks(clock);
-  const start = (): OwnPage => ({
-    job: 'vedette-disks',
+  const start = () => ({
     url: 'disks.prom',
     intervalMs: limits.disks.pageEveryMs,
     async *read() {

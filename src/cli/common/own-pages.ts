@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { AgentScraper } from '../../actors/agent/agent.ts';
-import { counterFileAt } from '../../actors/agent/host/counter-file.ts';
-import type { ScraperPorts } from '../../actors/agent/scrape/scraper.ts';
+import { ANY_BOOT, counterFileAt } from '../../actors/agent/host/counter-file.ts';
+import type { OwnPage, ScraperPorts } from '../../actors/agent/scrape/scraper.ts';
 import { invalidArgument } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
@@ -33,6 +33,8 @@ interface Ports {
   readonly mayWrite: () => boolean;
 }
 
+const SCRIPTS_JOB = 'scripts';
+const DISKS_JOB = 'vedette-disks';
 const NO_COUNTS = { sampledRows: 0, queuedRows: 0, droppedRows: 0, ackedRows: 0, rejectedFrames: 0 };
 
 /** The timer writes its file only once the host has something to report. @param load resolves to the step that follows. */
@@ -57,30 +59,45 @@ function whenFileExists(path: string | null, clock: Clock, load: (path: string) 
 /** @param targets those of --scrape. @throws VedetteError INVALID_ARGUMENT */
 export async function ownPagesOf(values: Values, targets: readonly { readonly job: string }[]) {
   const path = values.optional('scripts') ?? '';
-  if (path !== '' && targets.some(({ job }) => job === 'scripts'))
+  if (path !== '' && targets.some(({ job }) => job === SCRIPTS_JOB))
     throw invalidArgument('scrape', '--scripts uses the name scripts; give the service of --scrape another one');
   const startScripts = path === '' ? null : (await import('./scripts.ts')).loadScripts(path, values.switch('check'));
   const disks = values.text('disks');
   if (disksFileOf(disks) === resolve(disks) && !disks.includes('/'))
     throw invalidArgument('disks', `--disks must be on, off, or a path with a slash, not ${JSON.stringify(disks)}`);
   const disksFile = disksFileOf(disks, values.optional('host-root'));
+  const jobsFile = `${values.text('data')}/pages`;
+  const hasDisks = disksFile !== null && existsSync(disksFile);
+  const earlier = counterFileAt(jobsFile).load(ANY_BOOT);
+  const endedJobs = [...(startScripts ? [] : [SCRIPTS_JOB]), ...(hasDisks ? [] : [DISKS_JOB])].filter((job) =>
+    earlier.includes(`"${job}"`),
+  );
   return {
-    hasScripts: startScripts !== null,
+    needScraper: startScripts !== null || endedJobs.length > 0,
 
-    starter:
-      ({ clock, warn, directory, mayWrite }: Ports): NonNullable<ScraperPorts['startPages']> =>
-      (add) => {
+    portsOfScraper: ({ clock, warn, directory, mayWrite }: Ports): Pick<ScraperPorts, 'startPages' | 'endedJobs'> => ({
+      endedJobs,
+      startPages(add) {
+        const jobs: string[] = [];
+        const saveJobs = () => counterFileAt(jobsFile, { mayWrite }).save(ANY_BOOT, JSON.stringify(jobs));
+        function begin(page: OwnPage): void {
+          add(page);
+          jobs.push(page.job);
+          saveJobs();
+        }
+        if (endedJobs.length > 0) saveJobs();
         const scripts = startScripts?.({ clock, warn, file: counterFileAt(`${directory}/scripts`, { mayWrite }) });
-        if (scripts !== undefined) add(scripts);
+        if (scripts !== undefined) begin({ ...scripts, job: SCRIPTS_JOB });
         const waiting = whenFileExists(disksFile, clock, async (file) => {
           const { disksPage } = await import('../../actors/agent/disks/disks-page.ts');
-          return () => add(disksPage(file, clock));
+          return () => begin({ ...disksPage(file, clock), job: DISKS_JOB });
         });
         return () => {
           waiting.cancel();
           scripts?.stop();
         };
       },
+    }),
 
     /** Starts the scraper. If its code is not `loaded`, because there is nothing else to scrape, it waits for the file of the disks. */
     scraper<Code>(

@@ -9,7 +9,7 @@ import { readTextfile } from '../scrape/textfiles.ts';
 const { staleMs, pageEveryMs } = limits.disks;
 const STALE = `vedette read-disks has written nothing for ${staleMs / 60_000} minutes`;
 
-export function disksPage(path: string, clock: Clock): OwnPage {
+export function disksPage(path: string, clock: Clock): Omit<OwnPage, 'job'> {
   let last = '';
   async function textNow(): Promise<string> {
     try {
@@ -21,7 +21,6 @@ export function disksPage(path: string, clock: Clock): OwnPage {
     }
   }
   return {
-    job: 'vedette-disks',
     url: path,
     intervalMs: pageEveryMs,
     async *read() {

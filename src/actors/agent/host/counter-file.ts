@@ -15,6 +15,9 @@ export interface CounterFilePorts {
   readonly warn?: (message: string) => void;
 }
 
+/** Stands for the id of the boot in a file that outlasts a reboot. */
+export const ANY_BOOT = 'any';
+
 /** A file of one page is overwritten, which a crash cannot leave half done. Replacing it would make the disk write ten times as much. */
 const PAGE_BYTES = 4096;
 

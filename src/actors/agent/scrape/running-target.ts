@@ -130,6 +130,14 @@ export class RunningTarget {
       .catch((error: unknown) => this.#failed(error));
   }
 
+  /** Call it instead of scraping, for a target that only an earlier run of the agent had. Of its series, only `up` is known. */
+  endEarlierRun(): void {
+    this.#known = new KnownSeries(this.#target.labels);
+    const up = this.#known.own('up');
+    if (typeof up !== 'string') up.isMarked = true;
+    this.end();
+  }
+
   #waitFrom(time: Millis): void {
     const { clock } = this.#ports;
     const turn = turnAfter(this.#target, time);

@@ -65,6 +65,8 @@ export interface ScraperPorts
   readonly found?: FoundTargets | undefined;
   /** Starts the pages of --scripts and --disks, and returns a function that stops them. A page may be added at any time. */
   readonly startPages?: (add: (page: OwnPage) => void) => () => void;
+  /** The jobs of such pages that the agent's last run had, and this one lacks. Without a stale marker, they would raise `job-silent`. */
+  readonly endedJobs?: readonly string[];
   /** Starts `watchConfig` of config-targets.ts. It is a port, because that file loads the packages for YAML and patterns. */
   readonly watchConfig?: ((changed: (targets: readonly ScrapedTarget[]) => void) => ConfigTargets) | undefined;
 }
@@ -100,6 +102,11 @@ function ownTargets(ports: ScraperPorts): ScrapedTarget[] {
   if (textfiles === undefined) return targets;
   const { job, directory } = textfiles;
   return [...targets, own(job, directory, textfilePage(directory, createProblemLog(directory, ports)))];
+}
+
+function endJobs({ endedJobs = [], hostId, intervalMs }: ScraperPorts, ports: RunningTargetPorts): void {
+  for (const job of endedJobs)
+    new RunningTarget(ownTarget(hostId, { job, url: job, intervalMs, async *read() {} }), ports).endEarlierRun();
 }
 
 /** Returns the running targets for a new list. One that only gets another URL or job keeps its series, so that they get no stale markers. */
@@ -174,6 +181,7 @@ export function startScraper(ports: ScraperPorts): Scraper {
 
   take(own);
   const config = ports.watchConfig?.((targets) => take([...own, ...targets]));
+  endJobs(ports, targetPorts);
   const stopPages = ports.startPages?.((page) => {
     const target = ownTarget(hostId, page);
     take([...given, target]);

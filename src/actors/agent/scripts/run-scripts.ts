@@ -23,7 +23,7 @@ import { Page } from '../../../core/services/page.ts';
 import { durationText, sizeText } from '../../../core/units.ts';
 import type { Clock } from '../../../streams/clock.ts';
 import { withDeadline } from '../../../streams/run-work.ts';
-import type { CounterFile } from '../host/counter-file.ts';
+import { ANY_BOOT, type CounterFile } from '../host/counter-file.ts';
 import { createProblemLog } from '../problem-log.ts';
 
 export interface ScriptPorts {
@@ -36,8 +36,6 @@ export interface ScriptPorts {
 }
 
 const { startGapMs, confirmMs, outputBytesMax, labelsMax, pageEveryMs } = limits.scripts;
-/** Stands for the id of a boot, because verdicts outlast a reboot. */
-const ANY_BOOT = 'scripts';
 
 class RunningScript {
   verdict: Verdict;
@@ -133,7 +131,6 @@ export function startScripts(scripts: readonly Script[], ports: ScriptPorts) {
 
   for (const [at, one] of all.entries()) runAfter((at * startGapMs) % one.script.everyMs, one, false);
   return {
-    job: 'scripts',
     url: '--scripts',
     intervalMs: Math.min(pageEveryMs, ...scripts.map(({ everyMs }) => everyMs)),
     async *read() {
