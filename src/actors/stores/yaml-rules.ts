@@ -38,6 +38,7 @@ export const isTypedInRules: IsTyped = (names, value) =>
   !['labels', 'annotations'].includes(names.at(-2) ?? '') &&
   (TYPED_IN_RULES.has(names.at(-1) ?? '') ||
     (names[0] === 'receivers' && names[2] === 'alertmanager') ||
+    (names[0] === 'receivers' && names[2] === 'mail' && names[3] === 'port') ||
     (names[0] === 'receivers' && names.length === 3 && typeof value === 'boolean'));
 
 const needsQuotes = (characters: string): string => `a text that begins with ${characters} must be in quotes`;

@@ -66,9 +66,7 @@ function parseMail(mail: unknown, stored: MailFields | undefined, isCheck: boole
   if (!SERVER.test(server) || !isUrl(`smtp://${server}`))
     throw invalidArgument('mail.server', 'mail.server must be a host without a port, such as smtp.example.com');
   if (security !== 'starttls' && security !== 'tls') wrong('security', security, 'write starttls or tls');
-  // The reader of files gives a receiver's numbers as texts.
-  const { port: written = PORTS[security] } = mail;
-  const port = typeof written === 'string' && /^\d+$/.test(written) ? Number(written) : written;
+  const { port = PORTS[security] } = mail;
   if (typeof port !== 'number' || !Number.isInteger(port) || port < 1 || port > 65_535)
     wrong('port', port, 'write a number from 1 to 65535, such as 587');
   function address(field: string, value: unknown): string {
