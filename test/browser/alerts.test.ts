@@ -159,6 +159,8 @@ test('a link by the id of an alert leads to its page, which shows its end', asyn
   await put('alerts/rules/q7', { promql: queues('a&b #1'), off: true });
   await page.getByText('ended at').waitFor();
   await page.getByText('was told of the end').waitFor();
+  await put('alerts/rules/q7', { promql: queues('a&b #1') });
+  await page.getByRole('link', { name: 'It began again' }).waitFor();
   await expectAccessible(page);
   await page.getByRole('link', { name: 'History' }).click();
   await page.locator('.alert', { hasText: 'q7' }).waitFor();

@@ -9,6 +9,7 @@ import { browserNow } from '../../../parts/now.ts';
 import { activeAlerts, type Alert, isComplete, isLoaded, pastAlerts } from '../../../store/alerts.ts';
 import { hostName } from '../../../store/host.ts';
 import { serverNow } from '../../../stream/connection.ts';
+import { alertAddress } from '../alert-address.ts';
 import { aroundPath, checkPath, isAboutCheck, shownState, subjectPath } from '../alert-facts.ts';
 import { createAlertsData } from '../alerts-data.ts';
 import { Severity } from '../severity.tsx';
@@ -53,6 +54,9 @@ function Subject(props: { alert: Alert }) {
 
 function Head(props: { alert: Alert }) {
   const state = () => shownState(props.alert);
+  // An id ends with the time at which its alert began.
+  const keyOf = ({ id }: Alert) => id.slice(0, id.lastIndexOf('/'));
+  const successor = () => state() === 'ended' && activeAlerts().find((other) => keyOf(other) === keyOf(props.alert));
   const isOver = () => state() === 'ended' || state() === 'recovering';
   return (
     <div class="alert-title">
@@ -73,6 +77,13 @@ function Head(props: { alert: Alert }) {
       </h1>
       <Show when={props.alert.firstText}>{(text) => <p class="muted">The messages say: {text()}</p>}</Show>
       <Subject alert={props.alert} />
+      <Show when={successor()}>
+        {(alert) => (
+          <p class="notice" data-tone="bad">
+            <a href={link(alertAddress(alert()))}>It began again at {whenText(alert().beganMs)}.</a>
+          </p>
+        )}
+      </Show>
     </div>
   );
 }

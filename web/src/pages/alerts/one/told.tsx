@@ -14,7 +14,7 @@ interface Step {
   readonly outcome?: keyof typeof TONES;
 }
 
-const TONES = { sent: 'ok', refused: 'bad', failing: 'bad', waiting: 'warn', next: undefined } as const;
+const TONES = { sent: 'ok', refused: 'bad', failing: 'bad', 'not yet': 'warn', next: undefined } as const;
 /** Formats a list as `mail, ops and pager`. */
 const LIST = new Intl.ListFormat('en-GB');
 
@@ -50,7 +50,7 @@ function stepsOf(alert: Alert, data: AlertsData): Step[] {
   return [
     ...past.sort((a, b) => (a.atMs ?? 0) - (b.atMs ?? 0)),
     ...owed.map(
-      (name): Step => ({ ...about(name), detail: failureOf(name), outcome: failureOf(name) ? 'failing' : 'waiting' }),
+      (name): Step => ({ ...about(name), detail: failureOf(name), outcome: failureOf(name) ? 'failing' : 'not yet' }),
     ),
     ...ends.map((who): Step => ({ who, what: 'was told of the end' })),
     ...(nextOnDuty?.receivers ?? []).map(
