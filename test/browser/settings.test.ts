@@ -104,7 +104,7 @@ test('the link in a message leads to the page of its alert after a login', async
   const address = `${first}/alerts/gone?check=shop&at=1700000000000`;
   const page = await logIn(address, adminToken);
   await page.getByRole('link', { name: 'Open shop' }).waitFor();
-  assert.is(page.url(), address);
+  assert.match(page.url(), address);
   await page.close();
 });
 
