@@ -31,11 +31,11 @@ const ownProcessMetrics = ({
   diskFreeBytes,
   pauses,
   pulses = 0,
-  version = '',
+  version,
   ...process
 }: BrokerProcessFigures): readonly Metric[] => [
   ...processMetrics(process),
-  ['vedette_build_info', 'gauge', 'Always 1. Label: version.', [[{ version }, 1]]],
+  ['vedette_build_info', 'gauge', 'Always 1. Label: version.', version === undefined ? [] : [[{ version }, 1]]],
   ['vedette_disk_free_bytes', 'gauge', 'Free disk space for the data directory.', diskFreeBytes],
   ['vedette_pulses_received_total', 'counter', 'Pulses of other brokers; by default, ten a second from each.', pulses],
   [

@@ -32,7 +32,10 @@ function Tile(props: { kind: Kind; isKnown: boolean }) {
   }
   return (
     <a href={link((isOne() && worst()?.path) || props.kind.path)} data-tone={tone()}>
-      <span>{props.kind.title}</span>{' '}
+      <span>
+        {props.kind.title}
+        {props.isKnown && alike().length < props.kind.things.length ? ` · ${props.kind.things.length}` : ''}
+      </span>{' '}
       <b>
         <i class="sign" data-tone={tone()} />
         {props.isKnown ? (alike().length === 0 ? 'none' : `${alike().length} ${worst()?.state}`) : 'unknown'}

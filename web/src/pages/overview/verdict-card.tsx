@@ -19,6 +19,8 @@ const ROWS = 5;
 const MEMBERS = 12;
 const SIGNS = { ok: '✓', warn: '!', bad: '!', none: '?' } as const;
 
+const byName = new Intl.Collator(undefined, { numeric: true }).compare;
+
 type Similar = readonly [Alert, ...Alert[]];
 
 function age({ firedMs }: Alert): string {
@@ -76,6 +78,7 @@ function Problems(props: { data: OverviewData }) {
       alerts.length <= ROWS ? alert.id : `${alert.severity} ${alert.rule} ${checkOf(alert)?.url === ''}`;
     const similar = new Map<string, Alert[]>();
     for (const alert of alerts) cached(similar, keyOf(alert), () => []).push(alert);
+    for (const row of similar.values()) row.sort((a, b) => byName(a.hostId, b.hostId));
     return similar as Map<string, unknown> as ReadonlyMap<string, Similar>;
   });
   const rest = () => [...rows().values()].slice(ROWS).flat();
