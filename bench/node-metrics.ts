@@ -26,9 +26,10 @@ const startPeer = (port: number): ChildProcess =>
     `${directory}/peer-${port}.log`,
   );
 
-/** Rows are rare, so that their cost does not drown that of the scrapes. */
+/** The agents do little else, so that the cost of that does not drown that of the scrapes. */
+const IDLE = ['--interval=60s', ...['containers', 'services', 'programs', 'annotate'].map((flag) => `--${flag}=off`)];
 const agent = (name: string, ...more: string[]): ChildProcess =>
-  startAgent(directory, PORT, name, '--interval=60s', '--containers=off', `--scrape-interval=${interval}s`, ...more);
+  startAgent(directory, PORT, name, ...IDLE, `--scrape-interval=${interval}s`, ...more);
 
 const cluster = `--id=b1 --grpc=127.0.0.1:${PORT} --http=127.0.0.1:${PORT + 1} --peers=b1=127.0.0.1:${PORT} --shards=1 --replicas=1`;
 start(script, ['broker', ...cluster.split(' '), `--data=${directory}/broker`], `${directory}/broker.log`);
