@@ -213,8 +213,15 @@ test("the agent's own series make way for a node_exporter of this host, and for 
   const node = nodeMetricsOf(HOST, root, page);
   const { signal } = new AbortController();
   const target = (instance: string, read: ScrapedTarget['read'], isLoopback = false): ScrapedTarget => ({
-    ...{ key: instance, job: 'node', url: '', labels: { instance, job: 'node' }, discoveredLabels: {} },
-    ...{ intervalMs: 1, timeoutMs: 1, isLoopback, read },
+    key: instance,
+    job: 'node',
+    url: '',
+    labels: { instance, job: 'node' },
+    discoveredLabels: {},
+    intervalMs: 1,
+    timeoutMs: 1,
+    isLoopback,
+    read,
   });
   const own = target(HOST, present(node.read, 'the page'));
   async function beside(boot: number, name: string, isLoopback: boolean) {

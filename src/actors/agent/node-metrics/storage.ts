@@ -8,11 +8,23 @@ import { ABSENT, type Collector, labelText, mustRead, numberOf, type Page, rowsO
 const SECTOR_BYTES = 512;
 /** The columns of /proc/diskstats after the name. Older kernels have fewer. */
 const DISK_COLUMNS = [
-  ...['reads_completed_total', 'reads_merged_total', 'read_bytes_total', 'read_time_seconds_total'],
-  ...['writes_completed_total', 'writes_merged_total', 'written_bytes_total', 'write_time_seconds_total'],
-  ...['io_now', 'io_time_seconds_total', 'io_time_weighted_seconds_total'],
-  ...['discards_completed_total', 'discards_merged_total', 'discarded_sectors_total', 'discard_time_seconds_total'],
-  ...['flush_requests_total', 'flush_requests_time_seconds_total'],
+  'reads_completed_total',
+  'reads_merged_total',
+  'read_bytes_total',
+  'read_time_seconds_total',
+  'writes_completed_total',
+  'writes_merged_total',
+  'written_bytes_total',
+  'write_time_seconds_total',
+  'io_now',
+  'io_time_seconds_total',
+  'io_time_weighted_seconds_total',
+  'discards_completed_total',
+  'discards_merged_total',
+  'discarded_sectors_total',
+  'discard_time_seconds_total',
+  'flush_requests_total',
+  'flush_requests_time_seconds_total',
 ].map((name) => ({
   name: `node_disk_${name}`,
   type: name.endsWith('_total') ? ('counter' as const) : ('gauge' as const),
