@@ -343,6 +343,11 @@ test('mail has fields, and its password goes neither into an answer nor to anoth
   const moved = await put({ url: 'smtp://token:token@other/?from=a@b&to=c@d', mail });
   assert.equal([moved.mail?.server, moved.mail?.user], ['other', '…']);
   await rejects(put({ url: 'smtp://third/?from=a@b&to=c@d', mail }), /url and mail say different things/);
+
+  // Answers would show a token that is kept in only one of the two fields.
+  for (const half of [{ user: 'new-token' }, { user: 'new-token', password: undefined }, { password: 'new-token' }])
+    await rejects(put({ mail: { ...moved.mail, ...half } }), /write both/);
+  assert.is((await put({ mail: { ...moved.mail, user: 'new-token', password: 'new-token' } })).mail?.user, '…');
 });
 
 test.run();

@@ -97,6 +97,12 @@ function urlOf(mail: MailFields, storedUrl: string | undefined): string {
   const { server, port, security, from, to } = mail;
   const stored = storedUrl === undefined ? undefined : shownMail(storedUrl);
   if (storedUrl !== undefined && isSame(mail, stored)) return storedUrl;
+  // If only one of the two changed, the user would no longer be hidden.
+  if (stored?.user === HIDDEN && mail.password !== undefined && (mail.user === HIDDEN) !== (mail.password === HIDDEN))
+    throw invalidArgument(
+      'mail.user',
+      'the stored user may be a token: write both mail.user and mail.password in full',
+    );
   const isSameServer = stored?.server === server && stored.port === port && stored.security === security;
   const before = storedUrl === undefined ? undefined : toUrl(storedUrl);
   function whole(field: 'user' | 'password'): string {
