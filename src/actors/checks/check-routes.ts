@@ -50,9 +50,11 @@ export const checkRoutes = (checks: Checks): Route[] => [
   ...documentRoutes(checkKind, checks).map((plain) => addPingUrls(checks, plain)),
   addPingUrls(checks, pauseRoute(checks, 'pause')),
   addPingUrls(checks, pauseRoute(checks, 'resume')),
-  route('GET /api/v1/checks/{name}/history', async ({ params: { name } }) =>
-    checks.history(await existing(checks, name)),
-  ),
+  route('GET /api/v1/checks/{name}/history', async ({ params: { name } }) => {
+    const history = await checks.history(await existing(checks, name));
+    // The runs and the reasons come from the control group's state, which may be old.
+    return history.complete ? { ...history, ...(await checks.completeness()) } : history;
+  }),
   ...PINGS.flatMap((path) => [`GET ${path}`, `POST ${path}`] as const).map((key) =>
     route(key, async (request) =>
       checks.jobs.ping(request.params, failureOfCall(request)).catch((error: unknown) => {

@@ -26,6 +26,9 @@ export const aroundPath = (host: string, alert: Timed): string =>
 export const isAboutCheck = ({ host, hostId, labels, ruleNow }: Alert): boolean =>
   host === '' && (labels['check'] === hostId || ruleNow?.metric.startsWith('vedette.check.') === true);
 
+/** A group of alertmanager.yml records further messages to one receiver as `NAME/2`. */
+export const receiversIn = (names: readonly string[]): string[] => names.filter((name) => !name.includes('/'));
+
 export const checkPath = (name: string): string => `/checks?check=${encodeURIComponent(name)}`;
 
 /** The page of the host, check or cluster that an alert is about; '' if there is none. */

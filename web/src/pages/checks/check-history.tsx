@@ -1,10 +1,9 @@
 // The outages of an opened check, and the runs of a job.
 import { createEffect, createMemo, createSignal, Index, type JSX, on, Show } from 'solid-js';
 import { lengthText, outagesNote, runsNote } from '../../../../src/core/checks/history-words.ts';
-import { type Json, messageOf, request } from '../../parts/api.ts';
-import { count, dayAndSecond, dayAndTime, longDuration } from '../../parts/format.ts';
-import { createLoader } from '../../parts/loader.ts';
-import { poll } from '../../parts/poll.ts';
+import { messageOf, request } from '../../parts/api.ts';
+import { dayAndSecond, dayAndTime, longDuration } from '../../parts/format.ts';
+import { createPolled } from '../../parts/polled.ts';
 import type { Check } from './checks-data.ts';
 
 const EVERY_MS = 30_000;
@@ -35,7 +34,7 @@ function List<Row>(props: {
       </Show>
       <Show when={props.rows.length > FIRST_ROWS}>
         <button type="button" aria-expanded={isWhole()} onClick={() => setWhole(!isWhole())}>
-          {isWhole() ? 'Show fewer' : `Show ${count(props.rows.length - FIRST_ROWS, 'more', 'more')}`}
+          {isWhole() ? 'Show fewer' : `Show ${props.rows.length - FIRST_ROWS} more`}
         </button>
       </Show>
       <p class="muted small">{props.note}</p>
@@ -44,12 +43,14 @@ function List<Row>(props: {
 }
 
 export function CheckHistory(props: { check: Check }) {
-  const [history, setHistory] = createSignal<Json<'CheckHistory'> | null>(null);
-  const { load, error } = createLoader(
+  const {
+    answer: history,
+    load,
+    error,
+  } = createPolled(
     () => request('GET /api/v1/checks/{name}/history', { params: { name: props.check.name } }),
-    setHistory,
+    () => EVERY_MS,
   );
-  poll(() => EVERY_MS, load);
   const news = createMemo(() => `${props.check.state} ${props.check.lastPingMs}`);
   createEffect(on(news, () => void load(), { defer: true }));
   return (

@@ -14,6 +14,8 @@ import { byTone, type Check, checkThing, isJob, type Kind } from './watched.ts';
 
 const CHECKS = 7;
 const CHANGES = 5;
+/** Beyond its limit, the route leaves out the changes of agents first, even the newest. */
+const CHANGES_ASKED = { start: '-7d', limit: '200' };
 const RARELY_MS = 30_000;
 /** Fewer brokers have no majority after a crash. */
 const DEMO_BROKERS = 3;
@@ -103,7 +105,7 @@ export function SitesAndJobs(props: { data: OverviewData }) {
 
 export function LatestChanges() {
   const { answer } = createPolled(
-    () => request('GET /api/v1/annotations', { query: { end: `${Math.ceil(serverNow())}`, limit: `${CHANGES}` } }),
+    () => request('GET /api/v1/annotations', { query: { ...CHANGES_ASKED, end: `${Math.ceil(serverNow())}` } }),
     () => RARELY_MS,
   );
   return (
@@ -113,7 +115,7 @@ export function LatestChanges() {
           <h2>What changed</h2>
         </header>
         <ul class="rows">
-          <Index each={answer()?.annotations}>
+          <Index each={answer()?.annotations.slice(0, CHANGES)}>
             {(change) => (
               <li>
                 <time title={whenText(change().atMs)}>

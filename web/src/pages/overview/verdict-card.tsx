@@ -10,6 +10,7 @@ import { serverNow } from '../../stream/connection.ts';
 import { Acknowledge } from '../alerts/acknowledge.tsx';
 import { alertAddress } from '../alerts/alert-address.ts';
 import { alertCause } from '../alerts/alert-cause.ts';
+import { receiversIn } from '../alerts/alert-facts.ts';
 import { Severity } from '../alerts/severity.tsx';
 import type { OverviewData } from './overview-data.ts';
 import { namesText, toldOf } from './verdict.ts';
@@ -102,7 +103,7 @@ function Problems(props: { data: OverviewData }) {
 function toldText({ acknowledged, notified, refusedBy, to, heldBy }: Alert): string {
   if (acknowledged !== null)
     return `${acknowledged.by || 'Somebody'} acknowledged it at ${whenText(acknowledged.atMs)}.`;
-  const told = notified.filter((name) => !refusedBy.includes(name));
+  const told = receiversIn(notified).filter((name) => !refusedBy.includes(name));
   if (told.length > 0) return `Sent to ${namesText(told)}.`;
   return to.length > 0 && heldBy === '' ? `It has not reached ${namesText(to)} yet.` : 'Nobody was told.';
 }

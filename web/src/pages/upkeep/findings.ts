@@ -132,7 +132,7 @@ export function backupFindings({ backups }: Json<'Upkeep'>, nowMs: number): Find
   return backups.map(({ broker, directory, savedMs, problem }) => {
     const last = savedMs === null ? 'has not run yet' : `was made ${longDuration(nowMs - savedMs)} ago`;
     const tone = problem !== '' ? 'bad' : savedMs === null ? 'note' : 'ok';
-    const good = problem !== '' && savedMs !== null ? `. The last good one is of ${dayAndTime(savedMs)}.` : '';
+    const good = problem !== '' && savedMs !== null ? `. The last good one was made on ${dayAndTime(savedMs)}.` : '';
     return { tone, text: `The backup of ${broker} ${problem || last}`, detail: `In ${directory}${good}` };
   });
 }

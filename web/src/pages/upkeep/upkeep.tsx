@@ -2,13 +2,14 @@
 import { For, Index, Show } from 'solid-js';
 import './upkeep.css';
 import { hostPath, link } from '../../frame/address.ts';
-import { type Json, messageOf, request } from '../../parts/api.ts';
+import { type AnswerOf, type Json, messageOf, request } from '../../parts/api.ts';
 import { CopyCommand } from '../../parts/copy-command.tsx';
 import { timeOfDay } from '../../parts/format.ts';
 import { ManualLink } from '../../parts/manual-link.tsx';
 import { createPolled } from '../../parts/polled.ts';
 import { hostName } from '../../store/host.ts';
 import { serverNow } from '../../stream/connection.ts';
+import { isWatched } from '../overview/watched.ts';
 import {
   agentFindings,
   backupFindings,
@@ -35,8 +36,7 @@ const FIGURES = [
 /** After an upgrade, both versions have samples for some minutes. The value is the time of the newest. */
 const QUERY = `{__name__=~"${FIGURES.join('|')}"} or topk by (instance) (1, timestamp(vedette_build_info))`;
 
-async function askBrokers(status: Json<'ClusterStatus'>): Promise<BrokerFacts[]> {
-  const { data } = await request('POST /prometheus/api/v1/query', { form: { query: QUERY } });
+function brokersOf(status: Json<'ClusterStatus'>, { data }: AnswerOf<'POST /prometheus/api/v1/query'>): BrokerFacts[] {
   const samples = data.resultType === 'vector' ? data.result : [];
   return status.brokers.map(({ id }) => {
     const own = samples.filter(({ metric }) => metric['instance'] === `vedette/${id}`);
@@ -56,26 +56,27 @@ async function askBrokers(status: Json<'ClusterStatus'>): Promise<BrokerFacts[]>
 }
 
 async function ask() {
-  const [status, upkeep, hosts, { receivers }] = await Promise.all([
+  const [status, upkeep, hosts, receivers, figures] = await Promise.all([
     request('GET /api/v1/cluster/status'),
     request('GET /api/v1/upkeep'),
     request('GET /api/v1/hosts'),
     request('GET /api/v1/alerts/receivers'),
+    request('POST /prometheus/api/v1/query', { form: { query: QUERY } }),
   ]);
-  const brokers = await askBrokers(status);
+  const brokers = brokersOf(status, figures);
   const version = serverVersion(brokers, upkeep);
   const nowMs = serverNow();
   const topic = (title: string, manual: string, findings: Finding[]) => ({ title, manual, findings });
   return {
-    lacking: upkeep.incompleteReason || hosts.reason,
+    lacking: upkeep.incompleteReason || hosts.reason || receivers.incompleteReason || figures.warnings?.[0],
     topics: [
       topic('Version', 'upgrade', versionFindings(brokers, upkeep)),
-      topic('Agents', 'upgrade#dashboards-and-agents', agentFindings(version, hosts.hosts)),
+      topic('Agents', 'upgrade#dashboards-and-agents', agentFindings(version, hosts.hosts.filter(isWatched))),
       topic('Disk', 'history#disk-space', diskFindings(brokers, status)),
       topic('Retention', 'history', retentionFindings(status)),
       topic('Backup', 'backup#every-night', backupFindings(upkeep, nowMs)),
       topic('Certificates', 'security#certificates', certificateFindings(brokers, upkeep, nowMs)),
-      topic('Heartbeat', 'receivers#heartbeats', watchFindings(upkeep, receivers)),
+      topic('Heartbeat', 'receivers#heartbeats', watchFindings(upkeep, receivers.receivers)),
     ],
   };
 }

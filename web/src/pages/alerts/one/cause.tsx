@@ -136,18 +136,24 @@ export function Changes(props: { alert: Alert }) {
     () => {
       const { beganMs, sinceMs, state } = props.alert;
       const start = String(beganMs - HOURS_BEFORE * 3_600_000);
-      const query = { start, hosts: hosts(), limit: `${SHOWN}`, ...(state === 'ended' && { end: `${sinceMs}` }) };
+      const query = { start, hosts: hosts(), ...(state === 'ended' && { end: `${sinceMs}` }) };
       return request('GET /api/v1/annotations', { query }).catch(() => null);
     },
   );
-  const annotations = () => noted.latest?.annotations ?? [];
+  // With a limit, the route would leave out the changes of agents first, even the newest.
+  const annotations = () => noted.latest?.annotations.slice(0, SHOWN) ?? [];
+  function remark(): string {
+    if (noted.latest === null) return 'Upgrades and deploys could not be read.';
+    if ((noted.latest?.annotations.length ?? 0) > SHOWN) return 'There are more changes.';
+    return noted.latest?.complete === false ? `Changes may be missing: ${noted.latest.incompleteReason}.` : '';
+  }
   function allPath(): string {
     const { host, explanation } = props.alert;
     if (host === '' || explanation === null) return aroundPath(suspectOf(props.alert), props.alert);
     return `${hostPath(host)}?from=${explanation.startMs}&to=${explanation.endMs}&explain=1`;
   }
   return (
-    <Show when={annotations().length + props.alert.changes.length > 0 || noted.latest === null}>
+    <Show when={annotations().length + props.alert.changes.length > 0 || remark()}>
       <Part title="What changed" more={['All changes', allPath()]}>
         <ul class="alert-lines">
           <For each={annotations()}>
@@ -173,10 +179,8 @@ export function Changes(props: { alert: Alert }) {
             )}
           </For>
         </ul>
-        <Show when={noted.latest === null || noted.latest?.complete === false}>
-          <p class="muted small">
-            {noted.latest ? 'There are more changes.' : 'Upgrades and deploys could not be read.'}
-          </p>
+        <Show when={remark()}>
+          <p class="muted small">{remark()}</p>
         </Show>
       </Part>
     </Show>

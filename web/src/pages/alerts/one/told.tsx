@@ -2,6 +2,7 @@
 import { Index, Show } from 'solid-js';
 import { spanText, whenText } from '../../../parts/format.ts';
 import { activeAlerts, type Alert } from '../../../store/alerts.ts';
+import { receiversIn } from '../alert-facts.ts';
 import type { AlertsData } from '../alerts-data.ts';
 import { Part } from './part.tsx';
 
@@ -31,9 +32,7 @@ function stepsOf(alert: Alert, data: AlertsData): Step[] {
     activeAlerts().find(
       ({ rule, hostId, state }) => rule === 'receiver-failing' && hostId === name && state !== 'recovering',
     )?.text;
-  // A group of alertmanager.yml records further messages to one receiver as `NAME/2`.
-  const told = notified.filter((name) => !name.includes('/'));
-  const past: Step[] = told.map((name) => ({
+  const past: Step[] = receiversIn(notified).map((name) => ({
     ...about(name),
     atMs: deliveries.find(({ receiver }) => receiver === name)?.atMs,
     outcome: refusedBy.includes(name) ? 'refused' : 'sent',
@@ -46,13 +45,12 @@ function stepsOf(alert: Alert, data: AlertsData): Step[] {
   if (acknowledged)
     past.push({ atMs: acknowledged.atMs, who: acknowledged.by, what: 'acknowledged', detail: noteText(alert) });
   const owed = nextOnDuty ? [] : to.filter((name) => !notified.includes(name) && !notifiedOfEnd.includes(name));
-  const ends = notifiedOfEnd.filter((name) => !name.includes('/'));
   return [
     ...past.sort((a, b) => (a.atMs ?? 0) - (b.atMs ?? 0)),
     ...owed.map(
       (name): Step => ({ ...about(name), detail: failureOf(name), outcome: failureOf(name) ? 'failing' : 'not yet' }),
     ),
-    ...ends.map((who): Step => ({ who, what: 'was told of the end' })),
+    ...receiversIn(notifiedOfEnd).map((who): Step => ({ who, what: 'was told of the end' })),
     ...(nextOnDuty?.receivers ?? []).map(
       (name): Step => ({
         ...about(name),
