@@ -1,10 +1,10 @@
 // Turns results into tables, which transformations change and panels draw. A series is a table of times and values. The names of tables and
 // columns are those of Grafana, because the overrides and transformations of its dashboards refer to them.
 import { cached } from '../../../src/core/cached.ts';
+import { inOrder } from '../parts/format.ts';
 import { asWritten } from './panel-spec.ts';
 import {
   fillLabels,
-  inOrder,
   labelNames,
   labelOf,
   type Labels,

@@ -1,4 +1,5 @@
 // The results of queries, and the names of their series.
+import { inOrder } from '../parts/format.ts';
 import { asWritten, type PanelQuery } from './panel-spec.ts';
 
 export type Labels = Readonly<Record<string, string>>;
@@ -45,8 +46,6 @@ export function labelNames(series: readonly Pick<ResultSeries, 'labels'>[]): str
   const names = new Set(series.flatMap(({ labels }) => Object.keys(labels)));
   return [...FIRST.filter((name) => names.delete(name)), ...[...names].sort()];
 }
-
-export const inOrder = new Intl.Collator('en', { numeric: true }).compare;
 
 export interface NamedSeries extends ResultSeries {
   /** No other series of the panel has it. */

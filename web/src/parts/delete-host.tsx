@@ -2,6 +2,7 @@
 import { createSignal, type JSX, onMount, Show } from 'solid-js';
 import { Portal } from 'solid-js/web';
 import { messageOf, request } from './api.ts';
+import { Problem } from './problem.tsx';
 import { may } from '../store/session.ts';
 import { hostName } from '../store/host.ts';
 
@@ -54,11 +55,7 @@ function ConfirmDialog(props: DeleteHostProps & { onClose: () => void }) {
     <dialog ref={dialog} onClose={() => props.onClose()}>
       <h2>Delete {hostName(props.hostId)}?</h2>
       <p>This also deletes its rows. If the host reports again, it reappears.</p>
-      <Show when={problem()}>
-        <p class="notice" role="alert">
-          {problem()}
-        </p>
-      </Show>
+      <Problem text={problem()} />
       <form method="dialog" onSubmit={(event) => void remove(event)}>
         <button type="button" onClick={() => dialog.close()}>
           Cancel

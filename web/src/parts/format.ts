@@ -114,3 +114,6 @@ export const day = (ms: number): string => DAY.format(ms);
 
 export const count = (amount: number, singular: string, plural = `${singular}s`): string =>
   `${amount} ${amount === 1 ? singular : plural}`;
+
+/** The order of names: `web-2` comes before `web-10`. */
+export const inOrder = new Intl.Collator('en', { numeric: true }).compare;

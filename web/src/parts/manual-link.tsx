@@ -2,10 +2,10 @@
 import { link } from '../frame/address.ts';
 
 /** @param props.page The path in `docs` without `.md`, and with a heading if needed: `checks#retries`. */
-export function ManualLink(props: { page: string; children?: string }) {
+export function ManualLink(props: { page: string }) {
   return (
     <a class="manual-link" href={link(`/manual/${props.page}`)} target="_blank" rel="noopener">
-      {props.children ?? 'Manual'}
+      Manual
     </a>
   );
 }

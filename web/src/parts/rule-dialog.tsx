@@ -7,6 +7,7 @@ import { reloadAlerts, type Rule } from '../store/alerts.ts';
 import { mainMetrics, type Metric, metricOf } from '../store/metrics.ts';
 import { type Json, ApiError, messageOf, request } from './api.ts';
 import { longDuration, spanText } from './format.ts';
+import { Problem } from './problem.tsx';
 import { type Delivery, DeliveryFields } from './rule-dialog-delivery.tsx';
 import { fixMacros } from './rule-macros.ts';
 import { ruleName } from './rule-name.ts';
@@ -298,11 +299,7 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
           </Show>
           <p class="muted small guess">{testSummary()}</p>
           <For each={tested()?.warnings}>{(warning) => <p class="small warning">{warning}</p>}</For>
-          <Show when={inputError() ?? problem()}>
-            <p class="notice" role="alert">
-              {inputError() ?? problem()}
-            </p>
-          </Show>
+          <Problem text={inputError() ?? problem()} />
           <div class="choices-row">
             <button type="button" class="plain" onClick={() => setPromql(promql() === null ? '' : null)}>
               {promql() === null ? 'Write PromQL' : 'Choose a metric'}

@@ -18,14 +18,12 @@ const [store, setStore] = createStore<Omit<Json<'AlertList'>, 'alerts'> & { aler
   past: [],
   complete: false,
 });
-const loader = createLoader(
+export const alertsLoader = createLoader(
   () => request('GET /api/v1/alerts'),
   // Keeps the objects of alerts that have not changed, so that their rows and charts stay.
   (answer) => setStore(reconcile({ ...answer, alerts: answer.alerts.map(withCurrentText) }, { key: 'id' })),
 );
-export const isLoaded = (): boolean => loader.loadedMs() !== null;
-/** Says when the alerts were last loaded, and why the last request failed. */
-export const alertsLoader = loader;
+export const isLoaded = (): boolean => alertsLoader.loadedMs() !== null;
 /** False until the alerts are loaded, and while the brokers are catching up or have no leader. */
 export const isComplete = (): boolean => store.complete;
 
@@ -38,7 +36,7 @@ export const isUrgent = ({ severity }: Alert): boolean => rankOf(severity) < ran
 export const alertsOf = (hostId: string) => firing().filter((alert) => alert.hostId === hostId);
 
 /** If a request fails, the old data stays. */
-export const reloadAlerts = loader.load;
+export const reloadAlerts = alertsLoader.load;
 
 async function watch(): Promise<void> {
   for (;;) {

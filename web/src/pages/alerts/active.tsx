@@ -5,9 +5,8 @@ import { rankOf } from '../../../../src/core/alerts/severity.ts';
 import { cached } from '../../../../src/core/cached.ts';
 import { go, link, query } from '../../frame/address.ts';
 import { request } from '../../parts/api.ts';
-import { count } from '../../parts/format.ts';
+import { count, inOrder } from '../../parts/format.ts';
 import { activeAlerts, type Alert, isComplete, isLoaded } from '../../store/alerts.ts';
-import { hostName } from '../../store/host.ts';
 import { Acknowledge } from './acknowledge.tsx';
 import { alertAddress } from './alert-address.ts';
 import { isAboutCheck, searchText, shownState, subjectPath } from './alert-facts.ts';
@@ -20,11 +19,9 @@ const GROUPED_FROM = 3;
 const ROWS = 50;
 const ROWS_OF_GROUP = 20;
 
-const byText = new Intl.Collator('en', { numeric: true }).compare;
-
 type Similar = [Alert, ...Alert[]];
 
-/** Says what an alert is one of, and names its subject. Sites and jobs have the same rule, but not the same urgency. */
+/** Says what an alert is one of, and finds the title of its check. Sites and jobs have the same rule, but not the same urgency. */
 function createSubjects() {
   const names = createMemo(() =>
     activeAlerts()
@@ -42,7 +39,7 @@ function createSubjects() {
     const check = checkOf(alert);
     return check === undefined ? 'alerts' : check.url === '' ? 'jobs' : 'sites';
   }
-  return { nounOf, nameOf: (alert: Alert): string => checkOf(alert)?.title || hostName(alert.hostId) };
+  return { nounOf, titleOf: (alert: Alert) => checkOf(alert)?.title };
 }
 
 /** Groups alerts by state, severity, rule and noun, with the most urgent group first. */
@@ -64,7 +61,7 @@ function createGroups(
     const groups = new Map<string, Alert[]>();
     for (const alert of sorted)
       cached(groups, `${placeOf(alert)} ${alert.severity} ${alert.rule} ${nounOf(alert)}`, () => []).push(alert);
-    for (const group of groups.values()) group.sort((a, b) => byText(a.hostId, b.hostId) || byText(a.id, b.id));
+    for (const group of groups.values()) group.sort((a, b) => inOrder(a.hostId, b.hostId) || inOrder(a.id, b.id));
     return groups as Map<string, Similar>;
   });
 }
@@ -125,7 +122,7 @@ export function Active(props: { data: AlertsData; search: () => string }) {
     );
     return findIn(chosen, searchText, props.search());
   });
-  const { nounOf, nameOf } = createSubjects();
+  const { nounOf, titleOf } = createSubjects();
   const groups = createGroups(found, nounOf);
   const list = createPaging(() => [...groups().keys()], ROWS);
   const [opened, setOpened] = createStore<Record<string, boolean>>({});
@@ -137,7 +134,7 @@ export function Active(props: { data: AlertsData; search: () => string }) {
           <AlertGroup
             alerts={alerts()}
             noun={nounOf(alerts()[0])}
-            nameOf={nameOf}
+            titleOf={titleOf}
             isOpen={isOpen(key)}
             onToggle={() => setOpened(key, !isOpen(key))}
           >

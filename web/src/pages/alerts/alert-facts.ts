@@ -3,6 +3,7 @@ import { linkMark } from '../../../../src/core/alerts/link-mark.ts';
 import { hostPath } from '../../frame/address.ts';
 import { labelsText } from '../../parts/form-dialog.tsx';
 import type { Alert } from '../../store/alerts.ts';
+import { hostName } from '../../store/host.ts';
 
 /** For programs, an alert that is acknowledged or held back is still `firing`. */
 export const shownState = ({ state, acknowledged, heldBy }: Alert): string =>
@@ -10,6 +11,16 @@ export const shownState = ({ state, acknowledged, heldBy }: Alert): string =>
 
 export const searchText = (alert: Alert): string =>
   [alert.text, alert.rule, alert.hostId, alert.severity, shownState(alert), labelsText(alert.labels)].join(' ');
+
+/** Alerts that share a row. */
+export type Similar = readonly [Alert, ...Alert[]];
+
+/** Tells an alert from the others of its row: by its subject, and by the labels in which those of one subject differ. */
+export function memberName({ hostId, labels }: Alert, row: Similar, title: string | undefined): string {
+  const twins = row.filter((other) => other.hostId === hostId);
+  const own = Object.entries(labels).filter(([name, value]) => twins.some((twin) => twin.labels[name] !== value));
+  return [title ?? hostName(hostId), ...own.map(([, value]) => value)].join(' ');
+}
 
 type Timed = Pick<Alert, 'firedMs'> & Partial<Pick<Alert, 'id' | 'beganMs'>>;
 

@@ -7,22 +7,14 @@ import type { Alert } from '../../store/alerts.ts';
 import { serverNow } from '../../stream/connection.ts';
 import { Acknowledge } from './acknowledge.tsx';
 import { alertAddress } from './alert-address.ts';
-import { shownState } from './alert-facts.ts';
+import { memberName, shownState, type Similar } from './alert-facts.ts';
 import { Severity } from './severity.tsx';
-
-type Similar = readonly [Alert, ...Alert[]];
 
 /** A closed group names this many members. */
 const NAMED = 20;
 
-/** Tells each alert from the others: by its subject, and by the labels in which those of one subject differ. */
-function membersText(alerts: Similar, nameOf: (alert: Alert) => string): string {
-  const names = alerts.slice(0, NAMED).map((alert) => {
-    const { hostId, labels } = alert;
-    const twins = alerts.filter((other) => other.hostId === hostId);
-    const own = Object.entries(labels).filter(([name, value]) => twins.some((twin) => twin.labels[name] !== value));
-    return [nameOf(alert), ...own.map(([, value]) => value)].join(' ');
-  });
+function membersText(alerts: Similar, titleOf: (alert: Alert) => string | undefined): string {
+  const names = alerts.slice(0, NAMED).map((alert) => memberName(alert, alerts, titleOf(alert)));
   return `${names.join(', ')}${alerts.length > NAMED ? ` and ${alerts.length - NAMED} more` : ''}`;
 }
 
@@ -69,7 +61,7 @@ export const AlertRow = (props: { alert: Alert }) => (
 export const AlertGroup = (props: {
   alerts: Similar;
   noun: string;
-  nameOf: (alert: Alert) => string;
+  titleOf: (alert: Alert) => string | undefined;
   isOpen: boolean;
   onToggle: () => void;
   children: JSX.Element;
@@ -81,7 +73,7 @@ export const AlertGroup = (props: {
           <b class="total">
             {props.alerts.length} {props.noun}
           </b>{' '}
-          {membersText(props.alerts, props.nameOf)}
+          {membersText(props.alerts, props.titleOf)}
           <small class="muted">such as {props.alerts[0].text}</small>
         </Cells>
       </button>

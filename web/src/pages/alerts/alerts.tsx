@@ -2,6 +2,7 @@
 import { createSignal, For, Match, Show, Switch } from 'solid-js';
 import './alerts.css';
 import { link, query, setQuery } from '../../frame/address.ts';
+import { Problem } from '../../parts/problem.tsx';
 import { RuleDialog, type RuleDraft } from '../../parts/rule-dialog.tsx';
 import { activeAlerts } from '../../store/alerts.ts';
 import { may } from '../../store/session.ts';
@@ -49,11 +50,7 @@ function Notices(props: { data: AlertsData }) {
     );
   return (
     <>
-      <Show when={props.data.problem()}>
-        <p class="notice" role="alert">
-          {props.data.problem()}
-        </p>
-      </Show>
+      <Problem text={props.data.problem()} />
       <Show when={silencedUntil() > 0}>
         <p class="notice" data-tone="bad" role="status">
           All alerts are silenced: nobody is notified {untilText(silencedUntil())}.

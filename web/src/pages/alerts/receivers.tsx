@@ -6,6 +6,7 @@ import { selectorText } from '../../parts/form-dialog.tsx';
 import { count, spanText } from '../../parts/format.ts';
 import { activeAlerts } from '../../store/alerts.ts';
 import { DeleteButton } from '../../parts/delete-button.tsx';
+import { Problem } from '../../parts/problem.tsx';
 import { may } from '../../store/session.ts';
 import type { AlertsData, Receiver } from './alerts-data.ts';
 import { mailAddressIn, ReceiverDialog, receiverName } from './receiver-dialog.tsx';
@@ -164,11 +165,7 @@ export function Receivers(props: { data: AlertsData }) {
             />
             <button type="submit">Add</button>
           </form>
-          <Show when={problem()}>
-            <p class="notice" role="alert">
-              {problem()}
-            </p>
-          </Show>
+          <Problem text={problem()} />
         </footer>
       </Show>
       <Show when={open()} keyed>

@@ -171,7 +171,7 @@ export function CheckDialog(props: {
       {!isJob && <Field label="URL" hint="https://example.com/health" required {...bound('url')} />}
       <div class="pair">
         {version === 0 && (
-          <Field label="Name, which stays" hint={isJob ? 'backup' : usualName()} required={isJob} {...bound('name')} />
+          <Field label="Name (permanent)" hint={isJob ? 'backup' : usualName()} required={isJob} {...bound('name')} />
         )}
         <Field label="Title" hint={usualTitle() || form.name || usualName()} {...bound('title')} />
       </div>

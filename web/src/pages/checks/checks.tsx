@@ -3,6 +3,7 @@ import { createComputed, createMemo, createSignal, For, on, Show } from 'solid-j
 import { query, setQuery } from '../../frame/address.ts';
 import { messageOf, request } from '../../parts/api.ts';
 import { labelsText } from '../../parts/form-dialog.tsx';
+import { inOrder } from '../../parts/format.ts';
 import { ManualLink } from '../../parts/manual-link.tsx';
 import { may } from '../../store/session.ts';
 import { checkPath } from '../alerts/alert-facts.ts';
@@ -23,8 +24,7 @@ const FEW = 5;
 const show = (name: string | null) => setQuery({ check: name }, 'replace');
 
 const rankOf = (check: Check): number => GROUPS.indexOf(groupOf(check));
-const worstFirst = (a: Check, b: Check): number =>
-  rankOf(a) - rankOf(b) || titleOf(a).localeCompare(titleOf(b), 'en', { numeric: true });
+const worstFirst = (a: Check, b: Check): number => rankOf(a) - rankOf(b) || inOrder(titleOf(a), titleOf(b));
 const searchedText = (check: Check): string =>
   [check.title, check.name, check.url || 'job', groupOf(check), check.reason, labelsText(check.from)].join(' ');
 

@@ -4,14 +4,13 @@ import './dashboards.css';
 import { link } from '../../frame/address.ts';
 import { request } from '../../parts/api.ts';
 import { DeleteButton } from '../../parts/delete-button.tsx';
-import { count } from '../../parts/format.ts';
+import { count, inOrder } from '../../parts/format.ts';
 import { createLongList } from '../alerts/long-list.tsx';
 import { ImportButton } from './import-button.tsx';
 import { createStored, dashboardPath, deleteDashboard } from './stored.ts';
 import { may } from '../../store/session.ts';
 
 const SHOWN = 50;
-const inOrder = new Intl.Collator(undefined, { numeric: true }).compare;
 
 export function DashboardList() {
   const stored = createStored(() => request('GET /api/v1/dashboards'));

@@ -4,6 +4,7 @@ import { go } from '../../frame/address.ts';
 import { ApiError, type Json, messageOf } from '../../parts/api.ts';
 import { Field, FormDialog } from '../../parts/form-dialog.tsx';
 import { count } from '../../parts/format.ts';
+import { Problem } from '../../parts/problem.tsx';
 import { type Dropped, readDropped } from './dropped-files.ts';
 import { Check } from './fields.tsx';
 import { dashboardPath, saveDashboard } from './stored.ts';
@@ -55,11 +56,7 @@ function createItem(dropped: Dropped, listed: () => Listed) {
             onInput={(isOn) => setAgreed(isOn ? existing() : undefined)}
           />
         </Show>
-        <Show when={problem()}>
-          <p class="notice" role="alert">
-            {problem()}
-          </p>
-        </Show>
+        <Problem text={problem()} />
       </Show>
     </section>
   );

@@ -20,12 +20,7 @@ function Lines({ host: { id, view } }: { host: ShownHost }) {
       return { ...Object.fromEntries(filters), ...range(), host: id };
     }),
   );
-  /** The range ends with the oldest line, unless all lines are of one millisecond. */
-  function showEarlier(): void {
-    const lines = found().lines ?? [];
-    const oldestMs = lines[0]?.atMs ?? 0;
-    view.zoom([view.range()[0], (oldestMs === lines.at(-1)?.atMs ? oldestMs - 1 : oldestMs) / 1000]);
-  }
+  const showEarlier = (toMs: number) => view.zoom([view.range()[0], toMs / 1000]);
   return (
     <div class="host-logs">
       <Filters hasHost={false} onRepeat={() => setRepeats(repeats() + 1)} />

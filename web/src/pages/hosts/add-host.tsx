@@ -7,6 +7,7 @@ import { CopyCommand } from '../../parts/copy-command.tsx';
 import { Field, labelsIn } from '../../parts/form-dialog.tsx';
 import { day } from '../../parts/format.ts';
 import { ManualLink } from '../../parts/manual-link.tsx';
+import { Problem } from '../../parts/problem.tsx';
 import { may } from '../../store/session.ts';
 import { agentFlags, BOXES } from './agent-choices.ts';
 import { type Install, installScript } from './install-script.ts';
@@ -64,11 +65,7 @@ function Commands(props: { install: Install; name: string; flags: readonly strin
         </p>
         <CopyCommand text={script()} summary={script().includes('\n') ? 'Show the commands' : ''} />
       </Show>
-      <Show when={problem()}>
-        <p class="notice" role="alert">
-          {problem()}
-        </p>
-      </Show>
+      <Problem text={problem()} />
     </div>
   );
 }

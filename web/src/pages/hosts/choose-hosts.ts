@@ -1,10 +1,9 @@
 // Sorts the hosts, and suggests labels to search for.
 import type { Host } from '../../store/host.ts';
+import { inOrder } from '../../parts/format.ts';
 import type { Figures } from './figures.ts';
 
 export type SortKey = 'name' | keyof Figures;
-
-const byName = new Intl.Collator(undefined, { numeric: true }).compare;
 
 /**
  * Names are sorted ascending, figures descending, unless the order is reversed. Ties are sorted by name. Hosts without the figure come
@@ -16,7 +15,7 @@ export function sortHosts(
   figure: (host: Host, key: keyof Figures) => number | null,
   isReversed = false,
 ): Host[] {
-  const sorted = [...hosts].sort((a, b) => byName(a.hostId, b.hostId));
+  const sorted = [...hosts].sort((a, b) => inOrder(a.hostId, b.hostId));
   if (key === 'name') return isReversed ? sorted.reverse() : sorted;
   const valueOf = (host: Host): number => {
     const value = figure(host, key);
@@ -35,5 +34,5 @@ export function commonLabels(hosts: readonly Pick<Host, 'labels'>[]): string[] {
   return [...counts]
     .filter(([, count]) => count > 1 && count < hosts.length)
     .map(([label]) => label)
-    .sort(byName);
+    .sort(inOrder);
 }

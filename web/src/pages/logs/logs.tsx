@@ -94,11 +94,10 @@ export function Filters(props: { hasHost: boolean; onRepeat: () => void }) {
   );
 }
 
-/** The new range ends with the oldest line, so that the other lines of its millisecond are not lost. */
-function showEarlier(lines: readonly Line[]): void {
+/** The earlier range ends with the oldest line, so that the other lines of its millisecond are not lost. */
+function earlierEndOf(lines: readonly Line[]): number {
   const oldestMs = lines[0]?.atMs ?? 0;
-  const toMs = oldestMs === lines.at(-1)?.atMs ? oldestMs - 1 : oldestMs;
-  setQuery({ from: from(), to: String(toMs), follow: null });
+  return oldestMs === lines.at(-1)?.atMs ? oldestMs - 1 : oldestMs;
 }
 
 function Search() {
@@ -137,12 +136,16 @@ function Search() {
         </div>
       </div>
       <Filters hasHost onRepeat={() => setRepeats(repeats() + 1)} />
-      <Found found={found()} isFollowing={isFollowing()} onEarlier={() => showEarlier(lines())} />
+      <Found
+        found={found()}
+        isFollowing={isFollowing()}
+        onEarlier={(toMs) => setQuery({ from: from(), to: String(toMs), follow: null })}
+      />
     </>
   );
 }
 
-export function Found(props: { found: FoundLines; isFollowing: boolean; onEarlier: () => void }) {
+export function Found(props: { found: FoundLines; isFollowing: boolean; onEarlier: (toMs: number) => void }) {
   const lines = () => props.found.lines ?? [];
   return (
     <>
@@ -163,7 +166,7 @@ export function Found(props: { found: FoundLines; isFollowing: boolean; onEarlie
             text={query('text') ?? ''}
             before={
               props.found.hasMore && (
-                <button type="button" onClick={() => props.onEarlier()}>
+                <button type="button" onClick={() => props.onEarlier(earlierEndOf(lines()))}>
                   Show earlier lines
                 </button>
               )

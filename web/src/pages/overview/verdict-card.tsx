@@ -2,15 +2,14 @@
 import { createMemo, For, Show } from 'solid-js';
 import { cached } from '../../../../src/core/cached.ts';
 import { link } from '../../frame/address.ts';
-import { count, duration, whenText } from '../../parts/format.ts';
+import { count, duration, inOrder, whenText } from '../../parts/format.ts';
 import { browserNow } from '../../parts/now.ts';
 import { type Alert, firing } from '../../store/alerts.ts';
-import { hostName } from '../../store/host.ts';
 import { serverNow } from '../../stream/connection.ts';
 import { Acknowledge } from '../alerts/acknowledge.tsx';
 import { alertAddress } from '../alerts/alert-address.ts';
 import { alertCause } from '../alerts/alert-cause.ts';
-import { receiversIn } from '../alerts/alert-facts.ts';
+import { memberName, receiversIn, type Similar } from '../alerts/alert-facts.ts';
 import { Severity } from '../alerts/severity.tsx';
 import type { OverviewData } from './overview-data.ts';
 import { namesText, toldOf } from './verdict.ts';
@@ -20,20 +19,9 @@ const ROWS = 5;
 const MEMBERS = 12;
 const SIGNS = { ok: '✓', warn: '!', bad: '!', none: '?' } as const;
 
-const byName = new Intl.Collator(undefined, { numeric: true }).compare;
-
-type Similar = readonly [Alert, ...Alert[]];
-
 function age({ firedMs }: Alert): string {
   browserNow();
   return duration(serverNow() - firedMs);
-}
-
-/** Tells an alert from the others of its row: by its subject, and by the labels in which they differ. */
-function memberName(alert: Alert, row: Similar, check: Check | undefined): string {
-  const twins = row.filter(({ hostId }) => hostId === alert.hostId);
-  const own = Object.entries(alert.labels).filter(([key, value]) => twins.some(({ labels }) => labels[key] !== value));
-  return [check?.title || hostName(alert.hostId), ...own.map(([, value]) => value)].join(' ');
 }
 
 function Row(props: { alerts: Similar; checkOf: (alert: Alert) => Check | undefined }) {
@@ -50,7 +38,7 @@ function Row(props: { alerts: Similar; checkOf: (alert: Alert) => Check | undefi
             <For each={props.alerts.slice(1, MEMBERS)}>
               {(alert) => (
                 <a href={link(alertAddress(alert))} title={alert.text}>
-                  {memberName(alert, props.alerts, props.checkOf(alert))}
+                  {memberName(alert, props.alerts, props.checkOf(alert)?.title)}
                 </a>
               )}
             </For>
@@ -79,7 +67,7 @@ function Problems(props: { data: OverviewData }) {
       alerts.length <= ROWS ? alert.id : `${alert.severity} ${alert.rule} ${checkOf(alert)?.url === ''}`;
     const similar = new Map<string, Alert[]>();
     for (const alert of alerts) cached(similar, keyOf(alert), () => []).push(alert);
-    for (const row of similar.values()) row.sort((a, b) => byName(a.hostId, b.hostId));
+    for (const row of similar.values()) row.sort((a, b) => inOrder(a.hostId, b.hostId));
     return similar as Map<string, unknown> as ReadonlyMap<string, Similar>;
   });
   const rest = () => [...rows().values()].slice(ROWS).flat();

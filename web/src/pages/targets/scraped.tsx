@@ -2,7 +2,7 @@
 import { createMemo, createSignal, For, Match, Show, Switch } from 'solid-js';
 import { cached } from '../../../../src/core/cached.ts';
 import { link, query, setQuery } from '../../frame/address.ts';
-import { count } from '../../parts/format.ts';
+import { count, inOrder } from '../../parts/format.ts';
 import { HealthMark, TargetRow } from './target-row.tsx';
 import { targetView, TargetViews } from './target-views.tsx';
 import { createTargetsData, HEALTHS, kubernetesName, searchText, type Target } from './targets-data.ts';
@@ -57,8 +57,6 @@ const Nothing = (props: { isDropped: boolean }) => (
     </Show>
   </section>
 );
-
-const inOrder = new Intl.Collator('en', { numeric: true }).compare;
 
 function List(props: { state: 'active' | 'dropped' }) {
   const data = createTargetsData(props.state);

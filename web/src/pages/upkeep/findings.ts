@@ -1,7 +1,7 @@
 // The lines of the page "Upkeep". Only what somebody must act on is amber or red.
 import { cached } from '../../../../src/core/cached.ts';
 import type { Json } from '../../parts/api.ts';
-import { bytes, count, dayAndTime, duration, longDuration, wholeDuration } from '../../parts/format.ts';
+import { bytes, count, dayAndTime, duration, inOrder, longDuration, wholeDuration } from '../../parts/format.ts';
 import { hostName } from '../../store/host.ts';
 
 export interface Finding {
@@ -29,9 +29,8 @@ const FULL_BYTES = 2 ** 30;
 const FULL_DAYS = 7;
 const SOON_MS = 14 * DAY_MS;
 
-const byNumbers = new Intl.Collator('en', { numeric: true }).compare;
 /** A version with a suffix, such as 0.4.0-rc.1, counts as its release. */
-const compareVersions = (a: string, b: string) => byNumbers(a.replace(/[-+~].*/, ''), b.replace(/[-+~].*/, ''));
+const compareVersions = (a: string, b: string) => inOrder(a.replace(/[-+~].*/, ''), b.replace(/[-+~].*/, ''));
 
 const partsOf = (brokers: readonly BrokerFacts[], { dashboards }: Json<'Upkeep'>) => [
   ...brokers.map(({ id, version }) => ({ name: `broker ${id}`, version })),
@@ -73,7 +72,7 @@ export function agentFindings(own: string | undefined, hosts: readonly Json<'Hos
       if (order === 0) return { tone: version === own ? 'ok' : 'note', text };
       const detail =
         order < 0 ? 'That is older than the server.' : 'That is newer than the server. Upgrade the server.';
-      return { tone: 'warn', text, detail, hostIds: hostIds.sort((a, b) => byNumbers(hostName(a), hostName(b))) };
+      return { tone: 'warn', text, detail, hostIds: hostIds.sort((a, b) => inOrder(hostName(a), hostName(b))) };
     });
 }
 

@@ -3,6 +3,7 @@ import { createSignal, Show } from 'solid-js';
 import { request } from '../../../parts/api.ts';
 import { FormDialog } from '../../../parts/form-dialog.tsx';
 import { whenText } from '../../../parts/format.ts';
+import { Problem } from '../../../parts/problem.tsx';
 import { RuleDialog, type RuleDraft } from '../../../parts/rule-dialog.tsx';
 import { Segmented } from '../../../parts/segmented.tsx';
 import { activeAlerts, type Alert, reloadAlerts } from '../../../store/alerts.ts';
@@ -25,14 +26,6 @@ function draftOf({ ruleNow, hostId }: Alert, rules: readonly RuleAnswer[]): Rule
   const failing = ruleNow?.metric.startsWith('vedette.rule.') ? rules.find(({ name }) => name === hostId) : undefined;
   return failing === undefined ? ruleNow && { rule: ruleNow } : { rule: failing.rule, version: failing.version };
 }
-
-const Problem = (props: { text: string | null }) => (
-  <Show when={props.text}>
-    <p class="notice" role="alert">
-      {props.text}
-    </p>
-  </Show>
-);
 
 function SilenceDialog(props: { alert: Alert; data: AlertsData; onClose: () => void }) {
   const [span, setSpan] = createSignal<(typeof SPANS)[number][0]>('1h');

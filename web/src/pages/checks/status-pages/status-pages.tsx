@@ -6,6 +6,7 @@ import { DeleteButton } from '../../../parts/delete-button.tsx';
 import { dayAndTime } from '../../../parts/format.ts';
 import { createLoader } from '../../../parts/loader.ts';
 import { poll } from '../../../parts/poll.ts';
+import { Problem } from '../../../parts/problem.tsx';
 import { may } from '../../../store/session.ts';
 import { now } from '../check-row.tsx';
 import type { Check } from '../checks-data.ts';
@@ -76,11 +77,7 @@ export function StatusPages(props: { checks: readonly Check[] }) {
             </button>
           </Show>
         </div>
-        <Show when={problem()}>
-          <p class="notice" role="alert">
-            {problem()}
-          </p>
-        </Show>
+        <Problem text={problem()} />
         <Index
           each={pages()}
           fallback={

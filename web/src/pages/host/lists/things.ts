@@ -1,4 +1,5 @@
 // A row in a list of a host's page, and the helpers that make rows from the last values of series.
+import { inOrder } from '../../../parts/format.ts';
 import type { LastValue } from '../past.ts';
 
 export type Tone = 'ok' | 'warn' | 'bad' | undefined;
@@ -25,7 +26,7 @@ export const isBroken = ({ tone }: { readonly tone: Tone }): boolean => tone ===
 const rankOf = ({ tone }: Thing): number => ['bad', 'warn', 'ok', undefined].indexOf(tone);
 
 export const brokenFirst = <One extends Thing>(things: readonly One[]): One[] =>
-  things.toSorted((a, b) => rankOf(a) - rankOf(b) || a.name.localeCompare(b.name, 'en', { numeric: true }));
+  things.toSorted((a, b) => rankOf(a) - rankOf(b) || inOrder(a.name, b.name));
 
 /** The series of one thing. */
 export interface Group {
