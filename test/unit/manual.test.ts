@@ -46,6 +46,7 @@ test('the pages link only to parts of the manual that exist', () => {
       ([, to = '']) => to,
     ),
   );
+  assert.ok(named.length > 0);
   assert.equal(
     named.filter((address) => !isThere(address)),
     [],
