@@ -105,6 +105,11 @@ export function parseUptime(text: string): number {
   return numberAt(columns(text), 0);
 }
 
+/** The columns of a line after the device's name, as the kernel wrote them. */
+interface AllColumns {
+  readonly fields: readonly string[];
+}
+
 export interface DiskCounters {
   readonly device: string;
   readonly readOperations: number;
@@ -122,15 +127,23 @@ export interface TimedDisk extends DiskCounters {
   readonly queuedSeconds: number;
 }
 
+export interface ListedDisk extends TimedDisk, AllColumns {
+  readonly major: string;
+  readonly minor: string;
+}
+
 /** /proc/diskstats, with partitions. */
-export function parseDiskstats(text: string): TimedDisk[] {
-  const disks: TimedDisk[] = [];
+export function parseDiskstats(text: string): ListedDisk[] {
+  const disks: ListedDisk[] = [];
   for (const line of lines(text)) {
     const fields = columns(line);
-    const device = fields[2];
+    const [major = '', minor = '', device] = fields;
     if (device === undefined || fields.length < 14) continue;
     disks.push({
       device,
+      major,
+      minor,
+      fields: fields.slice(3),
       readOperations: numberAt(fields, 3),
       readBytes: numberAt(fields, 5) * SECTOR_BYTES,
       readSeconds: numberAt(fields, 6) / 1000,
@@ -157,8 +170,8 @@ export interface DirectionCounters {
 }
 
 /** /proc/net/dev. */
-export function parseNetDev(text: string): InterfaceCounters[] {
-  const interfaces: InterfaceCounters[] = [];
+export function parseNetDev(text: string): (InterfaceCounters & AllColumns)[] {
+  const interfaces: (InterfaceCounters & AllColumns)[] = [];
   for (const line of lines(text)) {
     const colon = line.indexOf(':');
     if (colon < 0) continue;
@@ -170,7 +183,7 @@ export function parseNetDev(text: string): InterfaceCounters[] {
       errors: numberAt(fields, first + 2),
       dropped: numberAt(fields, first + 3),
     });
-    interfaces.push({ name: line.slice(0, colon).trim(), receive: direction(0), transmit: direction(8) });
+    interfaces.push({ name: line.slice(0, colon).trim(), receive: direction(0), transmit: direction(8), fields });
   }
   return interfaces;
 }

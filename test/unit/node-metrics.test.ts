@@ -9,6 +9,7 @@ import { createThreadReads } from '../../src/actors/stores/isolated-reads.ts';
 import { present } from '../../src/core/assert.ts';
 import { parseContainer } from '../../src/core/containers/docker-api.ts';
 import type { HostId } from '../../src/core/ids.ts';
+import { limits } from '../../src/core/limits.ts';
 import { nodeMetricsHint } from '../../src/core/prometheus/node-series.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { ETH0, fakeHost, STAT } from '../support/fake-host.ts';
@@ -118,6 +119,49 @@ test('an unreadable file costs only its collector, and the log names it once', a
   });
   assert.is(warnings.length, 1);
   assert.match(warnings[0] ?? '', /^--node-metrics: meminfo fails: EISDIR/);
+});
+
+test("files that wait for the kernel's lock of all interfaces cost only their own series", async () => {
+  const { words } = createThreadReads();
+  let hanging = 0;
+  let isLocked = false;
+  const reads = {
+    ...createThreadReads(),
+    words: (paths: readonly string[]) => (isLocked ? new Promise<never>(() => hanging++) : words(paths)),
+  };
+  const { write, scrape, addServerParts } = hostWith({ reads });
+  addServerParts();
+  write('sys/class/net/bonding_masters', 'bond0\n');
+  for (const [file, word] of Object.entries({ carrier: 1, speed: 1000, duplex: 'full' }))
+    write(`sys/class/net/eth0/${file}`, `${word}\n`);
+  const bond = { 'node_bonding_slaves{master="bond0"}': 2, 'node_bonding_active{master="bond0"}': 1 };
+  assertHas(await scrape(), {
+    ...bond,
+    'node_network_carrier{device="eth0"}': 1,
+    'node_network_carrier{device="eth1"}': undefined,
+    'node_network_speed_bytes{device="eth0"}': 125e6,
+    'node_network_info{address="",broadcast="",duplex="full",ifalias="",device="eth0",operstate="up"}': 1,
+  });
+  isLocked = true;
+  write('sys/class/net/eth0/operstate', 'down\n');
+  for (let round = 0; round < 6; round++)
+    assertHas(await scrape(true), {
+      ...bond,
+      'node_network_up{device="eth0"}': 0,
+      'node_network_carrier{device="eth0"}': undefined,
+    });
+  assert.is(hanging, 1);
+});
+
+test('devices beyond the limit are left out, with a line in the log', async () => {
+  const { write, scrape, warnings } = hostWith();
+  const { devicesMax } = limits.scrape;
+  write('proc/net/dev', Array.from({ length: devicesMax + 3 }, (_, at) => ETH0.replace('eth0', `veth${at}`)).join(''));
+  write('sys/devices/system/cpu/isolated', '1-99999999999\n');
+  const page = await scrape();
+  assert.is([...page.keys()].filter((name) => name.startsWith('node_network_receive_bytes')).length, devicesMax);
+  assertHas(page, { 'node_cpu_isolated{cpu="0"}': undefined, 'node_cpu_isolated{cpu="1"}': 1 });
+  assert.match(warnings.join(), `netdev leaves out 3 interfaces, because the limit is ${devicesMax}`);
 });
 
 const mount = (id: number, path: string, type: string, options = 'rw') =>

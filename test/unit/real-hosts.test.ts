@@ -252,6 +252,7 @@ for (const [kind, [files, limit, utilization, used]] of Object.entries(MEMORIES)
 function readsWith(answers: Readonly<Record<string, string | null>> = {}, asked: string[] = []): IsolatedReads {
   return {
     numbers: async () => [],
+    words: async () => [],
     sizes(paths) {
       asked.push(...paths);
       if (paths.some((path) => answers[path] === null)) return new Promise(() => {});
@@ -522,20 +523,26 @@ test('eight sensors that hang delay neither another sensor nor the file systems,
 
 for (const create of [createShellReads, createThreadReads])
   test(`${create.name}: a path may have any bytes, and one that fails costs only its word`, async () => {
-    const { sizes, numbers } = create();
+    const { sizes, numbers, words } = create();
     const directory = tempDirectory('reads');
     const odd = `${directory}/it's "$HOME" *\n\xff`;
     mkdirSync(Buffer.from(odd, 'latin1'));
     writeFileSync(Buffer.from(`${odd}/n`, 'latin1'), '42\n');
     const none = `${directory}/none`;
     let answers: (readonly string[])[] = [];
-    void Promise.all([sizes([odd, directory]), sizes([none]), numbers([`${odd}/n`, none])]).then(
-      (all) => (answers = all),
-    );
+    void Promise.all([
+      sizes([odd, directory]),
+      sizes([none]),
+      numbers([`${odd}/n`, none]),
+      words([none, `${odd}/n`]),
+    ]).then((all) => (answers = all));
     await until('they have answered', () => answers.length > 0);
     const [both = [], ...others] = answers;
     const { blocks } = statfsSync(directory);
-    assert.equal([both.map((word) => Number(word.split(',')[1])), ...others], [[blocks, blocks], ['missing'], ['42']]);
+    assert.equal(
+      [both.map((word) => Number(word.split(',')[1])), ...others],
+      [[blocks, blocks], ['missing'], ['42'], ['missing', '42']],
+    );
   });
 
 test('a server in trouble shows it', async () => {

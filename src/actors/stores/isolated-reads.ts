@@ -23,6 +23,8 @@ export interface IsolatedReads {
   readonly sizes: IsolatedRead;
   /** Each word is the number in the file. */
   readonly numbers: IsolatedRead;
+  /** Each word is the one in the file, of lower-case letters, digits and dashes. Any other file gives `MISSING`, so no word is left out. */
+  readonly words: IsolatedRead;
 }
 
 /** The answers of jobs do not mix as long as each is a single write of at most 4 KiB. */
@@ -45,6 +47,12 @@ numbers() {
   for file; do
     value=; read -r value <"$file"
     case $value in ''|*[!0-9-]*) ;; *) echo $value;; esac
+  done
+}
+words() {
+  for file; do
+    value=; read -r value <"$file"
+    case $value in ''|*[!a-z0-9-]*) echo ${MISSING};; *) printf '%s\\n' "$value";; esac
   done
 }
 `;
@@ -96,7 +104,7 @@ export function createShellReads(): IsolatedReads {
       }));
       return current(`${name} ${paths.map(quoted).join(' ')}`);
     };
-  return { sizes: by('sizes'), numbers: by('numbers') };
+  return { sizes: by('sizes'), numbers: by('numbers'), words: by('words') };
 }
 
 /** For a container without a shell. One read that hangs holds up all others here, but leaves three threads to the rest of the process. */
@@ -113,12 +121,14 @@ export function createThreadReads(): IsolatedReads {
       return (await Promise.all(words)).filter((word) => word !== '');
     };
   const failure = ({ code }: NodeJS.ErrnoException) => (code === 'EACCES' ? DENIED : code === 'ENOENT' ? MISSING : '');
+  const wordIn = async (path: Buffer) => (await readFile(path, 'utf8').catch(() => '')).trim();
   return {
     sizes: by(async (path) => {
       const { bsize, blocks, bfree, bavail, files, ffree } = await statfs(path);
       return [bsize, blocks, bfree, bavail, files, ffree].join();
     }),
-    numbers: by(async (path) => /^-?\d+$/.exec((await readFile(path, 'utf8').catch(() => '')).trim())?.[0] ?? ''),
+    numbers: by(async (path) => /^-?\d+$/.exec(await wordIn(path))?.[0] ?? ''),
+    words: by(async (path) => /^[a-z0-9-]+$/.exec(await wordIn(path))?.[0] ?? MISSING),
   };
 }
 

@@ -23,6 +23,8 @@ export const scrape = {
   /** The containers that have cAdvisor's series with --node-metrics, and the files of sensors that each of its collectors reads. */
   containersMax: 1_000,
   sensorFilesMax: 2_000,
+  /** The interfaces, the disks, and the datasets of a ZFS pool that --node-metrics reports. Others are left out, with a line in the log. */
+  devicesMax: 2_000,
   /** A scrape fails if the agent has waited this long for the service. The time in which the agent reads the page does not count. */
   waitMs: 10_000,
   redirectsMax: 20,

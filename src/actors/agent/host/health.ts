@@ -1,4 +1,5 @@
 // Reads whether the parts of a host work: links, bonds, software RAID, ZFS pools, and the synchronisation of its clock.
+import { existsSync } from 'node:fs';
 import type { Millis } from '../../../core/ids.ts';
 import { type Health, HEALTH_STATES, parseMdstat, poolHealth } from '../../../core/linux/arrays.ts';
 import { labelSets, NO_LABELS, type SampleBuilder } from '../sample-builder.ts';
@@ -60,19 +61,24 @@ export function watchHealth(
   };
 }
 
-/** These files can be read while the kernel's lock of all interfaces is held; `carrier` and `bonding/slaves` would wait for it. */
-function readLink(directory: string, name: string) {
-  const path = `${directory}/${name}`;
-  const state = readWord(`${path}/operstate`);
-  if (state === '' || name === 'lo') return [];
-  const entries = namesIn(path);
-  const isPortUp = (port: string) =>
+/**
+ * Tells of each port of a bond whether it is up; null for another interface. These files, and `operstate`, can be read while the kernel's
+ * lock of all interfaces is held. `carrier` and `bonding/slaves` would wait for it.
+ */
+export function readBondPorts(directory: string, name: string): boolean[] | null {
+  if (!existsSync(`${directory}/${name}/bonding`)) return null;
+  const isUp = (port: string) =>
     (readWord(`${directory}/${port}/bonding_slave/mii_status`) || readWord(`${directory}/${port}/operstate`)) === 'up';
-  const ports = entries.includes('bonding')
-    ? entries.flatMap((entry) => (entry.startsWith('lower_') ? [isPortUp(entry.slice('lower_'.length))] : []))
-    : null;
+  return namesIn(`${directory}/${name}`).flatMap((entry) =>
+    entry.startsWith('lower_') ? [isUp(entry.slice('lower_'.length))] : [],
+  );
+}
+
+function readLink(directory: string, name: string) {
+  const state = readWord(`${directory}/${name}/operstate`);
+  if (state === '' || name === 'lo') return [];
   // Tunnels, and drivers that do not know their link, say `unknown` while they are in use.
-  return [{ name, isUp: state === 'up' || state === 'unknown', ports }];
+  return [{ name, isUp: state === 'up' || state === 'unknown', ports: readBondPorts(directory, name) }];
 }
 
 const readPools = (directory: string) =>

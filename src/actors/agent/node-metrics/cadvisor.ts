@@ -4,12 +4,11 @@ import { statSync } from 'node:fs';
 import type { Container } from '../../../core/containers/container.ts';
 import { limits } from '../../../core/limits.ts';
 import { parseStatValue } from '../../../core/linux-containers.ts';
-import { parseMeminfo } from '../../../core/linux-proc.ts';
+import { parseDiskstats, parseMeminfo, parseNetDev } from '../../../core/linux-proc.ts';
 import { SHORT_ID } from '../host/container-names.ts';
 import { findContainers, findHierarchy, type Hierarchy, NO_LIMIT } from '../host/containers.ts';
 import { directoriesIn, readNumber, readText } from '../host/files.ts';
-import { trafficIn } from './network.ts';
-import { type Collector, labelText, numberOf, type Page, rowsOf, wordsOf } from './page.ts';
+import { type Collector, labelText, numberOf, type Page, wordsOf } from './page.ts';
 import { bootIdOf } from './system.ts';
 
 /** One container's place on the page. */
@@ -115,12 +114,12 @@ function addNetwork({ page, ...entry }: Entry, root: string, cgroup: string): vo
       .find(Boolean);
   // The traffic of the host's network is not the container's.
   if (pid === undefined || networkOf(root, pid) === networkOf(root, 1)) return;
-  for (const { device, counts } of trafficIn(readText(`${root}/proc/${pid}/net/dev`))) {
+  for (const { name: device, fields } of parseNetDev(readText(`${root}/proc/${pid}/net/dev`))) {
     if (device === 'lo') continue;
     const labels = entry.with({ interface: device });
     for (const [direction, first] of DIRECTIONS)
       TRAFFIC.forEach((name, at) =>
-        page.counter(`container_network_${direction}_${name}_total`, counts[first + at], labels),
+        page.counter(`container_network_${direction}_${name}_total`, numberOf(fields[first + at]), labels),
       );
   }
 }
@@ -133,7 +132,10 @@ function addMachine(page: Page, root: string): void {
 
 const diskNames = (root: string): Map<string, string> =>
   new Map(
-    rowsOf(readText(`${root}/proc/diskstats`)).map(([major, minor, name]) => [`${major}:${minor}`, `/dev/${name}`]),
+    parseDiskstats(readText(`${root}/proc/diskstats`)).map(({ major, minor, device }) => [
+      `${major}:${minor}`,
+      `/dev/${device}`,
+    ]),
   );
 
 export const cadvisor: Collector = ({ root, now, listContainers }) => {
@@ -153,7 +155,7 @@ export const cadvisor: Collector = ({ root, now, listContainers }) => {
     } satisfies Entry;
   }
 
-  return async (page) => {
+  return async (page, each) => {
     if (hierarchy === null) return;
     const found = findContainers(hierarchy.cpuRoot).filter(({ cgroup }) => !cgroup.inPod);
     if (found.length === 0) return;
@@ -161,7 +163,7 @@ export const cadvisor: Collector = ({ root, now, listContainers }) => {
     const isVersion1 = hierarchy.cpuRoot !== mount;
     const disks = diskNames(root);
     addMachine(page, root);
-    for (const { path, cgroup } of found.slice(0, limits.scrape.containersMax)) {
+    for await (const { path, cgroup } of each(found, 'containers', limits.scrape.containersMax)) {
       const container = known.get(cgroup.id);
       const name = container?.name ?? (cgroup.name || cgroup.id.slice(0, SHORT_ID));
       const entry = addContainer(page, hierarchy, path, name, container);

@@ -17,8 +17,8 @@ const XFS_LINES = Object.entries({
 
 export const xfs: Collector =
   ({ root }) =>
-  (page) => {
-    for (const device of namesIn(`${root}/sys/fs/xfs`)) {
+  async (page, each) => {
+    for await (const device of each(namesIn(`${root}/sys/fs/xfs`), 'file systems')) {
       const lines = numbersByName(readText(`${root}/sys/fs/xfs/${device}/stats/stats`));
       const labels = labelText({ device });
       for (const [line, columns] of XFS_LINES) {
@@ -51,7 +51,7 @@ function addZfsTable(page: Page, prefix: string, text: string, labels = ''): voi
 
 export const zfs: Collector =
   ({ root }) =>
-  (page) => {
+  async (page, each) => {
     const directory = `${root}/proc/spl/kstat/zfs`;
     addZfsTable(page, 'arc', mustRead(`${directory}/arcstats`));
     for (const [file, prefix] of ZFS_TABLES) addZfsTable(page, prefix, readText(`${directory}/${file}`));
@@ -65,7 +65,8 @@ export const zfs: Collector =
       names.forEach((name, at) =>
         page.add('untyped', `node_zfs_zpool_${namePart(name)}`, numberOf(values[at]), labelText({ zpool })),
       );
-      for (const file of files.filter((name) => name.startsWith('objset-'))) {
+      const datasets = files.filter((name) => name.startsWith('objset-'));
+      for await (const file of each(datasets, `datasets of ${zpool}`)) {
         const text = readText(`${directory}/${zpool}/${file}`);
         const dataset = /^dataset_name +\d+ +(.*)/m.exec(text)?.[1] ?? '';
         addZfsTable(page, 'zpool_dataset', text, labelText({ dataset, zpool }));

@@ -39,7 +39,10 @@ export const cpu: Collector = ({ root }) => {
     addThrottles(page, root);
     for (const range of readWord(`${root}/sys/devices/system/cpu/isolated`).match(/\d+(?:-\d+)?/g) ?? []) {
       const [first = 0, last = first] = range.split('-').map(Number);
-      for (let one = first; one <= last; one++) page.gauge('node_cpu_isolated', 1, labelText({ cpu: one }));
+      for (const name of cores.keys()) {
+        const number = Number(name.slice('cpu'.length));
+        if (number >= first && number <= last) page.gauge('node_cpu_isolated', 1, labelText({ cpu: number }));
+      }
     }
   };
 };

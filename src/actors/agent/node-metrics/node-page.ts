@@ -6,6 +6,7 @@ import { describeError } from '../../../core/errors.ts';
 import { AGENT_INFO } from '../../../core/host-figures/derived.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
 import { instanceName } from '../../../core/instances.ts';
+import { limits } from '../../../core/limits.ts';
 import { SLICE } from '../../../core/work.ts';
 import type { Clock } from '../../../streams/clock.ts';
 import type { Pace } from '../../../streams/run-work.ts';
@@ -16,8 +17,9 @@ import { nfs, nfsd, xfs, zfs } from './filesystem-kinds.ts';
 import { freshReads, waitAtMost } from './fresh-reads.ts';
 import { cpufreq, dmi, edac, hwmon, powersupplyclass, thermal_zone } from './hardware.ts';
 import { cpu, entropy, filefd, loadavg, meminfo, pressure, schedstat, stat, vmstat } from './kernel.ts';
-import { arp, bonding, conntrack, netclass, netdev, netstat, sockstat, softnet, udp_queues } from './network.ts';
-import { type Collect, type Collector, type Host, labelText, Page, RARELY_MS } from './page.ts';
+import { bonding, netclass, netdev } from './interfaces.ts';
+import { arp, conntrack, netstat, sockstat, softnet, udp_queues } from './network.ts';
+import { type Collect, type Collector, type Each, type Host, labelText, Page, RARELY_MS } from './page.ts';
 import { diskstats, filesystem, mdadm, nvme } from './storage.ts';
 import { os, ownProcess, selinux, time, timex, uname } from './system.ts';
 
@@ -79,37 +81,50 @@ export interface NodePagePorts extends Pick<Host, 'root' | 'kernelClock' | 'list
 /** Read one page at a time. */
 export type NodePage = (pace: Pace, leavesOut?: (exporter: Exporter) => boolean) => Promise<string>;
 
-/** An engine that hangs must not hold up the page. */
-const ENGINE_WAIT_MS: Millis = 1_000;
+/** An engine or a driver that hangs must not hold up the page. */
+const WAIT_MS: Millis = 1_000;
+/** The work of reading the files of one device or container. */
+const ITEM_UNITS = SLICE / 10;
 
 export const agentInfoOf = (hostId: HostId): string =>
   `# TYPE ${AGENT_INFO} gauge\n${AGENT_INFO}${labelText({ host: instanceName(hostId) })} 1\n`;
 
 function hostOf({ root, clock, reads, kernelClock, listContainers }: NodePagePorts): Host {
   let containers: Awaited<ReturnType<Host['listContainers']>> = [];
+  const waitFor: Host['waitFor'] = (work) => waitAtMost(clock, WAIT_MS, [work]);
   return {
     root,
     kernelClock,
+    waitFor,
+    readWords: reads.words,
     now: () => clock.now(),
     monotonic: () => clock.monotonic(),
     watchSizes: () => freshReads(reads.sizes, clock),
     watchNumbers: () => freshReads(reads.numbers, clock),
     async listContainers() {
-      const listing = listContainers().then((listed) => (containers = listed));
-      await waitAtMost(clock, ENGINE_WAIT_MS, [listing]);
+      await waitFor(listContainers().then((listed) => (containers = listed)));
       return containers;
     },
   };
 }
 
+const eachWith = (pace: Pace, tell: (problem: string) => void): Each =>
+  async function* (items, what, max = limits.scrape.devicesMax) {
+    if (items.length > max) tell(`leaves out ${items.length - max} ${what}, because the limit is ${max}`);
+    for (const item of items.slice(0, max)) {
+      yield item;
+      await pace(ITEM_UNITS);
+    }
+  };
+
 /** Returns a function that gives the collector's lines, or null if the host has no such thing. It throws the collector's other errors. */
-function running(collect: Collect, clock: Clock): () => Promise<string | null> {
+function running(collect: Collect, clock: Clock): (each: Each) => Promise<string | null> {
   let absentAt = Number.NEGATIVE_INFINITY;
-  return async () => {
+  return async (each) => {
     if (clock.monotonic() - absentAt < RARELY_MS) return null;
     const page = new Page();
     try {
-      await collect(page);
+      await collect(page, each);
       return page.text;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
@@ -137,7 +152,8 @@ export function createNodePage(ports: NodePagePorts): NodePage {
     for (const { name, exporter, labels, run } of collectors) {
       if (leavesOut(exporter)) continue;
       const began = clock.monotonic();
-      const lines = await run().catch((error: unknown) => void problems.push(`${name} fails: ${describeError(error)}`));
+      const tell = (problem: string) => void problems.push(`${name} ${problem}`);
+      const lines = await run(eachWith(pace, tell)).catch((error: unknown) => tell(`fails: ${describeError(error)}`));
       about.gauge(
         'node_scrape_collector_duration_seconds',
         Math.round((clock.monotonic() - began) * 1e3) / 1e6,
@@ -151,7 +167,7 @@ export function createNodePage(ports: NodePagePorts): NodePage {
     if (leavesOut('node_exporter')) return text;
     about.gauge('node_exporter_build_info', 1, labelText({ branch: 'vedette', version: ports.version }));
     if (!ports.hasTextfiles) about.gauge('node_textfile_scrape_error', 0);
-    await addOwnProcess(about);
+    addOwnProcess(about);
     return text + about.text;
   };
 }

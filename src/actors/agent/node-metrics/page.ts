@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import type { Container } from '../../../core/containers/container.ts';
 import type { Millis } from '../../../core/ids.ts';
+import type { IsolatedRead } from '../../stores/isolated-reads.ts';
 import type { KernelClock } from '../../stores/native-functions.ts';
 import type { FreshReads } from './fresh-reads.ts';
 
@@ -52,12 +53,18 @@ export interface Host {
   /** Each returns a function that remembers which of its paths hang, so each belongs to one collector. */
   readonly watchSizes: () => FreshReads;
   readonly watchNumbers: () => FreshReads;
+  readonly readWords: IsolatedRead;
+  /** Waits for the work, but at most a second. */
+  readonly waitFor: (work: Promise<unknown>) => Promise<void>;
   readonly kernelClock: () => KernelClock | undefined;
   readonly listContainers: () => Promise<readonly Container[]>;
 }
 
-/** Adds its series to the page. It throws if it cannot read its main file, or `ABSENT` if the host has no such thing. */
-export type Collect = (page: Page) => void | Promise<void>;
+/** Gives the items with pauses between them. Those beyond the limit are left out, with a line in the log. @param what their name, in the plural. */
+export type Each = <Item>(items: readonly Item[], what: string, max?: number) => AsyncIterable<Item>;
+
+/** Adds its series to the page. It throws `ABSENT` if the host has no such thing, and any error in reading its main file. */
+export type Collect = (page: Page, each: Each) => void | Promise<void>;
 export type Collector = (host: Host) => Collect;
 
 /** The interval at which collectors look for new devices, and read what hardly changes. */

@@ -1,9 +1,10 @@
 // The collectors for disks, arrays and the sizes of file systems.
 import { limits } from '../../../core/limits.ts';
+import { parseDiskstats } from '../../../core/linux-proc.ts';
 import { parseMdstat } from '../../../core/linux/arrays.ts';
 import { type ListedMount, parseMounts } from '../../../core/linux/mounts.ts';
 import { namesIn, readText, readWord } from '../host/files.ts';
-import { ABSENT, type Collector, labelText, mustRead, numberOf, type Page, rowsOf } from './page.ts';
+import { ABSENT, type Collector, labelText, mustRead, numberOf, type Page } from './page.ts';
 
 const SECTOR_BYTES = 512;
 /** The columns of /proc/diskstats after the name. Older kernels have fewer. */
@@ -36,12 +37,12 @@ const NO_DISK = /^(?:ram|loop|fd|(?:[hsv]|xv)d[a-z]|nvme\d+n\d+p)\d+$/;
 
 export const diskstats: Collector =
   ({ root }) =>
-  (page) => {
-    for (const [major = '', minor = '', device = '', ...words] of rowsOf(mustRead(`${root}/proc/diskstats`))) {
-      if (NO_DISK.test(device)) continue;
+  async (page, each) => {
+    const disks = parseDiskstats(mustRead(`${root}/proc/diskstats`)).filter(({ device }) => !NO_DISK.test(device));
+    for await (const { major, minor, device, fields } of each(disks, 'disks')) {
       const labels = labelText({ device });
       DISK_COLUMNS.forEach(({ name, type, factor, divisor }, at) =>
-        page.add(type, name, (numberOf(words[at]) * factor) / divisor, labels),
+        page.add(type, name, (numberOf(fields[at]) * factor) / divisor, labels),
       );
       addDiskFacts(page, { device, major, minor }, readText(`${root}/run/udev/data/b${major}:${minor}`));
     }

@@ -3,7 +3,7 @@ import { machine } from 'node:os';
 import { cached } from '../../../core/cached.ts';
 import { namesIn, readNumber, readText, readWord } from '../host/files.ts';
 import { readEvery } from '../host/less-often.ts';
-import { ABSENT, type Collector, labelText, mustRead, numberOf, Page, RARELY_MS, wordsOf } from './page.ts';
+import { ABSENT, type Collector, type Host, labelText, mustRead, numberOf, Page, RARELY_MS, wordsOf } from './page.ts';
 
 const OS_FIELDS =
   'build_id id id_like image_id image_version name pretty_name variant variant_id version version_codename version_id';
@@ -69,12 +69,12 @@ const clockSources = rarely((root, page) => {
 export const time: Collector = (host) => {
   const addSources = clockSources(host);
   const zones = new Map<number, string>();
-  return (page) => {
+  return (page, each) => {
     const offset = 0 - new Date(host.now()).getTimezoneOffset() * 60;
     const labels = cached(zones, offset, () => labelText({ time_zone: zoneName(host.root, offset) }));
     page.gauge('node_time_seconds', host.now() / 1000);
     page.gauge('node_time_zone_offset_seconds', offset, labels);
-    return addSources(page);
+    return addSources(page, each);
   };
 };
 
@@ -122,7 +122,7 @@ export const timex: Collector =
 const UNLIMITED = 2 ** 64;
 
 /** Dashboards draw these as the exporter's cost, so they are those of the agent. */
-export const ownProcess: Collector = ({ root }) => {
+export function ownProcess({ root }: Host): (page: Page) => void {
   const own = `${root}/proc/self`;
   const bootSeconds = bootSecondsOf(root);
   const limits = readText(`${own}/limits`);
@@ -139,7 +139,7 @@ export const ownProcess: Collector = ({ root }) => {
     page.gauge('process_max_fds', limit(/^Max open files +(\w+)/m.exec(limits)?.[1]));
     page.gauge('process_virtual_memory_max_bytes', limit(/^Max address space +(\w+)/m.exec(limits)?.[1]));
   };
-};
+}
 
 export const bootSecondsOf = (root: string): number =>
   numberOf(/^btime (\d+)/m.exec(readText(`${root}/proc/stat`))?.[1]);
