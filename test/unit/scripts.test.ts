@@ -1,5 +1,5 @@
 // The file of --scripts, the output of plugins, and real processes. sim/scripts-and-disks.test.ts has the alerts.
-import { chmodSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { startScripts } from '../../src/actors/agent/scripts/run-scripts.ts';
@@ -112,6 +112,12 @@ test('a file that others may write or replace is refused', () => {
   chmodSync(path, 0o646);
   assert.throws(() => loadScripts(path, false), /chmod o-w .*scripts.yaml$/);
   chmodSync(path, 0o644);
+  chmodSync(`${directory}/open`, 0o775);
+  assert.ok(loadScripts(path, false), "the group is the agent's own");
+  if (process.getuid?.() === 0) {
+    chownSync(`${directory}/open`, 0, 12_345);
+    assert.throws(() => loadScripts(path, false), /chmod g-w .*open$/);
+  }
   chmodSync(`${directory}/open`, 0o777);
   assert.throws(() => loadScripts(`${directory}/link.yaml`, false), /chmod o-w .*open$/);
 });
@@ -171,10 +177,29 @@ test('real programs get no shell and no token, and leave no process behind', asy
   await until('their children have ended', () => !isAlive('hangs') && !isAlive('forks'));
 });
 
+test('the agent does not touch a program on a mount that hangs', async () => {
+  const directory = tempDirectory('scripts');
+  writeFileSync(`${directory}/scripts.yaml`, 'dead: { command: [/nfs/check], every: 1s, timeout: 100ms }', {
+    mode: 0o600,
+  });
+  const asked: string[] = [];
+  const hangs = (paths: readonly string[]) => new Promise<never>(() => asked.push(...paths));
+  const start = present(loadScripts(`${directory}/scripts.yaml`, false, hangs), 'there are scripts');
+  const clock = createVirtualClock();
+  const scripts = start({ clock, warn() {}, file });
+  for (let second = 0; second < 10; second++) {
+    clock.advance(1_000);
+    await new Promise(setImmediate);
+  }
+  scripts.stop();
+  assert.equal(asked, [directory, '/nfs/check']);
+  assert.match(await textOf(scripts), 'still hangs');
+});
+
 test('a process that cannot be killed is not started again, and labels that keep changing have a limit', async () => {
   const clock = createVirtualClock();
   const runs = { stuck: 0, pids: 0 };
-  const scripts = startScripts(parseScripts({ stuck: { command: ['stuck'] }, pids: { command: ['pids'] } }), {
+  const scripts = startScripts(parseScripts({ pids: { command: ['pids'] }, stuck: { command: ['stuck'] } }), {
     clock,
     warn() {},
     file,
@@ -191,6 +216,7 @@ test('a process that cannot be killed is not started again, and labels that keep
   scripts.stop();
   const page = await textOf(scripts);
   assert.is(runs.stuck, 1);
+  assert.ok(page.lastIndexOf('script_problem') < page.indexOf('script_value'), 'figures cannot crowd out a verdict');
   assert.match(page, 'reason="its result is unknown: its last run was killed, but still hangs"');
   assert.equal(page.match(/^script_value\{.*/gm), ['script_value{script="pids",label="p0"} 2']);
 });

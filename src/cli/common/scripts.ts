@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { delimiter, dirname, resolve } from 'node:path';
 import { type ScriptPorts, startScripts } from '../../actors/agent/scripts/run-scripts.ts';
+import { type IsolatedRead, isolatedReads, PATHS_MAX } from '../../actors/stores/isolated-reads.ts';
 import { runProgram } from '../../actors/transports/run-program.ts';
 import { describeError, describeFileError, invalidArgument } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
@@ -34,6 +35,16 @@ function checkPrivate(path: string, owners: readonly number[]): void {
   checkNotOpen(path);
   if (statSync(path).mode & GROUP_MAY_WRITE)
     throw new Error(`its group may write it, and so run commands as the agent. Run: chmod g-w ${path}`);
+  // Many systems give each user a group of their own, and let it write their directories.
+  const ownGroups = [0, process.getgid?.()];
+  const shared = placesOf(path).find((place) => {
+    const { mode, gid } = statSync(place);
+    return mode & GROUP_MAY_WRITE && !(mode & STICKY) && !ownGroups.includes(gid);
+  });
+  if (shared !== undefined)
+    throw new Error(
+      `the group of ${shared} may replace it, and so run commands as the agent. Run: chmod g-w ${shared}`,
+    );
   const foreign = placesOf(path).find((place) => !owners.includes(statSync(place).uid));
   if (foreign !== undefined)
     throw new Error(
@@ -47,17 +58,29 @@ function ownersOf(isCheck: boolean): number[] {
   return [0, process.getuid?.() ?? 0, Number(installed)];
 }
 
+/** The paths at which a program may be. */
+function pathsOf(program: string, directory: string): string[] {
+  const folders = program.includes('/') ? [''] : (process.env['PATH'] ?? '/usr/bin:/bin').split(delimiter);
+  return folders.map((folder) => resolve(directory, folder, program));
+}
+
+/** Finding and starting a program blocks this process while a mount hangs. So another process asks the file systems first. */
+async function untilMountsAnswer(paths: readonly string[], readSizes: IsolatedRead): Promise<void> {
+  const asBytes = paths.map((path) => Buffer.from(path).toString('latin1'));
+  for (let at = 0; at < paths.length; at += PATHS_MAX)
+    await readSizes(asBytes.slice(at, at + PATHS_MAX)).catch(() => []);
+}
+
 /** @throws Error if the program must not run, or does not exist. */
 function findProgram(program: string, directory: string): string {
-  const folders = program.includes('/') ? [''] : (process.env['PATH'] ?? '/usr/bin:/bin').split(delimiter);
-  const path = folders.map((folder) => resolve(directory, folder, program)).find((each) => existsSync(each));
+  const path = pathsOf(program, directory).find((each) => existsSync(each));
   if (path === undefined) throw new Error(`${program} is not found`);
   checkNotOpen(path);
   return path;
 }
 
 /** Returns null for a file without scripts. @throws VedetteError INVALID_ARGUMENT */
-export function loadScripts(given: string, isCheck: boolean) {
+export function loadScripts(given: string, isCheck: boolean, readSizes = isolatedReads().sizes) {
   const path = resolve(given);
   const directory = dirname(path);
   const text = readTextFile(path, 'scripts');
@@ -76,6 +99,7 @@ export function loadScripts(given: string, isCheck: boolean) {
       warn(`the script ${name} cannot start: ${describeError(error)}`);
     }
   const run: ScriptPorts['run'] = async ([program = '', ...args], signal) => {
+    await untilMountsAnswer([directory, ...pathsOf(program, directory)], readSizes);
     const options = { directory, bytesMax: limits.scripts.outputBytesMax, signal };
     return runProgram([findProgram(program, directory), ...args], options).catch((error: unknown) => {
       throw new Error(`it cannot start: ${describeFileError(program, error)}`);

@@ -2,7 +2,7 @@
 //
 // Invariants
 //   1. Counts are compared only with those of the same model and serial number, because a reboot may give a disk another name.
-//   2. A disk that cannot be read shows no figures, but keeps its problem. So does a page that is old.
+//   2. A disk that cannot be read shows no figures, but keeps its problem. An old page also keeps only its problems.
 import type { Millis } from '../ids.ts';
 import type { Labels } from '../labels.ts';
 import { limits } from '../limits.ts';

@@ -66,13 +66,16 @@ class RunningScript {
     return levelFor(this.verdict, result.status) !== this.verdict.level;
   }
 
-  addTo(page: Page): void {
+  addStateTo(page: Page): void {
     const script = this.script.name;
     addVerdict(page, script, this.verdict);
     if (this.#result === null) return;
     page.add('script_status', this.#result.status, { script });
     page.add('script_duration_seconds', Math.round(this.#durationMs) / 1000, { script });
-    for (const figure of this.#result.figures) addFigure(page, script, figure);
+  }
+
+  addFiguresTo(page: Page): void {
+    for (const figure of this.#result?.figures ?? []) addFigure(page, this.script.name, figure);
   }
 
   async #run(stopping: AbortSignal): Promise<Result> {
@@ -134,9 +137,13 @@ export function startScripts(scripts: readonly Script[], ports: ScriptPorts) {
     url: '--scripts',
     intervalMs: Math.min(pageEveryMs, ...scripts.map(({ everyMs }) => everyMs)),
     async *read() {
+      // A page with too many series loses its end, so the figures come last.
+      const states = new Page();
+      for (const one of all) one.addStateTo(states);
+      yield states.text;
       for (const one of all) {
         const page = new Page();
-        one.addTo(page);
+        one.addFiguresTo(page);
         yield await Promise.resolve(page.text);
       }
     },
