@@ -5,7 +5,8 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
-import { type OwnPage, startScraper } from '../../src/actors/agent/scrape/scraper.ts';
+import type { ScrapedTarget } from '../../src/actors/agent/scrape/running-target.ts';
+import { type OwnPage, type ScraperPorts, startScraper } from '../../src/actors/agent/scrape/scraper.ts';
 import { startScripts } from '../../src/actors/agent/scripts/run-scripts.ts';
 import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
 import { openQueue } from '../../src/actors/stores/queue.ts';
@@ -37,10 +38,11 @@ async function scene() {
   await answerOf(cluster, 'a receiver', cluster.broker(id).alerts.putReceiver('ops', { url: 'https://example.com/' }));
   let agent: { stop(): void } | undefined;
   let life = 0;
+  let savedTargets = '';
   return {
     clock,
     /** Stops the agent that runs, and starts one with this page. Without one, the scripts are switched off. */
-    restart(start?: () => Omit<OwnPage, 'job'> & { stop?(): void }): void {
+    restart(start?: () => Omit<OwnPage, 'job'> & { stop?(): void }, flags: Partial<ScraperPorts> = {}): void {
       agent?.stop();
       ({ agent } = startAgent(cluster, 'web-1', ++life, 5_000, {
         startScraper: (broker) =>
@@ -63,7 +65,8 @@ async function scene() {
               warn,
               limits: limits.agent,
             }),
-            endedJobs: start ? [] : ['own'],
+            targetsFile: { load: () => savedTargets, save: (_, text) => (savedTargets = text) },
+            ...flags,
             startPages(add) {
               const page = start?.();
               if (page) add({ ...page, job: 'own' });
@@ -144,6 +147,51 @@ test('a script that runs once a day is told soon, and switching scripts off only
   assert.equal(await toldWithin(8 * MINUTE), [
     'ended: Script backup on web-1 fails: backup says 2 (it is no longer watched)',
   ]);
+});
+
+async function* somePage() {
+  yield await Promise.resolve('answers_total 1\n');
+}
+
+const service: ScrapedTarget = {
+  key: 'web-1/redis:6379',
+  job: 'redis',
+  url: 'redis:6379',
+  labels: { instance: 'web-1', job: 'redis', port: '6379' },
+  discoveredLabels: {},
+  isLoopback: true,
+  intervalMs: 15_000,
+  timeoutMs: 5_000,
+  read: somePage,
+};
+
+const FLAGS: Partial<ScraperPorts> = {
+  targets: [{ job: 'app', url: 'http://127.0.0.1:9187/metrics' }],
+  fetchPage: somePage,
+  nodeMetrics: { read: somePage, beside: (targets) => [...targets] },
+  found: { targets: () => [service], follow() {}, leaveOut() {} },
+};
+
+test('switching --scrape, --node-metrics and --services off tells nobody, also after two quick restarts', async () => {
+  const { restart, toldWithin } = await scene();
+  restart(undefined, FLAGS);
+  assert.equal(await toldWithin(2 * MINUTE), []);
+  restart();
+  assert.equal(await toldWithin(2_000), []);
+  restart();
+  assert.equal(await toldWithin(8 * MINUTE), []);
+});
+
+test('the alert of a failing --scrape outlasts a restart, and ends with its flag', async () => {
+  const { restart, toldWithin } = await scene();
+  const failing = { ...FLAGS, fetchPage: () => assert.unreachable('refused') as never };
+  restart(undefined, failing);
+  assert.equal(await toldWithin(MINUTE), ['firing: A scrape of web-1 fails (job app): refused']);
+  restart(undefined, failing);
+  assert.equal(await toldWithin(MINUTE), []);
+  restart(undefined, { ...FLAGS, targets: [] });
+  assert.match((await toldWithin(MINUTE)).join(), /^ended: A scrape of web-1 fails[^,]*$/);
+  assert.equal(await toldWithin(7 * MINUTE), []);
 });
 
 test('a dying disk has one message, while its errors grow and its name changes', async () => {

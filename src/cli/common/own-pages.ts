@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { AgentScraper } from '../../actors/agent/agent.ts';
 import { ANY_BOOT, counterFileAt } from '../../actors/agent/host/counter-file.ts';
-import type { OwnPage, ScraperPorts } from '../../actors/agent/scrape/scraper.ts';
+import type { ScraperPorts } from '../../actors/agent/scrape/scraper.ts';
 import { invalidArgument } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
@@ -66,31 +66,25 @@ export async function ownPagesOf(values: Values, targets: readonly { readonly jo
   if (disksFileOf(disks) === resolve(disks) && !disks.includes('/'))
     throw invalidArgument('disks', `--disks must be on, off, or a path with a slash, not ${JSON.stringify(disks)}`);
   const disksFile = disksFileOf(disks, values.optional('host-root'));
-  const jobsFile = `${values.text('data')}/pages`;
-  const hasDisks = disksFile !== null && existsSync(disksFile);
-  const earlier = counterFileAt(jobsFile).load(ANY_BOOT);
-  const endedJobs = [...(startScripts ? [] : [SCRIPTS_JOB]), ...(hasDisks ? [] : [DISKS_JOB])].filter((job) =>
-    earlier.includes(`"${job}"`),
-  );
+  const targetsPath = `${values.text('data')}/targets`;
+  // The scraper ends the targets of the last run.
+  const hadTargets = counterFileAt(targetsPath).load(ANY_BOOT).includes('{');
   return {
-    needScraper: startScripts !== null || endedJobs.length > 0,
+    needScraper: startScripts !== null || hadTargets,
 
-    portsOfScraper: ({ clock, warn, directory, mayWrite }: Ports): Pick<ScraperPorts, 'startPages' | 'endedJobs'> => ({
-      endedJobs,
+    portsOfScraper: ({
+      clock,
+      warn,
+      directory,
+      mayWrite,
+    }: Ports): Pick<ScraperPorts, 'startPages' | 'targetsFile'> => ({
+      targetsFile: counterFileAt(targetsPath, { mayWrite }),
       startPages(add) {
-        const jobs: string[] = [];
-        const saveJobs = () => counterFileAt(jobsFile, { mayWrite }).save(ANY_BOOT, JSON.stringify(jobs));
-        function begin(page: OwnPage): void {
-          add(page);
-          jobs.push(page.job);
-          saveJobs();
-        }
-        if (endedJobs.length > 0) saveJobs();
         const scripts = startScripts?.({ clock, warn, file: counterFileAt(`${directory}/scripts`, { mayWrite }) });
-        if (scripts !== undefined) begin({ ...scripts, job: SCRIPTS_JOB });
+        if (scripts !== undefined) add({ ...scripts, job: SCRIPTS_JOB });
         const waiting = whenFileExists(disksFile, clock, async (file) => {
           const { disksPage } = await import('../../actors/agent/disks/disks-page.ts');
-          return () => begin({ ...disksPage(file, clock), job: DISKS_JOB });
+          return () => add({ ...disksPage(file, clock), job: DISKS_JOB });
         });
         return () => {
           waiting.cancel();

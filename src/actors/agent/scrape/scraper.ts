@@ -9,6 +9,7 @@
 import { setMaxListeners } from 'node:events';
 import type { Millis } from '../../../core/ids.ts';
 import { instanceName } from '../../../core/instances.ts';
+import type { Labels } from '../../../core/labels.ts';
 import { limits } from '../../../core/limits.ts';
 import { vedette } from '../../../core/proto.ts';
 import { configPage } from '../../../core/scrape-targets/config-series.ts';
@@ -17,9 +18,11 @@ import type { ScrapeTargets } from '../../../core/scrape-targets/target-state.ts
 import { hideSecrets } from '../../../core/secrets.ts';
 import { toUrl } from '../../../core/url.ts';
 import type { AgentScraper } from '../agent.ts';
+import type { CounterFile } from '../host/counter-file.ts';
 import type { Loss } from '../losses.ts';
 import { createProblemLog } from '../problem-log.ts';
 import type { ConfigTargets } from './config-targets.ts';
+import { watchEarlierTargets } from './earlier-targets.ts';
 import { RunningTarget, type RunningTargetPorts, type ScrapedTarget } from './running-target.ts';
 import { type ScrapeSenderPorts, startScrapeSender } from './scrape-sender.ts';
 import { textfilePage } from './textfiles.ts';
@@ -65,8 +68,8 @@ export interface ScraperPorts
   readonly found?: FoundTargets | undefined;
   /** Starts the pages of --scripts and --disks, and returns a function that stops them. A page may be added at any time. */
   readonly startPages?: (add: (page: OwnPage) => void) => () => void;
-  /** The jobs of such pages that the agent's last run had, and this one lacks. Without a stale marker, they would raise `job-silent`. */
-  readonly endedJobs?: readonly string[];
+  /** Keeps the labels of the targets above for the next run (earlier-targets.ts). */
+  readonly targetsFile?: CounterFile;
   /** Starts `watchConfig` of config-targets.ts. It is a port, because that file loads the packages for YAML and patterns. */
   readonly watchConfig?: ((changed: (targets: readonly ScrapedTarget[]) => void) => ConfigTargets) | undefined;
 }
@@ -104,9 +107,15 @@ function ownTargets(ports: ScraperPorts): ScrapedTarget[] {
   return [...targets, own(job, directory, textfilePage(directory, createProblemLog(directory, ports)))];
 }
 
-function endJobs({ endedJobs = [], hostId, intervalMs }: ScraperPorts, ports: RunningTargetPorts): void {
-  for (const job of endedJobs)
-    new RunningTarget(ownTarget(hostId, { job, url: job, intervalMs, async *read() {} }), ports).endEarlierRun();
+function earlierTargets({ targetsFile, hostId, intervalMs }: ScraperPorts, ports: RunningTargetPorts) {
+  function end(labels: Labels): void {
+    const job = labels['job'] ?? '';
+    const target = ownTarget(hostId, { job, url: job, intervalMs, async *read() {} });
+    new RunningTarget({ ...target, labels }, ports).endEarlierRun();
+  }
+  return (
+    targetsFile && watchEarlierTargets({ clock: ports.clock, file: targetsFile, instance: instanceName(hostId), end })
+  );
 }
 
 /** Returns the running targets for a new list. One that only gets another URL or job keeps its series, so that they get no stale markers. */
@@ -145,6 +154,30 @@ function steady(problems: () => readonly Loss[]): () => string {
   };
 }
 
+/** Runs the page about the configuration itself. */
+function reportConfig(
+  hostId: ScraperPorts['hostId'],
+  config: ConfigTargets,
+  problem: () => string,
+  ports: RunningTargetPorts,
+): RunningTarget {
+  const target: ScrapedTarget = {
+    key: hostId,
+    job: '--scrape-config',
+    url: '--scrape-config',
+    isLoopback: true,
+    isBare: true,
+    labels: { instance: instanceName(hostId) },
+    discoveredLabels: {},
+    intervalMs: CONFIG_SERIES_MS,
+    timeoutMs: CONFIG_SERIES_MS,
+    async *read() {
+      yield await Promise.resolve(configPage(secretsHider('')(problem()), config.externalLabels()));
+    },
+  };
+  return new RunningTarget(target, { ...ports, owns: undefined });
+}
+
 export function startScraper(ports: ScraperPorts): Scraper {
   const { queue, hostId } = ports;
   const stopping = new AbortController();
@@ -169,6 +202,7 @@ export function startScraper(ports: ScraperPorts): Scraper {
 
   const sender = startScrapeSender({ ...ports, answered, signal });
   const [own, targetPorts] = [ownTargets(ports), { ...ports, record, signal }];
+  const earlier = earlierTargets(ports, targetPorts);
   let given: readonly ScrapedTarget[] = [];
   let found: readonly ScrapedTarget[] = [];
 
@@ -177,11 +211,11 @@ export function startScraper(ports: ScraperPorts): Scraper {
     [given, found] = [targets, ports.found?.targets() ?? []];
     const all = [...given, ...found];
     running = follow(running, ports.nodeMetrics?.beside(all) ?? all, targetPorts);
+    earlier?.follow(all.filter(({ rules }) => rules === undefined).map(({ labels }) => labels));
   }
 
   take(own);
   const config = ports.watchConfig?.((targets) => take([...own, ...targets]));
-  endJobs(ports, targetPorts);
   const stopPages = ports.startPages?.((page) => {
     const target = ownTarget(hostId, page);
     take([...given, target]);
@@ -210,19 +244,7 @@ export function startScraper(ports: ScraperPorts): Scraper {
     return reason === '' ? losses(true) : [{ key: reason.replace(/ \(and \d+ more problems?\)$|\d+/g, ''), reason }];
   });
 
-  const aboutConfig =
-    config &&
-    new RunningTarget(
-      {
-        ...{ key: hostId, job: '--scrape-config', url: '--scrape-config', isLoopback: true, isBare: true },
-        ...{ labels: { instance: instanceName(hostId) }, discoveredLabels: {} },
-        ...{ intervalMs: CONFIG_SERIES_MS, timeoutMs: CONFIG_SERIES_MS },
-        async *read() {
-          yield await Promise.resolve(configPage(secretsHider('')(steadyProblem()), config.externalLabels()));
-        },
-      },
-      { ...targetPorts, owns: undefined },
-    );
+  const aboutConfig = config && reportConfig(hostId, config, steadyProblem, targetPorts);
 
   return {
     get counts() {
@@ -239,6 +261,7 @@ export function startScraper(ports: ScraperPorts): Scraper {
       stopping.abort();
       config?.stop();
       stopPages?.();
+      earlier?.cancel();
       for (const one of [...running.values(), aboutConfig]) one?.stop();
       queue.close();
     },
