@@ -20,6 +20,13 @@ export interface KernelStat {
   readonly processesBlocked: number;
 }
 
+export interface WholeStat extends KernelStat {
+  readonly contextSwitches: number;
+  readonly interrupts: number;
+  /** The time of the boot, since 1970. */
+  readonly bootSeconds: number;
+}
+
 function* lines(text: string): Generator<string> {
   let start = 0;
   while (start < text.length) {
@@ -38,21 +45,31 @@ const numberAt = (fields: readonly string[], at: number): number => Number(field
  * /proc/stat. `guest` and `guest_nice` are left out: the kernel has counted them in `user` and `nice` already.
  * Returns null if the line for all CPUs together is missing.
  */
-export function parseStat(text: string): KernelStat | null {
+export function parseStat(text: string): WholeStat | null {
   let cpu: CpuTimes | null = null;
   const cores = new Map<number, CpuTimes>();
-  let created = Number.NaN;
-  let running = Number.NaN;
-  let blocked = Number.NaN;
+  const counts = new Map<string, number>();
   for (const line of lines(text)) {
     if (line.startsWith('cpu ')) cpu = parseCpuLine(line);
     else if (line.startsWith('cpu')) cores.set(Number.parseInt(line.slice(3), 10), parseCpuLine(line));
-    else if (line.startsWith('processes ')) created = numberAt(columns(line), 1);
-    else if (line.startsWith('procs_running ')) running = numberAt(columns(line), 1);
-    else if (line.startsWith('procs_blocked ')) blocked = numberAt(columns(line), 1);
+    else {
+      // The line `intr` may have thousands of numbers. The first is their sum.
+      const fields = line.split(/ +/, 2);
+      counts.set(fields[0] ?? '', numberAt(fields, 1));
+    }
   }
   if (cpu === null) return null;
-  return { cpu, cores, processesCreated: created, processesRunning: running, processesBlocked: blocked };
+  const count = (name: string) => counts.get(name) ?? Number.NaN;
+  return {
+    cpu,
+    cores,
+    processesCreated: count('processes'),
+    processesRunning: count('procs_running'),
+    processesBlocked: count('procs_blocked'),
+    contextSwitches: count('ctxt'),
+    interrupts: count('intr'),
+    bootSeconds: count('btime'),
+  };
 }
 
 function parseCpuLine(line: string): CpuTimes {

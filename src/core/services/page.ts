@@ -1,7 +1,15 @@
 // Writes lines of Prometheus's text format, for the readers of services.
 import type { Labels } from '../labels.ts';
 
-const escaped = (value: string): string => value.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n');
+const SPECIAL = /["\\\n]/g;
+const escaped = (value: string): string => value.replace(SPECIAL, (one) => (one === '\n' ? '\\n' : `\\${one}`));
+
+/** Returns '' for no labels. */
+export function labelText(labels: Readonly<Record<string, string | number>>): string {
+  const pairs: string[] = [];
+  for (const name in labels) pairs.push(`${name}="${escaped(String(labels[name]))}"`);
+  return pairs.length === 0 ? '' : `{${pairs.join()}}`;
+}
 
 export class Page {
   readonly #metrics = new Map<string, string[]>();
@@ -10,8 +18,7 @@ export class Page {
   add(name: string, value: number, labels: Labels = {}, isCounter = name.endsWith('_total')): void {
     if (!Number.isFinite(value)) return;
     const lines = this.#metrics.get(name) ?? [`# TYPE ${name} ${isCounter ? 'counter' : 'gauge'}\n`];
-    const pairs = Object.entries(labels).map(([label, text]) => `${label}="${escaped(text)}"`);
-    lines.push(`${name}${pairs.length === 0 ? '' : `{${pairs.join()}}`} ${value}\n`);
+    lines.push(`${name}${labelText(labels)} ${value}\n`);
     this.#metrics.set(name, lines);
   }
 

@@ -18,6 +18,10 @@ export const readWord = (path: string): string => readText(path).trim();
 /** Returns NaN if the file cannot be read. */
 export const readNumber = (path: string): number => Number.parseInt(readText(path), 10);
 
+/** The size of a page of memory. The file is long, so keep the result. */
+export const readPageBytes = (root: string): number =>
+  1024 * Number(/^KernelPageSize: +(\d+)/m.exec(readText(`${root}/proc/self/smaps`))?.[1] ?? 4);
+
 export const namesIn = (directory: string): string[] => orElse([], () => readdirSync(directory));
 
 export const directoriesIn = (directory: string): string[] =>

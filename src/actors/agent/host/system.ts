@@ -16,10 +16,20 @@ function readBelow(root: string, path: string): string | undefined {
   }
 }
 
-function readSystem(root: string): HostSystem {
+/** The fields of os-release(5); none if the host lacks the file. */
+export function readOsRelease(root: string): Map<string, string> {
   const text = readBelow(root, '/etc/os-release') ?? readBelow(root, '/usr/lib/os-release') ?? '';
-  const field = (name: string) =>
-    new RegExp(`^${name}=(["']?)(.*?)\\1\\s*$`, 'm').exec(text)?.[2]?.replace(/\\(["'$`\\])/g, '$1') ?? '';
+  const fields = new Map<string, string>();
+  for (const line of text.split('\n')) {
+    const [, name, , value = ''] = /^(\w+)=(["']?)(.*)\2$/.exec(line.trimEnd()) ?? [];
+    if (name !== undefined) fields.set(name, value.replace(/\\(["'$`\\])/g, '$1'));
+  }
+  return fields;
+}
+
+function readSystem(root: string): HostSystem {
+  const fields = readOsRelease(root);
+  const field = (name: string) => fields.get(name) ?? '';
   const distribution = field('PRETTY_NAME') || `${field('NAME')} ${field('VERSION_ID')}`.trim();
   return { distribution, kernel: release() };
 }

@@ -37,30 +37,40 @@ const sensors =
     };
   };
 
-/** The kinds of sensors in the kernel's Documentation/hwmon/sysfs-interface.rst. */
-const SENSOR_FILE =
-  /^(vrm|beep_enable|update_interval|in|cpu|fan|pwm|temp|curr|power|energy|humidity|intrusion|freq)(\d*)(?:_(\w+))?$/;
+/** The end of a metric's name, and the units of the file that make one of the metric. */
+type Unit = readonly [suffix: string, divisor: number];
 
-/** The first entry that matches `KIND_PROPERTY` gives the end of the metric's name, and the divisor. */
-const SENSOR_UNITS: readonly (readonly [files: RegExp, suffix: string, divisor: number])[] = [
-  [/^[a-z]+_(?:fault|alarm)$|^temp_type$/, '', 1],
-  [/^[a-z]+_beep$/, '_enabled', 1],
-  [/^(?:in|cpu)_/, '_volts', 1e3],
-  [/^temp_/, '_celsius', 1e3],
-  [/^curr_/, '_amps', 1e3],
-  [/^energy_/, '_joule_total', 1e6],
-  [/^update_interval_|^power_average_interval/, '_seconds', 1e3],
-  [/^power_accuracy$|^humidity_/, '', 1e6],
-  [/^power_/, '_watt', 1e6],
-  [/^fan_(?:input|min|max|target)$/, '_rpm', 1],
-  [/^freq_input$/, '_freq_mhz', 1e6],
-];
+const AS_IS: Unit = ['', 1];
+const MILLISECONDS: Unit = ['_seconds', 1e3];
+const MILLIVOLTS: Unit = ['_volts', 1e3];
+const MILLIONTHS: Unit = ['', 1e6];
 
+/** The kinds of files in the kernel's Documentation/hwmon/sysfs-interface.rst, `KIND[NUMBER][_ITEM]`. Each gives the unit of an item. */
+const KINDS: Readonly<Record<string, (item: string) => Unit>> = {
+  cpu: () => MILLIVOLTS,
+  curr: () => ['_amps', 1e3],
+  energy: () => ['_joule_total', 1e6],
+  fan: (item) => (/^(?:input|max|min|target)$/.test(item) ? ['_rpm', 1] : AS_IS),
+  freq: (item) => (item === 'input' ? ['_freq_mhz', 1e6] : AS_IS),
+  humidity: () => MILLIONTHS,
+  in: () => MILLIVOLTS,
+  intrusion: () => AS_IS,
+  power: (item) => (item.includes('interval') ? MILLISECONDS : item === 'accuracy' ? MILLIONTHS : ['_watt', 1e6]),
+  pwm: () => AS_IS,
+  temp: (item) => (item === 'type' ? AS_IS : ['_celsius', 1e3]),
+  update_interval: () => MILLISECONDS,
+};
+/** These items are 0 or 1, for every kind. */
+const SWITCHES = new Map<string, Unit>([
+  ['alarm', AS_IS],
+  ['beep', ['_enabled', 1]],
+  ['fault', AS_IS],
+]);
+const SENSOR_FILE = new RegExp(`^(${Object.keys(KINDS).join('|')})(\\d*)(?:_(\\w+))?$`);
+
+/** Keeps the text from its first to its last letter, digit or colon. */
 const plainName = (text: string): string =>
-  text
-    .toLowerCase()
-    .replace(/[^a-z0-9:_]/g, '_')
-    .replace(/^_+|_+$/g, '');
+  /[a-z\d:](?:.*[a-z\d:])?/s.exec(text.toLowerCase())?.[0].replace(/[^a-z\d:]/g, '_') ?? '';
 
 /** The numbers of the hwmon directories change with each boot, but the place of a device stays. */
 function chipOf(path: string): string {
@@ -79,18 +89,18 @@ function sensorsOfChip(path: string, facts: Page, taken: Set<string>): Sensor[] 
   // Older drivers keep the files with the device.
   const files = [...own, ...namesIn(`${path}/device`).map((name) => `device/${name}`)];
   return files.flatMap((file) => {
-    const [, kind, number, property = ''] = SENSOR_FILE.exec(basename(file)) ?? [];
+    const [, kind, number, item = ''] = SENSOR_FILE.exec(basename(file)) ?? [];
     // `power` is also the directory for a device's sleep.
-    if (kind === undefined || basename(file) === 'power' || property === 'reset_history') return [];
+    if (kind === undefined || basename(file) === 'power' || item === 'reset_history') return [];
     const sensor = `${kind}${number || 0}`;
     const label = () => readWord(`${path}/${file.replace(/_[a-z]+$/, '')}_label`);
-    if (property === 'label') {
+    if (item === 'label') {
       if (isNew(`${chip} ${sensor}`))
         facts.gauge('node_hwmon_sensor_label', 1, labelText({ chip, label: label(), sensor }));
       return [];
     }
-    const [, suffix = '', divisor = 1] = SENSOR_UNITS.find(([which]) => which.test(`${kind}_${property}`)) ?? [];
-    const name = `node_hwmon_${kind}${property === '' || property === 'input' ? '' : `_${property}`}${suffix}`;
+    const [suffix, divisor] = SWITCHES.get(item) ?? KINDS[kind]?.(item) ?? AS_IS;
+    const name = `node_hwmon_${kind}${item === '' || item === 'input' ? '' : `_${item}`}${suffix}`;
     const labels = labelText({ chip, sensor: (kind === 'freq' && plainName(label())) || sensor });
     const type = name.endsWith('_total') ? 'counter' : 'gauge';
     return isNew(name + labels) ? { path: `${path}/${file}`, name, labels, divisor, type } : [];

@@ -1,8 +1,8 @@
 // The collectors for processors, memory and other counts of the kernel. Each has the name that node_exporter gives to it.
 import { cached } from '../../../core/cached.ts';
-import { parseLoadavg, parsePressure } from '../../../core/linux-proc.ts';
+import { parseLoadavg, parseMeminfo, parsePressure, parseStat } from '../../../core/linux-proc.ts';
 import { namesIn, readNumber, readText, readWord } from '../host/files.ts';
-import { ABSENT, type Collector, labelText, mustRead, namePart, numberOf, type Page, rowsOf, wordsOf } from './page.ts';
+import { ABSENT, type Collector, labelText, mustRead, namePart, numberOf, type Page, wordsOf } from './page.ts';
 
 const TICKS_PER_SECOND = 100;
 const MODES = ['user', 'nice', 'system', 'idle', 'iowait', 'irq', 'softirq', 'steal'];
@@ -18,6 +18,7 @@ export function processorsIn(root: string): { readonly cpu: string; readonly pat
     .map((name) => ({ cpu: name.slice('cpu'.length), path: `${directory}/${name}` }));
 }
 
+/** It needs the ticks as they are, and those of guests, which `parseStat` leaves out. */
 export const cpu: Collector = ({ root }) => {
   const cores = new Map<string, { readonly labels: readonly string[]; readonly ticks: number[] }>();
   return (page) => {
@@ -66,14 +67,13 @@ function addThrottles(page: Page, root: string): void {
 export const stat: Collector =
   ({ root }) =>
   (page) => {
-    const text = mustRead(`${root}/proc/stat`);
-    const value = (name: string) => numberOf(new RegExp(`^${name} +(\\d+)`, 'm').exec(text)?.[1]);
-    page.gauge('node_boot_time_seconds', value('btime'));
-    page.counter('node_context_switches_total', value('ctxt'));
-    page.counter('node_forks_total', value('processes'));
-    page.counter('node_intr_total', value('intr'));
-    page.gauge('node_procs_blocked', value('procs_blocked'));
-    page.gauge('node_procs_running', value('procs_running'));
+    const counts = parseStat(mustRead(`${root}/proc/stat`));
+    page.gauge('node_boot_time_seconds', counts?.bootSeconds);
+    page.counter('node_context_switches_total', counts?.contextSwitches);
+    page.counter('node_forks_total', counts?.processesCreated);
+    page.counter('node_intr_total', counts?.interrupts);
+    page.gauge('node_procs_blocked', counts?.processesBlocked);
+    page.gauge('node_procs_running', counts?.processesRunning);
   };
 
 export const loadavg: Collector =
@@ -110,10 +110,11 @@ export const pressure: Collector =
 export const meminfo: Collector = ({ root }) => {
   const metrics = new Map<string, string>();
   return (page) => {
-    for (const [field = '', value, unit] of rowsOf(mustRead(`${root}/proc/meminfo`))) {
-      const name = cached(metrics, field, () => `node_memory_${namePart(field.replace(/\)?:$/, ''))}`);
-      if (unit === undefined) page.gauge(name, numberOf(value));
-      else page.gauge(`${name}_bytes`, numberOf(value) * 1024);
+    for (const [field, bytes] of parseMeminfo(mustRead(`${root}/proc/meminfo`))) {
+      const name = cached(metrics, field, () => `node_memory_${namePart(field.replace(/\)$/, ''))}`);
+      // These count pages, which the parser has taken for KiB.
+      if (field.startsWith('HugePages_')) page.gauge(name, bytes / 1024);
+      else page.gauge(`${name}_bytes`, bytes);
     }
   };
 };

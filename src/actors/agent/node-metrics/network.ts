@@ -1,6 +1,6 @@
 // The collectors for protocols and sockets.
 import { cached } from '../../../core/cached.ts';
-import { readNumber, readText } from '../host/files.ts';
+import { readNumber, readPageBytes, readText } from '../host/files.ts';
 import { type Collector, labelText, mustRead, numberOf, type Page, rowsOf, wordsOf } from './page.ts';
 
 /** The kernel has 400 such counts. node_exporter reports these, and those of errors. */
@@ -34,19 +34,15 @@ export const netstat: Collector = ({ root }) => {
       );
       for (const { name, at } of columns) page.add('untyped', `node_netstat_${name}`, numberOf(words[at]));
     }
-    for (const [, protocol, field, value] of readText(`${root}/proc/net/snmp6`).matchAll(/^(\D+6)(\w+)\s+(\d+)\n/gm))
+    for (const [, protocol, field, value] of readText(`${root}/proc/net/snmp6`).matchAll(
+      /^([A-Za-z]+6)(\w+)\s+(\d+)\n/gm,
+    ))
       if (isWanted(`${protocol}_${field}`)) page.add('untyped', `node_netstat_${protocol}_${field}`, numberOf(value));
   };
 };
 
-/** No file has the size of a page, but this process's memory is listed both in pages and in KiB. */
-function pageBytes(): number {
-  const bytes = 1024 * numberOf(/^VmSize:\s+(\d+)/m.exec(readText('/proc/self/status'))?.[1]);
-  return 2 ** Math.round(Math.log2(bytes / readNumber('/proc/self/statm')));
-}
-
 export const sockstat: Collector = ({ root }) => {
-  const bytes = pageBytes();
+  const bytes = readPageBytes(root);
   return (page) => {
     const text = mustRead(`${root}/proc/net/sockstat`) + readText(`${root}/proc/net/sockstat6`);
     for (const [, protocol, pairs = ''] of text.matchAll(/^(\w+):(.*)/gm))

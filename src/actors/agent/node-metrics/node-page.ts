@@ -27,7 +27,7 @@ import { os, ownProcess, selinux, time, timex, uname } from './system.ts';
 export type Exporter = 'node_exporter' | 'cadvisor';
 
 /** Those that may wait come last, so that the counts are read at the time of the scrape. */
-const COLLECTORS: Readonly<Record<string, Collector>> = {
+export const COLLECTORS: Readonly<Record<string, Collector>> = {
   time,
   timex,
   cpu,
@@ -89,7 +89,9 @@ const ITEM_UNITS = SLICE / 10;
 export const agentInfoOf = (hostId: HostId): string =>
   `# TYPE ${AGENT_INFO} gauge\n${AGENT_INFO}${labelText({ host: instanceName(hostId) })} 1\n`;
 
-function hostOf({ root, clock, reads, kernelClock, listContainers }: NodePagePorts): Host {
+type HostPorts = Pick<NodePagePorts, 'root' | 'clock' | 'reads' | 'kernelClock' | 'listContainers'>;
+
+export function hostOf({ root, clock, reads, kernelClock, listContainers }: HostPorts): Host {
   let containers: Awaited<ReturnType<Host['listContainers']>> = [];
   const waitFor: Host['waitFor'] = (work) => waitAtMost(clock, WAIT_MS, [work]);
   return {

@@ -6,9 +6,11 @@ import type { IsolatedRead } from '../../stores/isolated-reads.ts';
 import type { KernelClock } from '../../stores/native-functions.ts';
 import type { FreshReads } from './fresh-reads.ts';
 
+export { labelText } from '../../../core/services/page.ts';
+
 export type SeriesType = 'gauge' | 'counter' | 'untyped';
 
-/** Lines in Prometheus's text format, which wants those of one name together. */
+/** Lines in Prometheus's text format. Unlike the page of a service, it takes labels as text, because many series share them. */
 export class Page {
   readonly #lines = new Map<string, string>();
 
@@ -35,15 +37,6 @@ export class Page {
     return [...this.#lines.values()].join('');
   }
 }
-
-export function labelText(labels: Readonly<Record<string, string | number>>): string {
-  const pairs: string[] = [];
-  for (const name in labels) pairs.push(`${name}="${escaped(String(labels[name]))}"`);
-  return `{${pairs.join()}}`;
-}
-
-const SPECIAL = /["\\\n]/g;
-const escaped = (value: string): string => value.replace(SPECIAL, (one) => (one === '\n' ? '\\n' : `\\${one}`));
 
 export interface Host {
   /** The directory with /proc and /sys. */

@@ -32,13 +32,15 @@ const DISK_COLUMNS = [
   factor: name.includes('_bytes') ? SECTOR_BYTES : 1,
   divisor: name.includes('_seconds') ? 1000 : 1,
 }));
-/** Partitions, and disks in memory or in files. */
-const NO_DISK = /^(?:ram|loop|fd|(?:[hsv]|xv)d[a-z]|nvme\d+n\d+p)\d+$/;
+const NOT_DRIVES = /^(?:fd|loop|ram)\d+$/;
+/** Other partitions, such as sdaa1 and mmcblk0p1, have series in node_exporter, and so they have here. */
+const PARTITIONS = [/^(?:hd|sd|vd|xvd)[a-z]\d+$/, /^nvme\d+n\d+p\d+$/];
+const isReported = (device: string): boolean => ![NOT_DRIVES, ...PARTITIONS].some((names) => names.test(device));
 
 export const diskstats: Collector =
   ({ root }) =>
   async (page, each) => {
-    const disks = parseDiskstats(mustRead(`${root}/proc/diskstats`)).filter(({ device }) => !NO_DISK.test(device));
+    const disks = parseDiskstats(mustRead(`${root}/proc/diskstats`)).filter(({ device }) => isReported(device));
     for await (const { major, minor, device, fields } of each(disks, 'disks')) {
       const labels = labelText({ device });
       DISK_COLUMNS.forEach(({ name, type, factor, divisor }, at) =>
@@ -87,7 +89,7 @@ export const mdadm: Collector =
   ({ root }) =>
   (page) => {
     for (const block of mustRead(`${root}/proc/mdstat`).split(/\n(?=md)/)) {
-      // `parseMdstat` leaves out the containers of such arrays.
+      // `parseMdstat` would leave out a container of external metadata, which has series here.
       const [array] = parseMdstat(block.replace('super external:', ''));
       if (array === undefined) continue;
       const { device, disks } = array;

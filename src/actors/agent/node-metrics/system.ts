@@ -1,9 +1,12 @@
 // The collectors that describe the host and its clock, and the series that an exporter has about itself.
 import { machine } from 'node:os';
 import { cached } from '../../../core/cached.ts';
-import { namesIn, readNumber, readText, readWord } from '../host/files.ts';
+import { parseStat } from '../../../core/linux-proc.ts';
+import { parseProcessStat } from '../../../core/programs/process-files.ts';
+import { namesIn, readNumber, readPageBytes, readText, readWord } from '../host/files.ts';
 import { readEvery } from '../host/less-often.ts';
-import { ABSENT, type Collector, type Host, labelText, mustRead, numberOf, Page, RARELY_MS, wordsOf } from './page.ts';
+import { readOsRelease } from '../host/system.ts';
+import { ABSENT, type Collector, type Host, labelText, mustRead, numberOf, Page, RARELY_MS } from './page.ts';
 
 const OS_FIELDS =
   'build_id id id_like image_id image_version name pretty_name variant variant_id version version_codename version_id';
@@ -21,15 +24,13 @@ const rarely =
   };
 
 export const os = rarely((root, page) => {
-  const text = readText(`${root}/etc/os-release`) || mustRead(`${root}/usr/lib/os-release`);
-  const fields = new Map<string, string>();
-  for (const [, name = '', , value = ''] of text.matchAll(/^(\w+)=(["']?)(.*?)\2\s*$/gm))
-    fields.set(name.toLowerCase(), value.replace(/\\(.)/g, '$1'));
+  const fields = readOsRelease(root);
+  if (fields.size === 0) throw ABSENT;
   const labels = (names: string) =>
-    labelText(Object.fromEntries(names.split(' ').map((name) => [name, fields.get(name) ?? ''])));
+    labelText(Object.fromEntries(names.split(' ').map((name) => [name, fields.get(name.toUpperCase()) ?? ''])));
   page.gauge('node_os_info', 1, labels(OS_FIELDS));
-  page.gauge('node_os_version', Number.parseFloat(fields.get('version_id') ?? ''), labels('id id_like name'));
-  page.gauge('node_os_support_end_timestamp_seconds', Date.parse(fields.get('support_end') ?? '') / 1000);
+  page.gauge('node_os_version', Number.parseFloat(fields.get('VERSION_ID') ?? ''), labels('id id_like name'));
+  page.gauge('node_os_support_end_timestamp_seconds', Date.parse(fields.get('SUPPORT_END') ?? '') / 1000);
 });
 
 export const uname = rarely((root, page) => {
@@ -125,16 +126,16 @@ const UNLIMITED = 2 ** 64;
 export function ownProcess({ root }: Host): (page: Page) => void {
   const own = `${root}/proc/self`;
   const bootSeconds = bootSecondsOf(root);
+  const pageBytes = readPageBytes(root);
   const limits = readText(`${own}/limits`);
   const limit = (word: string | undefined) => (word === 'unlimited' ? UNLIMITED : numberOf(word));
   return (page) => {
-    // The name before these fields may have spaces.
-    const fields = wordsOf(readText(`${own}/stat`).replace(/^.*\)/s, ''));
-    const field = (number: number) => numberOf(fields[number - 3]);
-    page.counter('process_cpu_seconds_total', (field(14) + field(15)) / 100);
-    page.gauge('process_virtual_memory_bytes', field(23));
+    const { ownTicks = Number.NaN, startTicks = Number.NaN } =
+      parseProcessStat(readText(`${own}/stat`, 'latin1')) ?? {};
+    page.counter('process_cpu_seconds_total', ownTicks / 100);
+    page.gauge('process_virtual_memory_bytes', readNumber(`${own}/statm`) * pageBytes);
     page.gauge('process_resident_memory_bytes', process.memoryUsage.rss());
-    page.gauge('process_start_time_seconds', bootSeconds + field(22) / 100);
+    page.gauge('process_start_time_seconds', bootSeconds + startTicks / 100);
     page.gauge('process_open_fds', namesIn(`${own}/fd`).length || Number.NaN);
     page.gauge('process_max_fds', limit(/^Max open files +(\w+)/m.exec(limits)?.[1]));
     page.gauge('process_virtual_memory_max_bytes', limit(/^Max address space +(\w+)/m.exec(limits)?.[1]));
@@ -142,6 +143,6 @@ export function ownProcess({ root }: Host): (page: Page) => void {
 }
 
 export const bootSecondsOf = (root: string): number =>
-  numberOf(/^btime (\d+)/m.exec(readText(`${root}/proc/stat`))?.[1]);
+  parseStat(readText(`${root}/proc/stat`))?.bootSeconds ?? Number.NaN;
 
 export const bootIdOf = (root: string): string => readWord(`${root}/proc/sys/kernel/random/boot_id`);

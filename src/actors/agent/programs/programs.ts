@@ -9,7 +9,7 @@ import type { DiskBytes, OwnerCgroup } from '../../../core/programs/process-file
 import { type Identity, ProcessTable } from '../../../core/programs/process-table.ts';
 import { CONTAINER_NAME, OTHER, type Place, programLabels, UNIT_NAME } from '../../../core/programs/program.ts';
 import { type ContainerNames, SHORT_ID } from '../host/container-names.ts';
-import { readText } from '../host/files.ts';
+import { readPageBytes, readText } from '../host/files.ts';
 import type { Watcher } from '../watcher.ts';
 import { type PlacedCgroup, type PlaceIo, watchCgroupIo } from './cgroup-io.ts';
 import { openProcessFiles } from './process-files.ts';
@@ -57,7 +57,7 @@ export function watchPrograms(ports: ProgramPorts): Programs {
   const table = new ProcessTable(files);
   const busiest = new BusiestPrograms(limits.agent.programsMax);
   const readIo = watchCgroupIo(root, counters);
-  const pageBytes = 1024 * Number(/^KernelPageSize: +(\d+)/m.exec(readText(`${root}/proc/self/smaps`))?.[1] ?? 4);
+  const pageBytes = readPageBytes(root);
   const named = new WeakMap<Identity, Named>();
   let last: { at: Millis; processSeconds: number; busySeconds: number; readings: ProgramReadings } | null = null;
   if (/ \/proc proc \S*hidepid=/.test(readText(`${root}/proc/self/mounts`)) && readText(`${root}/proc/1/stat`) === '')
