@@ -23,6 +23,7 @@ import { createTargets } from '../targets/targets.ts';
 import { createUpkeep } from '../upkeep/upkeep.ts';
 import type { BrokerService, ControlHandlers } from './broker-service.ts';
 import type { Directory } from '../shard/directory.ts';
+import { joinTwins } from '../targets/join-twins.ts';
 
 export interface ControlClientPorts {
   readonly broker: BrokerPorts;
@@ -72,6 +73,7 @@ export function createControlClients(ports: ControlClientPorts) {
     isLeading,
   });
   stops.add(recordingRules);
+  stops.add(joinTwins({ isLeading, promql: parts.promql, samples: parts.samples, clock, warn }));
   const checks = createChecks({
     ...documents,
     newSecret: broker.newSecret,

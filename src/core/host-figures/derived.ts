@@ -12,6 +12,8 @@ export const DERIVED_FROM_IN_PROMQL = 'vedette_derived_from';
 
 /** A page with this series describes a host that has an agent, whose id is in the label `host`. So nothing is derived from it. */
 export const AGENT_INFO = 'vedette_agent_info';
+/** The kernel computes the time of the boot from its clock, which may be corrected between two readings. */
+export const BOOT_SLACK_SECONDS = 2;
 
 export type Source = 'node_exporter' | 'windows_exporter' | 'collector';
 

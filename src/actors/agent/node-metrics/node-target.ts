@@ -3,6 +3,7 @@
 // The agent's other pages tell whether they describe this host. While one does, the agent leaves out its own series of that exporter. Such a
 // page also gets the line `vedette_agent_info`, so that brokers do not list its `instance` as a second host (shard/hosts/host-kind.ts).
 import { cached } from '../../../core/cached.ts';
+import { BOOT_SLACK_SECONDS } from '../../../core/host-figures/derived.ts';
 import type { HostId } from '../../../core/ids.ts';
 import { sameLabels } from '../../../core/names.ts';
 import { readWord } from '../host/files.ts';
@@ -14,8 +15,6 @@ import { bootIdOf, bootSecondsOf } from './system.ts';
 /** The lines that tell whose page it is. They are much shorter than `LINE_MAX`. */
 const TELLING = /^(?:node_boot_time_seconds|node_uname_info|machine_cpu_cores|vedette_agent_info)[ {].*\n/gm;
 const LINE_MAX = 2_000;
-/** The kernel computes the time of the boot from its clock, which may be corrected between two readings. */
-const BOOT_SLACK_SECONDS = 2;
 
 /** Returns the exporters of this host that the lines are from. A port on loopback may be a tunnel, and many hosts boot in the same second. */
 function exportersIn(lines: string, isLoopback: boolean, root: string): Exporter[] {

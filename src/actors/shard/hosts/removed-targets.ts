@@ -1,7 +1,7 @@
 // Tells whether Prometheus has removed a target, such as a pod that has ended. It then ends `up` with a stale marker. If it cannot reach a
 // target, `up` is 0; if it stops itself, it sends nothing.
 import type { SampleRecord } from '../../../core/frame.ts';
-import { isDerived } from '../../../core/host-figures/derived.ts';
+import { AGENT_INFO, isDerived } from '../../../core/host-figures/derived.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { STALE } from '../../../core/series/sample-record.ts';
@@ -9,9 +9,9 @@ import type { SeriesStore, StoredSeries } from '../series/series-store.ts';
 
 const isUp = ({ indexed }: StoredSeries): boolean => indexed.definition.metric === 'up';
 
-/** Rules go on for as long as their ranges reach back to the target. */
+/** Rules go on for as long as their ranges reach back to the target. Brokers also write `AGENT_INFO` (targets/join-twins.ts). */
 export const isComputed = ({ indexed: { definition } }: StoredSeries): boolean =>
-  /:|^ALERTS/.test(definition.metric) || isDerived(definition);
+  /:|^ALERTS/.test(definition.metric) || isDerived(definition) || definition.metric === AGENT_INFO;
 
 export const endsUp = ({ schema, columns, values }: Pick<SampleRecord, 'schema' | 'columns' | 'values'>): boolean =>
   values.includes(STALE) &&

@@ -17,6 +17,7 @@ import { seriesKey } from '../../../core/names.ts';
 import { STALE } from '../../../core/series/sample-record.ts';
 import type { Clock, Timer } from '../../../streams/clock.ts';
 import type { SeriesStore } from '../series/series-store.ts';
+import { hasAgentLabels } from './host-kind.ts';
 import type { HostUpdate } from './host-records.ts';
 import { lastDistances, nextInterval } from './job-rhythm.ts';
 import { type JobSeries, jobSeriesOf, newestOf } from './job-series.ts';
@@ -56,6 +57,8 @@ interface Seen extends JobSeries {
   readonly downMs: Millis | null;
   /** The time of the first sample after a recent 0; otherwise 0. */
   readonly backMs: Millis;
+  /** True if `up` is 1 between failures that come in a rhythm. */
+  readonly failsAgain: boolean;
   /** Those between its last samples; null if they say nothing. */
   readonly distances: readonly Millis[] | null;
 }
@@ -67,6 +70,18 @@ const RANKS = ['reporting', 'silent', 'ended'];
 
 const keyOf = ({ labels }: Pick<HostJob, 'labels'>): string => seriesKey({ metric: '', labels });
 
+/**
+ * True if the last two failures were single samples, and a third one is not overdue. That happens when a dead exporter has the labels of
+ * --node-metrics, because both write one `up`. Each failure would be another alert.
+ */
+function isFailingAgain(times: ArrayLike<Millis>, values: Float64Array | readonly number[]): boolean {
+  const last = values.lastIndexOf(0);
+  const before = last < 2 || values[last - 1] === 0 ? -1 : values.lastIndexOf(0, last - 1);
+  if (before < 0 || values[before - 1] === 0) return false;
+  const distanceMs = (times[last] ?? 0) - (times[before] ?? 0);
+  return distanceMs <= quietMs && (times[values.length - 1] ?? 0) - (times[last] ?? 0) < distanceMs;
+}
+
 function look(store: SeriesStore, job: JobSeries, learnsRhythm: boolean): Seen[] {
   const last = newestOf(job.series, ({ isActive }) => isActive) ?? newestOf(job.series);
   if (last === undefined || !Number.isFinite(last.newest)) return [];
@@ -77,14 +92,16 @@ function look(store: SeriesStore, job: JobSeries, learnsRhythm: boolean): Seen[]
   for (let at = values.length - 1; job.hasUp && values[at] === 0; at--) downMs = times[at] ?? newest;
   const lastZero = job.hasUp ? values.lastIndexOf(0) : -1;
   const backMs = lastZero < 0 ? 0 : (times[lastZero + 1] ?? 0);
-  return [{ ...job, newest, isMarked: values[values.length - 1] === STALE, downMs, backMs, distances }];
+  const isMarked = values[values.length - 1] === STALE;
+  const failsAgain = job.hasUp && !isMarked && isFailingAgain(times, values);
+  return [{ ...job, newest, isMarked, downMs, backMs, failsAgain, distances }];
 }
 
 /** The jobs of a machine without an agent fail one by one when it dies, and return one by one. Then none of them is down by itself. */
 function isJobDown(seen: Seen, wasDown: boolean, all: readonly Seen[], record: HostRecord, now: Millis): boolean {
   const { downMs, newest } = seen;
-  if (downMs === null) return false;
-  if (record.kind === 'target' || Object.keys(record.labels).length > 0) return true;
+  if (downMs === null) return wasDown && seen.failsAgain && hasAgentLabels(record);
+  if (record.kind === 'target' || hasAgentLabels(record)) return true;
   const isOffline = record.state === 'offline' || record.state === 'unseen';
   if (wasDown && !isOffline) return true;
   const working = all.filter((other) => other.hasUp && other.downMs === null && !other.isMarked);
@@ -131,7 +148,18 @@ function leftMemory({ jobs, heard }: Watched, all: readonly Seen[], now: Millis)
     const { labels, error, isDown, sinceMs } = job;
     const newest = heard.get(keyOf(job))?.newest ?? sinceMs + Number(job.state === 'reporting');
     const downMs = isDown ? newest : null;
-    return { labels, error, hasUp: true, series: [], newest, isMarked: false, downMs, backMs: 0, distances: null };
+    return {
+      labels,
+      error,
+      hasUp: true,
+      series: [],
+      newest,
+      isMarked: false,
+      downMs,
+      backMs: 0,
+      failsAgain: false,
+      distances: null,
+    };
   });
 }
 
