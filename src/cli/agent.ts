@@ -251,7 +251,7 @@ function makeDataDirectory(disk: Disk, directory: string): void {
   }
 }
 
-/** @throws VedetteError INVALID_ARGUMENT */
+/** Returns the directory that the agent reports itself. @throws VedetteError INVALID_ARGUMENT */
 function textfileOf(values: Values, targets: readonly { readonly job: string }[]): string | undefined {
   const textfile = values.optional('textfile');
   if (textfile !== undefined && targets.some(({ job }) => job === TEXTFILE_JOB))
@@ -261,7 +261,8 @@ function textfileOf(values: Values, targets: readonly { readonly job: string }[]
     );
   // A running agent waits for the directory, because a script may create it later.
   if (textfile !== undefined && values.switch('check')) checkTextfiles(textfile);
-  return textfile;
+  // As with node_exporter, the page of --node-metrics-listen has the files.
+  return values.optional('node-metrics-listen') === undefined ? textfile : undefined;
 }
 
 function checkTextfiles(directory: string): void {

@@ -135,4 +135,23 @@ test('beside node_exporter, the host is listed once and has each series once; wi
   assert.is(await listed(), 'web-1');
 });
 
+test('the served page has the text files, in lines that Prometheus can read, and they are not reported twice', async () => {
+  const files = tempDirectory('text-files');
+  writeFileSync(
+    join(files, 'a.prom'),
+    '# TYPE backup_ok gauge\r\n# TYPE backup_age seconds\r\nbackup_ok 1\r\nbackup_age 7',
+  );
+  writeFileSync(join(files, 'b.prom'), 'half written');
+  startAgent('--node-metrics-listen', SERVED, '--textfile', files, '--scrape', `served=http://${SERVED}/metrics`);
+  await until('the file is stored', async () => (await ask('backup_ok')).length > 0, WAIT_MS);
+  const page = await pageAt(SERVED);
+  assert.ok(page.endsWith('\n# TYPE backup_ok gauge\nbackup_ok 1\nbackup_age 7\n'));
+  assert.equal(page.match(/^node_textfile_scrape_error .*/gm), ['node_textfile_scrape_error 1']);
+  assert.equal(await ask('backup_ok'), ['served web-1']);
+  await stopAgents();
+
+  startAgent();
+  await until('the job of the flag has ended', async () => (await ask('up{job="served"}')).length === 0, WAIT_MS);
+});
+
 test.run();

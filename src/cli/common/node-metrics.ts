@@ -1,4 +1,5 @@
 // The flags --node-metrics and --node-metrics-listen. The collectors are loaded only with one of them.
+import { resolve } from 'node:path';
 import type { NodePagePorts } from '../../actors/agent/node-metrics/node-page.ts';
 import { createProblemLog } from '../../actors/agent/problem-log.ts';
 import type { NodeMetrics } from '../../actors/agent/scrape/scraper.ts';
@@ -15,7 +16,7 @@ export const nodeMetricsFlags: Flags = {
   'node-metrics': { help: "also report node_exporter's series, and the common ones of cAdvisor, with job=node" },
   'node-metrics-listen': {
     value: 'HOST:PORT',
-    help: 'serve those series at /metrics instead, for an existing prometheus.yml; such as 127.0.0.1:9100',
+    help: 'serve those series and those of --textfile at /metrics instead, for an existing prometheus.yml; such as 127.0.0.1:9100',
   },
 };
 
@@ -38,6 +39,8 @@ export async function nodeMetricsFrom(
   const { createNodePage } = await import('../../actors/agent/node-metrics/node-page.ts');
   const { nodeMetricsOf } = await import('../../actors/agent/node-metrics/node-target.ts');
   const { servePage } = await import('../../actors/transports/serve-page.ts');
+  const { strictLines, textfilePage } = await import('../../actors/agent/scrape/textfiles.ts');
+  const textfile = values.optional('textfile');
   function start({ root = '', listContainers = async () => [], ...ports }: Ports): Started {
     const { hostId, clock } = ports;
     const page = createNodePage({
@@ -47,10 +50,16 @@ export async function nodeMetricsFrom(
       version: programVersion(),
       reads: isolatedReads(),
       kernelClock: nativeKernelClock,
-      hasTextfiles: values.optional('textfile') !== undefined,
+      hasTextfiles: textfile !== undefined,
     });
     if (address === null) return { nodeMetrics: nodeMetricsOf(hostId, root, page), server: null };
-    const read = () => page(createPace(clock));
+    const files = textfile === undefined ? null : textfilePage(resolve(textfile), createProblemLog(textfile, ports));
+    async function read(): Promise<string> {
+      const pace = createPace(clock);
+      let text = await page(pace);
+      for await (const piece of files?.(pace) ?? []) text += strictLines(piece);
+      return text;
+    }
     const { stop } = servePage({ address, read, clock, report: createProblemLog('--node-metrics-listen', ports) });
     return { nodeMetrics: nodeMetricsOf(hostId, root, undefined), server: { addTo() {}, stop } };
   }

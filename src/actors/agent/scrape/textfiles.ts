@@ -51,6 +51,15 @@ export function textfilePage(
   };
 }
 
+/**
+ * Returns a piece of that page as another scraper needs it. Prometheus fails a whole page for a carriage return or a wrong comment, which
+ * our reader passes over.
+ */
+export function strictLines(piece: string): string {
+  const lines = piece.split('\n').map((line) => line.trim());
+  return `${lines.filter((line) => /^[^#]|^# TYPE [a-zA-Z_:][\w:]* (?:counter|gauge|histogram|summary)$/.test(line)).join('\n')}\n`;
+}
+
 const escaped = (value: string): string => value.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n');
 
 /** @param room the bytes that the earlier files have left. */
