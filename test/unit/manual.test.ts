@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { fileOf, htmlOf, sectionsOf } from '../../web/src/pages/manual/render.ts';
-import { createSearch } from '../../web/src/pages/manual/search.ts';
+import { createSearch, wordsOf } from '../../web/src/pages/manual/search.ts';
 
 const filesIn = (folder: string, name: RegExp) =>
   readdirSync(folder, { recursive: true, encoding: 'utf8' })
@@ -61,6 +61,14 @@ test('a search finds the guide before the pages that only mention its subject', 
   assert.is(firstPage('rotation'), '/manual/on-call');
   assert.match(search('--retention')[0]?.excerpt ?? '', '--retention');
   assert.equal(search('restore zebra'), []);
+});
+
+test('a question finds the section that answers it, and its small words are not marked', () => {
+  const search = createSearch(files);
+  for (const question of ['pause a check', 'How do I pause a check?'])
+    assert.match(search(question)[0]?.address ?? '', 'checks#pausing');
+  assert.equal(wordsOf('pause a check'), ['pause', 'check']);
+  assert.equal(wordsOf('to'), ['to']);
 });
 
 test.run();

@@ -15,7 +15,24 @@ const EXCERPT_LENGTH = 220;
 const BACKGROUND =
   /CHANGELOG|decisions|machines|internals|architecture|benchmarks|compatibility|raft-simulator|scenarios/;
 
-export const wordsOf = (search: string): string[] => search.toLowerCase().match(/\S+/g) ?? [];
+/** Nearly every section has these letters, so they tell nothing. */
+const SMALL_WORD = /^(?:a|an|the|to|of|in|on|is|it|i|my|do|can|how)$/;
+
+const allWordsOf = (search: string): string[] =>
+  search
+    .toLowerCase()
+    .replace(/\?\s*$/, '')
+    .match(/\S+/g) ?? [];
+
+export function wordsOf(search: string): string[] {
+  const all = allWordsOf(search);
+  const telling = all.filter((word) => !SMALL_WORD.test(word));
+  return telling.length > 0 ? telling : all;
+}
+
+/** "pause" also finds the heading "Pausing". */
+const isInHeading = (heading: string, word: string): boolean =>
+  [word, word.replace(/e$/, 'ing')].some((form) => heading.toLowerCase().includes(form));
 
 function excerptOf(text: string, words: readonly string[]): string {
   const lower = text.toLowerCase();
@@ -40,20 +57,25 @@ export function createSearch(files: Files): (search: string) => Found[] {
   });
 
   /** 0 if a word is missing. A heading counts more than any number of mentions. */
-  function scoreOf({ section, page, lowerText, weight }: (typeof entries)[number], words: readonly string[]): number {
+  function scoreOf(
+    { section, page, lowerText, weight }: (typeof entries)[number],
+    words: readonly string[],
+    phrase: string,
+  ): number {
     const scoreOfWord = (word: string): number =>
-      (section.heading.toLowerCase().includes(word) ? 6 : 0) +
+      (isInHeading(section.heading, word) ? 6 : 0) +
       (page.toLowerCase().includes(word) ? 3 : 0) +
       Math.min(4, Math.sqrt(lowerText.split(word).length - 1));
     const scores = words.map(scoreOfWord);
     if (scores.includes(0)) return 0;
-    return weight * scores.reduce((sum, score) => sum + score, scoreOfWord(words.join(' ')));
+    return weight * scores.reduce((sum, score) => sum + score, scoreOfWord(phrase));
   }
 
   return (search) => {
     const words = wordsOf(search);
+    const phrase = allWordsOf(search).join(' ');
     return entries
-      .map((entry) => ({ entry, score: words.length === 0 ? 0 : scoreOf(entry, words) }))
+      .map((entry) => ({ entry, score: words.length === 0 ? 0 : scoreOf(entry, words, phrase) }))
       .filter(({ score }) => score > 0)
       .sort((a, b) => b.score - a.score)
       .map(({ entry: { address, page, section } }) => ({
