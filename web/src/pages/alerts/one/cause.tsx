@@ -1,5 +1,6 @@
 // The parts about why an alert fires: its likely cause with the evidence, what changed, its log lines, and what it causes in turn.
 import { createMemo, createResource, For, Show } from 'solid-js';
+import { urgencyOf } from '../../../../../src/core/alerts/severity.ts';
 import { beforeAndDuring } from '../../../../../src/core/explain/shown-values.ts';
 import { Named } from '../../../explain/alert-changes.tsx';
 import { namesOf } from '../../../explain/change-list.tsx';
@@ -11,7 +12,7 @@ import { hostName } from '../../../store/host.ts';
 import { may } from '../../../store/session.ts';
 import { alertAddress } from '../alert-address.ts';
 import { findingsOf, holderOf } from '../alert-cause.ts';
-import { aroundPath, rangeAround } from '../alert-facts.ts';
+import { aroundPath, isAboutCheck, rangeAround } from '../alert-facts.ts';
 import { LineList } from '../log-lines.tsx';
 import { createPaging } from '../long-list.tsx';
 import { Severity } from '../severity.tsx';
@@ -20,6 +21,8 @@ import { Part } from './part.tsx';
 const SHOWN = 5;
 /** A change may take a while to do harm, so this looks further back than an explanation. */
 const HOURS_BEFORE = 6;
+/** Checks and scrapes have their own intervals, so they notice one failure at different times. */
+const TOGETHER_MS = 120_000;
 
 const ownHost = ({ host, checkHost }: Alert): string => host || (checkHost ?? '');
 /** The host at which the waits end, or else that of the alert. */
@@ -44,16 +47,31 @@ function AlertLinks(props: { alerts: readonly Alert[] }) {
   );
 }
 
-/** The other alerts of the suspect host: those that fire, or that fired at the same time as an alert that has ended. */
-function neighboursOf(alert: Alert): Alert[] {
-  const host = suspectOf(alert);
+/** The alerts that fire, or that fired at the same time as an alert that has ended. Those that it holds back, and its holder, are shown elsewhere. */
+function othersOf(alert: Alert): Alert[] {
   const isOver = alert.state === 'ended';
   const overlaps = ({ firedMs, state, sinceMs }: Alert) =>
     firedMs > 0 && (!isOver || (firedMs < alert.sinceMs && (state !== 'ended' || sinceMs > alert.firedMs)));
   const isElsewhere = ({ id, heldBy }: Alert) => id === alert.id || id === alert.heldBy || heldBy === alert.id;
-  return [...activeAlerts(), ...(isOver ? pastAlerts() : [])].filter(
-    (other) => host !== '' && other.host === host && overlaps(other) && !isElsewhere(other),
-  );
+  return [...activeAlerts(), ...(isOver ? pastAlerts() : [])].filter((other) => overlaps(other) && !isElsewhere(other));
+}
+
+const isNeighbour = (alert: Alert, { host }: Alert): boolean => host !== '' && host === suspectOf(alert);
+
+/** Alerts elsewhere that began with this one. Those of other rules come first, because they tell more. */
+function simultaneousOf(alert: Alert): Alert[] {
+  const apartMs = ({ beganMs }: Alert) => Math.abs(beganMs - alert.beganMs);
+  const isAlike = ({ rule }: Alert) => Number(rule === alert.rule);
+  return othersOf(alert)
+    .filter((other) => !isNeighbour(alert, other) && urgencyOf(other) !== 'info' && apartMs(other) <= TOGETHER_MS)
+    .sort((a, b) => isAlike(a) - isAlike(b) || apartMs(a) - apartMs(b));
+}
+
+function whyNoCause(alert: Alert): string {
+  if (ownHost(alert) !== '') return `No wait or change on ${hostName(ownHost(alert))} is known to be tied to it.`;
+  return isAboutCheck(alert)
+    ? 'The check belongs to no host on which to look for one. To give it one, edit its field “Belongs to the host”.'
+    : 'The alert belongs to no host on which to look for one.';
 }
 
 function Waits(props: { alert: Alert }) {
@@ -80,15 +98,12 @@ function Waits(props: { alert: Alert }) {
 export function Cause(props: { alert: Alert }) {
   const findings = () => findingsOf(props.alert);
   const holder = () => holderOf(props.alert);
-  const neighbours = createMemo(() => neighboursOf(props.alert));
+  const neighbours = createMemo(() => othersOf(props.alert).filter((other) => isNeighbour(props.alert, other)));
+  const simultaneous = createMemo(() => simultaneousOf(props.alert));
   const none = () => (
     <>
       <p class="lead">None found</p>
-      <p class="muted">
-        {ownHost(props.alert) === ''
-          ? 'The alert belongs to no host on which to look for one.'
-          : `No wait or change on ${hostName(ownHost(props.alert))} is known to be tied to it.`}
-      </p>
+      <p class="muted">{whyNoCause(props.alert)}</p>
     </>
   );
   return (
@@ -119,6 +134,10 @@ export function Cause(props: { alert: Alert }) {
             {props.alert.state === 'ended' ? 'At that time' : 'Also'} on {hostName(suspectOf(props.alert))}
           </h3>
           <AlertLinks alerts={neighbours()} />
+        </Show>
+        <Show when={simultaneous().length > 0}>
+          <h3>{count(simultaneous().length, 'other alert')} began within two minutes</h3>
+          <AlertLinks alerts={simultaneous()} />
         </Show>
       </Part>
     </Show>
