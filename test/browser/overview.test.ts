@@ -102,6 +102,8 @@ test('it is not green while an answer fails, is incomplete, or does not come', a
   await late.route('**/api/v1/alerts', () => {});
   await late.clock.fastForward(30_000);
   await late.getByText('No data since').waitFor();
+  await late.getByText('The state of the brokers is not known').waitFor();
+  await late.getByText('last known: up').waitFor();
   await late.close();
 });
 
@@ -121,6 +123,43 @@ test('an outage is the headline, and one click leads to its alert', async () => 
   await expectAccessible(page);
   await page.getByRole('link', { name: 'See why' }).click();
   await page.locator('main:not(:has(.overview))', { hasText: 'status 502' }).waitFor();
+});
+
+test('the page of an alert names the alerts that began at the same time, also of other hosts', async () => {
+  await alter<Json<'AlertList'>>('alerts', (list) => {
+    const shop = list.alerts.find(({ rule }) => rule === 'check-down') as Json<'Alert'>;
+    const other = (text: string, laterMs: number, severity = 'warning') => ({
+      ...shop,
+      id: text,
+      text,
+      severity,
+      rule: text,
+      host: 'db-1',
+      hostId: 'db-1',
+      beganMs: shop.beganMs + laterMs,
+    });
+    const others = [other('Redis is down', 30_000), other('A disk is full', -3_600_000), other('Watchdog', 0, 'info')];
+    return { ...list, alerts: [shop, ...others] };
+  });
+  await page.reload();
+  const cause = page.getByRole('region', { name: 'Likely cause' });
+  await cause.getByRole('heading', { name: '1 other alert began within two minutes' }).waitFor();
+  assert.equal(await cause.getByRole('listitem').getByRole('link').allInnerTexts(), ['Redis is down']);
+  await cause.getByText('Belongs to the host').waitFor();
+});
+
+test('it shows who has taken an alert, and the note', async () => {
+  await alter<Json<'AlertList'>>('alerts', (list) => {
+    const taken = (id: string, by: string, note: string) => ({
+      ...list.alerts[0],
+      id,
+      acknowledged: { by, note, atMs: 1 },
+    });
+    return { ...list, alerts: [taken('a', 'Anna', 'I roll <b>back</b>'), taken('b', 'Ben', 'I call them')] };
+  });
+  await page.goto(cluster.url);
+  await page.locator('.verdict header', { hasText: /Acknowledged by Anna at .*: I roll <b>back<\/b>/ }).waitFor();
+  await page.locator('.problems li', { hasText: /Acknowledged by Ben at .*: I call them/ }).waitFor();
 });
 
 test('with 1,000 hosts and 200 alerts, it names a site among them, and streams only the hosts of six cards', async () => {

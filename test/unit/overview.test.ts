@@ -23,6 +23,7 @@ const alert = (id: string, fields: Partial<Json<'Alert'>> = {}) =>
   ({
     id,
     text: id,
+    rule: id,
     hostId: id,
     host: '',
     severity: 'warning',
@@ -40,8 +41,8 @@ const receiver = (fields: Partial<Json<'Receiver'>> = {}) => ({ kind: 'webhook',
 
 type Case = Partial<Facts> & { hosts?: Json<'Host'>[]; checks?: Json<'Check'>[] };
 
-function says({ hosts = [host('db-1')], checks = [], alerts = [], ...facts }: Case): string {
-  const { tone, title } = verdictOf({
+function verdictIn({ hosts = [host('db-1')], checks = [], alerts = [], ...facts }: Case) {
+  return verdictOf({
     nowMs: NOW,
     isLoading: false,
     lost: null,
@@ -54,6 +55,10 @@ function says({ hosts = [host('db-1')], checks = [], alerts = [], ...facts }: Ca
     receivers: [receiver()],
     ...facts,
   });
+}
+
+function says(one: Case): string {
+  const { tone, title } = verdictIn(one);
   return `${tone}: ${title}`;
 }
 
@@ -88,6 +93,8 @@ test('what is down is named, also if its rule is off', () => {
   assert.is(says({ checks: [check('shop', { state: 'down', title: 'The shop' })] }), 'warn: The shop is down');
   const services = [{ name: 'redis', port: 6379, state: 'read' as const, down: true }];
   assert.is(says({ hosts: [host('db-1', { services })] }), 'warn: redis on db-1 is down');
+  const two = [...services, { name: 'redis', port: 6380, state: 'read' as const, down: false }];
+  assert.is(says({ hosts: [host('db-1', { services: two })] }), 'warn: redis 6379 on db-1 is down');
   assert.is(says({ brokersDown: 1 }), 'warn: 1 broker is down');
   const silenced = { hosts: [host('db-1', { state: 'offline' })], alerts: [alert('db-1', { state: 'silenced' })] };
   assert.is(says(silenced), 'none: Only silenced alerts are active');
@@ -103,6 +110,21 @@ test('the worst alert is the headline, unless one as bad holds it back, or someb
   const taken = (atMs: number) => ({ ...shop, acknowledged: { by: 'Anna', atMs } });
   assert.is(says({ alerts: [taken(NOW - 1), alert('db', critical)] }), 'bad: db');
   assert.is(says({ alerts: [taken(NOW + 1), alert('db', critical)] }), 'bad: shop');
+});
+
+test('the headline says how many alerts are like the one that it names', () => {
+  const offline = (id: string) => alert(`${id} is offline`, { rule: 'host-offline' });
+  const alerts = [offline('web-1'), alert('disk'), offline('web-2')];
+  assert.is(says({ alerts }), 'warn: web-1 is offline');
+  assert.is(says({ alerts: [...alerts, offline('web-3')] }), 'warn: web-1 is offline · 2 more like it');
+});
+
+test('it says why the state of a check is not known', () => {
+  const backup = check('backup', { url: '', state: 'unknown', reason: 'waiting for the first call of the job' });
+  assert.equal(verdictIn({ checks: [backup] }).lines, [
+    'Reason: waiting for the first call of the job.',
+    'No alert has fired for it.',
+  ]);
 });
 
 const broker = (id: string, fields: Partial<BrokerFacts> = {}): BrokerFacts => ({

@@ -93,7 +93,10 @@ export function SitesAndJobs(props: { data: OverviewData }) {
                 <a class="grow" href={link(row().path)}>
                   {row().name} <span class="muted small">{isJob(row().check) ? 'job' : ''}</span>
                 </a>
-                <span class="check-result">{resultOf(row().check)}</span>
+                <span class="check-result">
+                  {props.data.isKnown('checks') ? '' : 'last known: '}
+                  {resultOf(row().check)}
+                </span>
               </li>
             )}
           </Index>
@@ -141,13 +144,14 @@ function backupText({ backups, complete }: Json<'Upkeep'>): string {
   return oldestMs === 0 ? 'The first backup is scheduled' : `Last backup: ${whenText(oldestMs)}`;
 }
 
-function brokersText(): string {
+function brokersText(isKnown: boolean): string {
   const { state, brokers, brokersUp } = clusterHealth();
-  if (state === 'unknown' || state === 'silent') return 'The state of the brokers is not known';
+  // Brokers without a leader answer nothing else, but still say who is up.
+  if (!isKnown && state !== 'none') return 'The state of the brokers is not known';
   return `${brokersUp} of ${count(brokers, 'broker')} up`;
 }
 
-export function Itself(props: { upkeep: Json<'Upkeep'> | undefined }) {
+export function Itself(props: { data: OverviewData; upkeep: Json<'Upkeep'> | undefined }) {
   const Entry = (entry: { path: string; title: string; text: string }) => (
     <li>
       <a class="grow" href={link(entry.path)}>
@@ -162,7 +166,7 @@ export function Itself(props: { upkeep: Json<'Upkeep'> | undefined }) {
       </header>
       <ul class="rows">
         <Entry path="/upkeep" title="Upkeep" text={props.upkeep === undefined ? '' : backupText(props.upkeep)} />
-        <Entry path="/cluster" title="Cluster" text={brokersText()} />
+        <Entry path="/cluster" title="Cluster" text={brokersText(props.data.isKnown('brokers'))} />
         <Entry path="/inspector" title="Inspector" text="The statecharts, live" />
       </ul>
     </section>

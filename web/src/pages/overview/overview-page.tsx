@@ -31,7 +31,7 @@ function Overview() {
         </div>
         <div>
           <LatestChanges />
-          <Itself upkeep={upkeep.answer()} />
+          <Itself data={data} upkeep={upkeep.answer()} />
         </div>
       </div>
     </div>

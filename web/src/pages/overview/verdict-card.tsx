@@ -24,6 +24,12 @@ function age({ firedMs }: Alert): string {
   return duration(serverNow() - firedMs);
 }
 
+function takenText({ acknowledged }: Alert): string {
+  if (acknowledged === null) return '';
+  const { by, atMs, note } = acknowledged;
+  return `Acknowledged by ${by || 'somebody'} at ${whenText(atMs)}${note ? `: ${note}` : '.'}`;
+}
+
 function Row(props: { alerts: Similar; checkOf: (alert: Alert) => Check | undefined }) {
   const first = () => props.alerts[0];
   const hidden = () => props.alerts.length - MEMBERS;
@@ -32,7 +38,15 @@ function Row(props: { alerts: Similar; checkOf: (alert: Alert) => Check | undefi
       <Severity of={first().severity} />
       <div class="grow">
         <a href={link(alertAddress(first()))}>{first().text}</a>
-        <Show when={props.alerts.length > 1} fallback={<small>{alertCause(first())}</small>}>
+        <Show
+          when={props.alerts.length > 1}
+          fallback={
+            <>
+              <small>{alertCause(first())}</small>
+              <small>{takenText(first())}</small>
+            </>
+          }
+        >
           <p class="members">
             Also:{' '}
             <For each={props.alerts.slice(1, MEMBERS)}>
@@ -88,9 +102,7 @@ function Problems(props: { data: OverviewData }) {
   );
 }
 
-function toldText({ acknowledged, notified, refusedBy, to, heldBy }: Alert): string {
-  if (acknowledged !== null)
-    return `${acknowledged.by || 'Somebody'} acknowledged it at ${whenText(acknowledged.atMs)}.`;
+function toldText({ notified, refusedBy, to, heldBy }: Alert): string {
   const told = receiversIn(notified).filter((name) => !refusedBy.includes(name));
   if (told.length > 0) return `Sent to ${namesText(told)}.`;
   return to.length > 0 && heldBy === '' ? `It has not reached ${namesText(to)} yet.` : 'Nobody was told.';
@@ -111,7 +123,7 @@ function Worst(props: { alert: Alert }) {
         <p>It holds back: {namesText(held().map(({ text }) => text))}.</p>
       </Show>
       <p>
-        <Severity of={props.alert.severity} /> for {age(props.alert)}. {toldText(props.alert)}
+        <Severity of={props.alert.severity} /> for {age(props.alert)}. {takenText(props.alert) || toldText(props.alert)}
       </p>
     </>
   );

@@ -35,6 +35,8 @@ export interface Verdict {
 }
 
 const NAMED = 3;
+/** As on the page "Alerts", this many similar alerts are a group. */
+const GROUP_MIN = 3;
 
 export function namesText(names: readonly string[]): string {
   const more = names.length - NAMED;
@@ -69,6 +71,12 @@ function whyNobodyIsTold({ receivers }: Facts): string {
 const sentence = ({ name, state }: Thing) =>
   state === 'unknown' ? `The state of ${name} is not known` : `${name} is ${state}`;
 
+/** If forty hosts are offline, the name of one is not the news. */
+function headlineOf({ text, rule, severity }: Alert, problems: readonly Alert[]): string {
+  const alike = problems.filter((other) => other.rule === rule && other.severity === severity).length;
+  return alike < GROUP_MIN ? text : `${text} · ${alike - 1} more like it`;
+}
+
 function withoutAlerts(facts: Facts, untold: string): Verdict {
   const { alerts, things, brokersDown, lastEndedMs, nowMs } = facts;
   const silenced = alerts.filter(({ state }) => state === 'silenced');
@@ -89,7 +97,8 @@ function withoutAlerts(facts: Facts, untold: string): Verdict {
   if (unwell !== undefined) {
     const also = others.length === 0 ? '' : ` See also ${namesText(others.map(({ name }) => name))}.`;
     const tone = unwell.tone === 'none' ? 'none' : 'warn';
-    return { tone, title: sentence(unwell), path: unwell.path, lines: [`No alert has fired for it.${also}`, ...lines] };
+    const about = [unwell.reason ? `Reason: ${unwell.reason}.` : '', `No alert has fired for it.${also}`];
+    return { tone, title: sentence(unwell), path: unwell.path, lines: [...about, ...lines] };
   }
   if (things.length === 0) return { tone: 'none', title: 'Nothing is watched yet', lines };
   if (untold !== '')
@@ -112,7 +121,7 @@ function decide(facts: Facts): Verdict {
   if (alert !== undefined)
     return {
       tone: urgencyOf(alert) === 'warning' ? 'warn' : 'bad',
-      title: alert.text,
+      title: headlineOf(alert, problems),
       alert,
       lines: [untold, ...doubts],
     };

@@ -14,6 +14,7 @@ export interface Thing {
   readonly subject: string;
   /** Follows "is". */
   readonly state: string;
+  readonly reason?: string;
   readonly tone: Tone;
   readonly path: string;
 }
@@ -48,6 +49,7 @@ export function checkThing(check: Check): Thing {
   const about = {
     name: check.title || check.name,
     subject: check.name,
+    reason: check.reason,
     path: `/checks?check=${encodeURIComponent(check.name)}`,
   };
   if (check.paused) return { ...about, state: 'paused', tone: 'none' };
@@ -59,7 +61,9 @@ export function checkThing(check: Check): Thing {
 function serviceThings({ hostId, services, state, current }: Host): Thing[] {
   return services
     .filter((service) => service.state === 'read')
-    .map(({ name, down }) => {
+    .map(({ name: program, port, down }) => {
+      const hasTwin = services.filter((other) => other.name === program).length > 1;
+      const name = hasTwin && port ? `${program} ${port}` : program;
       const about = { name: `${name} on ${hostName(hostId)}`, subject: hostId, path: `${pathOf(hostId)}?tab=services` };
       // The last word of an agent that has gone says nothing about its services now.
       if (!current || (state !== 'online' && state !== 'suspect')) return { ...about, state: 'unknown', tone: 'none' };
