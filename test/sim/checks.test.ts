@@ -408,10 +408,10 @@ test('the list of alerts has the current reason beside the first', async () => {
     const [alert] = cluster.ids.flatMap((id) => cluster.broker(id).alerts.list().alerts);
     seen.push([alert?.text, alert?.textNow]);
   }
-  const first = 'Check shop is down: status 502';
+  const first = 'Check shop is down: status 502 (https://shop.test/health)';
   assert.deepEqual(seen, [
     [first, undefined],
-    [first, 'Check shop is down: status 503'],
+    [first, 'Check shop is down: status 503 (https://shop.test/health)'],
     [first, undefined],
   ]);
   assert.equal(told.length, 1);
