@@ -148,7 +148,11 @@ test('a subscription gets each sample once, through a cut before its first row, 
   const numbers = () => updates.flatMap(samplesOf).map(({ value }) => value);
   const agentRows: Sample[] = [];
   client.subscribe({ metrics: ['number'] }).subscribe((update) => updates.push(update));
-  client.subscribe({ hosts: ['web-1'], metrics: [METRIC] }).subscribe((update) => agentRows.push(...samplesOf(update)));
+  // A synthetic host may still be sending its past.
+  const beganMs = Date.now();
+  client
+    .subscribe({ hosts: ['web-1'], metrics: [METRIC] })
+    .subscribe((update) => agentRows.push(...samplesOf(update).filter(({ timeMs }) => timeMs >= beganMs)));
   // To begin anew with this backfill would repeat the first numbers.
   const recent: Sample[] = [];
   const impatient = client.subscribe({ metrics: ['number'], backfillMs: 600_000, catchUpMs: 1 });

@@ -287,7 +287,7 @@ test("MCP gives no lines, even for an admin's token", async () => {
   assert.not.match(text, SECRET);
 });
 
-test('the page shows the lines as text when an admin unfolds them, and tells a viewer why not', async () => {
+test("an alert's page shows the lines as text to an admin, and tells a viewer why not", async () => {
   const browser = await launchBrowser();
   try {
     for (const [value, text] of [
@@ -299,11 +299,11 @@ test('the page shows the lines as text when an admin unfolds them, and tells a v
       await page.goto(`https://${dashboard}/alerts?q=backup.service`);
       // After 30 s, the alert about the receiver `echo` names the unit, too.
       const card = page.locator('.alert', { has: page.locator('.alert-rule', { hasText: 'unit-failed' }) });
-      await card.getByRole('button', { expanded: false }).first().click();
-      await card.getByText('log line').waitFor();
+      await card.first().waitFor();
       assert.not.match(await page.content(), SECRET);
-      if (value === tokens.admin) await card.getByText('Last log line').click();
-      await card.getByText(text).waitFor();
+      await card.getByRole('link').first().click();
+      await page.getByText(text).waitFor();
+      assert.is((await page.content()).includes(SECRET), value === tokens.admin);
       await page.close();
     }
   } finally {
