@@ -8,11 +8,41 @@ steps:
   - { at: 1s, fault: metric, target: "agent:host-1", metric: "script_problem{script=mail,level=critical}", value: 1 }
   - { at: 1s, fault: metric, target: "agent:host-1", metric: "script_problem{script=updates,level=warning}", value: 1 }
   - { at: 1s, fault: metric, target: "agent:host-1", metric: "script_problem{script=ups,level=critical}", value: 0 }
-  - { at: 1s, fault: metric, target: "agent:host-1", metric: "smartctl_device_problem{model_name=HD1,serial_number=A1}", value: 1 }
-  - { at: 1s, fault: metric, target: "agent:host-1", metric: "smartctl_device_problem{model_name=HD1,serial_number=A2}", value: 0 }
-  - { at: 1s, fault: metric, target: "agent:host-1", metric: "smartctl_device_errors{device=sdb,kind=pending}", value: 8 }
-  - { at: 1s, fault: metric, target: "agent:host-1", metric: "lvm_thin_pool_used_ratio{pool=pve/data,part=data}", value: 0.95 }
-  - { at: 1s, fault: metric, target: "agent:host-1", metric: "lvm_thin_pool_used_ratio{pool=pve/data,part=metadata}", value: 0.8 }
+  - {
+      at: 1s,
+      fault: metric,
+      target: "agent:host-1",
+      metric: "smartctl_device_problem{model_name=HD1,serial_number=A1}",
+      value: 1,
+    }
+  - {
+      at: 1s,
+      fault: metric,
+      target: "agent:host-1",
+      metric: "smartctl_device_problem{model_name=HD1,serial_number=A2}",
+      value: 0,
+    }
+  - {
+      at: 1s,
+      fault: metric,
+      target: "agent:host-1",
+      metric: "smartctl_device_errors{device=sdb,kind=pending}",
+      value: 8,
+    }
+  - {
+      at: 1s,
+      fault: metric,
+      target: "agent:host-1",
+      metric: "lvm_thin_pool_used_ratio{pool=pve/data,part=data}",
+      value: 0.95,
+    }
+  - {
+      at: 1s,
+      fault: metric,
+      target: "agent:host-1",
+      metric: "lvm_thin_pool_used_ratio{pool=pve/data,part=metadata}",
+      value: 0.8,
+    }
   - { at: 1s, fault: metric, target: "agent:host-1", metric: "disks_problem", value: 1 }
   - { at: 1s, for: 5m, fault: metric, target: "agent:host-2", metric: "disks_problem", value: 1 }
   - at: 1s
