@@ -320,7 +320,6 @@ async function runBroker(values: Values): Promise<number> {
     certificates,
     gate,
     audit,
-    handshakeWaited: broker.handshakeWaited,
   });
   const figures = watchProcess(realClock, certificateExpiresMs, () => disk.free(directory), peers.pulses);
   const metrics = () => prometheusText(broker, figures());
@@ -358,8 +357,9 @@ async function runBroker(values: Values): Promise<number> {
     announced ||= ready;
   });
 
-  const whyLeft = () => `it has left cluster ${identity.identity.cluster}. You can delete ${directory}`;
-  const left = firstValueFrom(broker.left).then(whyLeft);
+  const left = firstValueFrom(broker.left).then(
+    () => `it has left cluster ${identity.identity.cluster}. You can delete ${directory}`,
+  );
   say(`${id} is stopping: ${await Promise.race([stopSignal(), left])}`);
   grpc.serving(false);
   ownRows.stop();

@@ -31,17 +31,13 @@ type Scope = { readonly context: PaceContext; readonly event: PaceEvent };
 
 const changeTo = (paceMs: Millis, { at }: PaceEvent) => ({ paceMs, changedAt: at, calmSince: at });
 const calmForMs = ({ context, event }: Scope): Millis => event.at - context.calmSince;
-const lastedMs = ({ context, event }: Scope): Millis => event.at - context.changedAt;
 const noEffect = () => {};
 
 export const paceMachine = setup({
   types: { context: {} as PaceContext, events: {} as PaceEvent },
   guards: {
-    maySlowMore: (scope: Scope) => lastedMs(scope) >= 2 * scope.context.paceMs,
-    wasCalm: (scope: Scope) =>
-      scope.context.paceMs > paceMinMs &&
-      calmForMs(scope) >= calmMs &&
-      lastedMs(scope) >= scope.context.paceMs + calmMs,
+    maySlowMore: ({ context, event }: Scope) => event.at - context.changedAt >= 2 * context.paceMs,
+    wasCalm: (scope: Scope) => scope.context.paceMs > paceMinMs && calmForMs(scope) >= scope.context.paceMs + calmMs,
     wasCalmAtFullPace: (scope: Scope) => scope.context.paceMs <= paceMinMs && calmForMs(scope) >= openAfterMs,
   },
   actions: {

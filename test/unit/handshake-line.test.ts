@@ -7,7 +7,7 @@ import { spaceHandshakes } from '../../src/actors/transports/grpc/handshake-line
 import { limits } from '../../src/core/limits.ts';
 import { until } from '../support/until.ts';
 
-const { handshakeBurst, handshakesWaitingMax, handshakeOverdueMs } = limits.pacing;
+const { handshakeBurst, handshakesWaitingMax } = limits.pacing;
 
 class FakeSocket extends EventEmitter {
   destroyed = false;
@@ -26,11 +26,7 @@ class FakeSocket extends EventEmitter {
 test('a crowd waits for its handshakes, and keeps neither a broker nor another address waiting', async () => {
   const begun: string[] = [];
   const server = new EventEmitter().on('connection', ({ remoteAddress }: FakeSocket) => begun.push(remoteAddress));
-  const close = spaceHandshakes(server as Server, {
-    isBroker: (ip) => ip === 'broker',
-    waited() {},
-    monotonic: () => 0,
-  });
+  const close = spaceHandshakes(server as Server, (ip) => ip === 'broker');
   const crowd = Array.from({ length: handshakeBurst + handshakesWaitingMax + 5 }, () => new FakeSocket('crowd'));
   for (const socket of [...crowd, new FakeSocket('other'), new FakeSocket('broker')]) server.emit('connection', socket);
   assert.is(begun.length, handshakeBurst);
@@ -39,21 +35,6 @@ test('a crowd waits for its handshakes, and keeps neither a broker nor another a
   assert.equal(begun.slice(handshakeBurst, handshakeBurst + 4), ['broker', 'crowd', 'other', 'crowd']);
   close();
   assert.is(crowd.filter(({ destroyed }) => !destroyed).length, begun.length - 2);
-});
-
-test('a slow line serves the connections that have just come before those whose agents give up, and then these too', async () => {
-  const begun: string[] = [];
-  const waits: number[] = [];
-  let now = 0;
-  const server = new EventEmitter().on('connection', ({ remoteAddress }: FakeSocket) => begun.push(remoteAddress));
-  spaceHandshakes(server as Server, { isBroker: () => false, waited: (ms) => waits.push(ms), monotonic: () => now });
-  const arrive = (...addresses: string[]) => addresses.forEach((ip) => server.emit('connection', new FakeSocket(ip)));
-  arrive(...Array.from({ length: handshakeBurst }, () => 'first'), 'old 1', 'old 2');
-  now = handshakeOverdueMs;
-  arrive('new 1', 'new 2');
-  await until('all have begun', () => begun.length === handshakeBurst + 4);
-  assert.equal(begun.slice(handshakeBurst), ['new 1', 'new 2', 'old 2', 'old 1']);
-  assert.equal(waits, [0, 0, handshakeOverdueMs, handshakeOverdueMs]);
 });
 
 test.run();

@@ -8,7 +8,7 @@ import { createIngest } from '../../src/actors/ingest/ingest.ts';
 import { openReportSession } from '../../src/actors/ingest/report-session.ts';
 import { createRouter } from '../../src/actors/ingest/router.ts';
 import type { RowQueue } from '../../src/actors/ingest/row-queue.ts';
-import { createPacing } from '../../src/actors/ingest/pacing.ts';
+import { Turns } from '../../src/actors/ingest/turns.ts';
 import type { ReportCall } from '../../src/actors/api/monitor-service.ts';
 import {
   decodeProposal,
@@ -36,15 +36,7 @@ const NOW = 1_700_000_000_000;
 const shardFor = (host: string) => (host.length % 4) as ShardId;
 /** Does work in order, like the real queue, but always in the same turn. */
 const atOnce: Queue = { add: (_, work) => (work(), true), addUrgent: (work) => work(), urgent: () => 0 };
-const pacingOn = (clock: Clock, isStrained = () => false) =>
-  createPacing({
-    self: 'b1' as BrokerId,
-    isStrained,
-    clock,
-    random: createRandom(1),
-    inspector: createInspector({ clock }),
-    warn() {},
-  });
+const pacingOn = (clock: Clock) => new Turns({ clock, random: createRandom(1), paceMs: () => 0, wake() {} });
 const CONTEXT = { forwarded: false, remoteAddress: 'test' };
 
 function call() {
@@ -484,26 +476,6 @@ test('sessions beyond the limit are refused, and all sessions end when the broke
   ingest.stop();
   assert.is(ingest.sessions, 0);
   assert.is(wires[0]?.state.error?.code, unavailable('').code);
-});
-
-test('a busy broker slows its agents while connections wait for their handshakes, but only by one step', () => {
-  const clock = createVirtualClock();
-  let isStrained = false;
-  const pacing = pacingOn(clock, () => isStrained);
-  function paceAfter(seconds: number, waitedMs: number): number {
-    for (let step = 0; step < 2 * seconds; step++) {
-      pacing.handshakeWaited(waitedMs);
-      clock.advance(500);
-    }
-    return pacing.paceMs();
-  }
-  assert.is(paceAfter(5, 3_000), 0, 'a broker with time to spare gains nothing by it');
-  paceAfter(2, 0);
-  isStrained = true;
-  assert.is(paceAfter(5, 500), 0);
-  assert.is(paceAfter(30, 3_000), 2_000);
-  assert.is(paceAfter(4, 0), 1_000, 'after long trouble, a few calm seconds are enough');
-  assert.is(paceAfter(11, 0), 0);
 });
 
 test.run();

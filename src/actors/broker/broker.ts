@@ -110,8 +110,6 @@ export interface Broker {
   readonly durations: { readonly writes: Histogram; readonly queries: Histogram };
   /** Returns the agents that report to this broker, to ask them for their statecharts. */
   agents(): readonly OtherProcess[];
-  /** Call this when a connection has waited for its TLS handshake. */
-  readonly handshakeWaited: (ms: Millis) => void;
   readonly searchLogs: SearchLogs;
   readonly groups: readonly RaftGroup[];
   /** The shards that this broker serves. */

@@ -291,7 +291,8 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
   });
   stops.add(overload);
   const statusLog = stops.add(createStatusLog({ self: id, events: clusterEvents, clock, say, warn }));
-  const isFounded = () => cluster.value !== null || peers.views.some((view) => (view.cluster ?? '') !== '');
+  const isFounded = () =>
+    cluster.value !== null || peers.views.some((view) => view.cluster !== null && view.cluster !== '');
   const lostDisks = createLostDisks({
     self: id,
     groups: raft.groups,
@@ -403,7 +404,6 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
 
   return {
     agents: () => ingest.agents(),
-    handshakeWaited: parts.pacing.handshakeWaited,
     service: measured.service,
     durations: { writes: ingest.durations, queries: measured.queries.durations },
     view,

@@ -30,7 +30,7 @@ export interface Ingest {
   takeHeartbeats(): HostHeartbeat[];
   /** Warns the agents of these hosts that have a session here. */
   warnOfDuplicates(hosts: readonly HostDuplicate[]): void;
-  /** Asks this many agents to report to the broker at this address instead. While a crowd connects, none is asked. */
+  /** Asks this many agents to report to the broker at this address instead. */
   moveSessions(count: number, address: string): void;
   /** Returns the agents, to ask them for their statecharts. */
   agents(): OtherProcess[];
@@ -59,7 +59,7 @@ export interface IngestPorts {
   readonly directory: Directory;
   readonly schemas: SchemaCache;
   readonly queue: Pick<RowQueue, 'add' | 'addUrgent' | 'urgent'>;
-  readonly pacing: Pick<Pacing, 'join' | 'isCrowded'>;
+  readonly pacing: Pick<Pacing, 'join'>;
   readonly clock: Clock;
   readonly random: Random;
   readonly inspector: Inspector;
@@ -169,7 +169,7 @@ export function createIngest(ports: IngestPorts): Ingest {
     },
     moveSessions(count, address) {
       // Move the newest sessions: they probably came here while another broker was down.
-      for (const session of ports.pacing.isCrowded() ? [] : [...sessions].slice(-count)) session.move(address);
+      for (const session of [...sessions].slice(-count)) session.move(address);
     },
     agents: () => [...sessions].flatMap(({ machines }) => (machines === null ? [] : [machines])),
     logAgents: () => [...sessions].flatMap((session) => session.logAgent() ?? []),

@@ -1,7 +1,6 @@
 // Slows the agents of a broker that falls behind. A batch costs the brokers nearly the same with one row as with eight.
 //
 //   late acknowledgements, or a long line ─┬▶ statechart (machines/pace.ts) ─▶ the pace ─▶ turns (turns.ts) ─▶ send windows
-//   connections wait for their handshake ──┤
 //   a broker waits for its processor ──────┘
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -22,9 +21,6 @@ export interface Pacing {
   patienceMs(): Millis;
   /** The number of agents that wait for their turn. */
   waiting(): number;
-  readonly handshakeWaited: (ms: Millis) => void;
-  /** True while connections wait long for their handshakes. */
-  isCrowded(): boolean;
   stop(): void;
 }
 
@@ -43,8 +39,6 @@ const { checkEveryMs, calmLineMs, lateAgentsMin, lateShare, lateMs } = limits.pa
 export function createPacing({ self, isStrained, clock, random, inspector, warn }: PacingPorts): Pacing {
   let timer: Timer | null = null;
   let isStopped = false;
-  let crowdedAt: Millis = Number.NEGATIVE_INFINITY;
-  const isCrowded = (): boolean => clock.monotonic() - crowdedAt < lateMs;
   const machine = runMachine<typeof paceMachine, PaceEffect>(paceMachine, {
     id: `${self}/pace`,
     kind: 'pace',
@@ -63,16 +57,13 @@ export function createPacing({ self, isStrained, clock, random, inspector, warn 
   /** A broker with few agents needs no timer. */
   function wake(): void {
     if (timer !== null || isStopped) return;
-    if (paceMs() > 0 || turns.waiting > 0 || turns.sending >= lateAgentsMin || isCrowded())
-      timer = clock.after(checkEveryMs, check);
+    if (paceMs() > 0 || turns.waiting > 0 || turns.sending >= lateAgentsMin) timer = clock.after(checkEveryMs, check);
   }
 
   function judge(strained: boolean): PaceEvent['type'] {
     const isLate = turns.countLate() >= Math.max(lateAgentsMin, lateShare * turns.agents);
     // New sessions wait in the line at any time. That is a reason to slow the others only if it takes long.
     if (strained && (isLate || turns.lineMs() >= Math.max(2 * lateMs, paceMs()))) return 'behind';
-    // Agents that send at will would take the processor from those that are still outside. A crowd passes, so the first step is enough.
-    if (strained && isCrowded()) return paceMs() === 0 ? 'behind' : 'busy';
     return turns.lineMs() >= calmLineMs ? 'busy' : 'calm';
   }
 
@@ -90,12 +81,6 @@ export function createPacing({ self, isStrained, clock, random, inspector, warn 
     slowingForMs: () => (paceMs() === 0 ? null : clock.monotonic() - machine.snapshot.context.slowingSince),
     patienceMs: () => (paceMs() === 0 ? 0 : limits.pacing.patienceMs),
     waiting: () => turns.waiting,
-    handshakeWaited(ms) {
-      if (ms < lateMs) return;
-      crowdedAt = clock.monotonic();
-      wake();
-    },
-    isCrowded,
     stop() {
       isStopped = true;
       timer?.cancel();

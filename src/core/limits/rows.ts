@@ -165,7 +165,7 @@ export const pacing = {
   /** The mean time between two batches of a slowed agent. The longest wait stays below `shard.staleAfterMs`. */
   paceMinMs: 1_000,
   paceMaxMs: 8_000,
-  /** The time between batches is halved when it has lasted for itself and `calmMs`, and no agent has waited in line for `calmLineMs` in the last `calmMs`. */
+  /** The time between batches is halved when, for that time and `calmMs`, no agent has waited in line for `calmLineMs`. */
   calmMs: 3_000,
   calmLineMs: 500,
   /** The last step takes this long, so that a broker at its limit does not keep changing. */
@@ -193,8 +193,6 @@ export const pacing = {
   /** TLS handshakes begin at once up to this number, and after that one at each interval. A handshake costs about half of it. */
   handshakeBurst: 20,
   handshakeEveryMs: 5,
-  /** After this time in line, newer connections go first. It is half of the time for which an agent waits for a session after an outage. */
-  handshakeOverdueMs: 4_000,
   /** Connections that wait for their handshake. More are closed. */
   handshakesWaitingMax: 2_000,
 } as const;

@@ -50,7 +50,7 @@ import { sizeChecks } from './grpc-sizes.ts';
 import type { GrpcSnapshots, SnapshotServerStream } from './grpc-snapshots.ts';
 import { toStatus } from './grpc-status.ts';
 import { widenWindows } from './grpc-windows.ts';
-import { type HandshakePorts, spaceHandshakes } from './handshake-line.ts';
+import { spaceHandshakes } from './handshake-line.ts';
 
 export interface GrpcServer {
   /** Sets the status of the health service. */
@@ -73,7 +73,6 @@ export interface GrpcServerOptions {
   readonly gate?: Gate;
   /** Called after an admin changed something. */
   readonly audit?: Audit;
-  readonly handshakeWaited?: HandshakePorts['waited'];
 }
 
 // Turn off the log of grpc-js. It also reports the same problems to us as errors.
@@ -92,7 +91,6 @@ export async function startGrpcServer({
   certificates = null,
   gate = openGate,
   audit = () => {},
-  handshakeWaited: waited = () => {},
 }: GrpcServerOptions): Promise<GrpcServer> {
   const server = new Server({
     'grpc.max_receive_message_length': MESSAGE_BYTES_MAX,
@@ -126,9 +124,7 @@ export async function startGrpcServer({
           widenWindows(http2);
           if (certificates === null) continue;
           disconnectOnNewAuthority(http2, certificates);
-          closeLines.push(
-            spaceHandshakes(http2, { isBroker: peers.isBroker, waited, monotonic: () => performance.now() }),
-          );
+          closeLines.push(spaceHandshakes(http2, peers.isBroker));
         }
         resolve();
       } else reject(cannotListen(address, 'grpc', error));
