@@ -4,7 +4,7 @@ import { isSystemdRunning } from '../../actors/transports/systemd.ts';
 import { limits } from '../../core/limits.ts';
 import { CONFIG_DIRECTORY, DISKS_DIRECTORY, DISKS_FILE, STATE_DIRECTORY } from './paths.ts';
 import { run } from './system.ts';
-import { commandLine, SANDBOX } from './unit.ts';
+import { commandLine, ISOLATION, SANDBOX } from './unit.ts';
 
 const TIMER = 'vedette-disks.timer';
 const SERVICE = 'vedette-disks.service';
@@ -31,12 +31,7 @@ CapabilityBoundingSet=CAP_SYS_RAWIO CAP_SYS_ADMIN CAP_MKNOD
 StateDirectory=vedette/disks
 UMask=0022
 InaccessiblePaths=-${CONFIG_DIRECTORY} -${STATE_DIRECTORY}/kept
-PrivateNetwork=yes
-IPAddressDeny=any
-RestrictAddressFamilies=AF_UNIX
-ProtectSystem=strict
-ProtectHome=yes
-PrivateTmp=yes
+${ISOLATION}
 SystemCallFilter=@system-service
 ${SANDBOX}
 `;

@@ -6,7 +6,7 @@ import { isSystemdRunning } from '../../actors/transports/systemd.ts';
 import { type Runtime, RUNTIMES } from '../../core/containers/container.ts';
 import { run } from './system.ts';
 import { STATE_DIRECTORY } from './paths.ts';
-import { commandLine, SANDBOX, serviceUser } from './unit.ts';
+import { commandLine, ISOLATION, SANDBOX, serviceUser } from './unit.ts';
 
 const UNIT_DIRECTORY = '/etc/systemd/system';
 const UNITS = RUNTIMES.flatMap((runtime) => [`vedette-${runtime}.path`, `vedette-${runtime}.service`]);
@@ -53,12 +53,7 @@ RuntimeDirectory=vedette-${runtime}
 RuntimeDirectoryMode=0750
 UMask=0007
 InaccessiblePaths=-${configDirectory} -${STATE_DIRECTORY}
-PrivateNetwork=yes
-IPAddressDeny=any
-RestrictAddressFamilies=AF_UNIX
-ProtectSystem=strict
-ProtectHome=yes
-PrivateTmp=yes
+${ISOLATION}
 PrivateDevices=yes
 ProtectClock=yes
 CapabilityBoundingSet=

@@ -44,6 +44,14 @@ RestrictNamespaces=yes
 RestrictRealtime=yes
 RestrictSUIDSGID=yes`;
 
+/** For the units that have more rights than the agent. They get no network, and cannot change the host's files. */
+export const ISOLATION = `PrivateNetwork=yes
+IPAddressDeny=any
+RestrictAddressFamilies=AF_UNIX
+ProtectSystem=strict
+ProtectHome=yes
+PrivateTmp=yes`;
+
 export function unitText({ role, command, dataDirectory, listens, readsJournal, mayPing }: UnitOptions): string {
   const needsPrivilege = listens.some((address) => splitAddress(address).port < 1024);
   const capability = [...(needsPrivilege ? ['CAP_NET_BIND_SERVICE'] : []), ...(mayPing ? ['CAP_NET_RAW'] : [])].join(
