@@ -38,6 +38,7 @@ import { parseAnnotation } from '../../src/core/annotations/annotation.ts';
 import { checkDashboard } from '../../src/core/dashboards/dashboard.ts';
 import { translateDashboard } from '../../src/core/dashboards/grafana/translate.ts';
 import { GRAFANA_DASHBOARD, OLD_GRAFANA_DASHBOARD } from '../support/grafana-dashboards.ts';
+import { V2_DASHBOARD } from '../support/grafana-v2.ts';
 import { CELL } from '../../src/core/compute/cells.ts';
 import { decodePart, decodeRequest, encodePart, encodeRequest } from '../../src/core/compute/codec.ts';
 import { parseFunction } from '../../src/core/compute/functions.ts';
@@ -521,7 +522,7 @@ export const networkParsers: readonly Parser[] = [
     ],
     (dashboard) => finish(checkDashboard('a', dashboard)),
   ),
-  ofValues('dashboards of Grafana', [GRAFANA_DASHBOARD, OLD_GRAFANA_DASHBOARD], (json) => {
+  ofValues('dashboards of Grafana', [GRAFANA_DASHBOARD, OLD_GRAFANA_DASHBOARD, V2_DASHBOARD], (json) => {
     const { name, dashboard } = finish(translateDashboard(json));
     try {
       finish(checkDashboard(name, dashboard));

@@ -4,12 +4,14 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { stringify } from 'yaml';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { parseFlags } from '../../src/cli/common/flags.ts';
 import { dashboardCommand } from '../../src/cli/dashboard.ts';
 import { dashboardsCommand } from '../../src/cli/dashboards/dashboards.ts';
 import { readDashboards } from '../../src/cli/dashboards/dashboard-files.ts';
 import { GRAFANA_DASHBOARD, OLD_GRAFANA_DASHBOARD } from '../support/grafana-dashboards.ts';
+import { V2_DASHBOARD } from '../support/grafana-v2.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 import { startVedette } from '../support/vedette-process.ts';
@@ -53,6 +55,19 @@ test('check names the flag for the series of node_exporter', async () => {
   assert.match(output, /^Load is valid\n {2}If no exporter .* such as node_load1, with --node-metrics\.\n$/);
 });
 
+test("Grafana's resources are read as YAML, too", () => {
+  const classic = { apiVersion: 'dashboard.grafana.app/v1', kind: 'Dashboard', spec: GRAFANA_DASHBOARD };
+  for (const resource of [V2_DASHBOARD, V2_DASHBOARD.spec, classic]) {
+    const read = (name: string, text: string) => readDashboards([write(name, text)], () => {});
+    assert.equal(read('resource.yaml', stringify(resource)), read('resource.json', JSON.stringify(resource)));
+  }
+  const folder = write(
+    '_folder.json',
+    '{"apiVersion": "folder.grafana.app/v1", "kind": "Folder", "spec": {"title": "A"}}',
+  );
+  assert.equal(readDashboards([folder, join(directory, 'resource.json')], () => {}).problems, []);
+});
+
 test("Grafana's files are applied beside ours, a bad one costs only itself, and the export changes nothing", async () => {
   mkdirSync(join(directory, 'grafana/team'), { recursive: true });
   const text = JSON.stringify(GRAFANA_DASHBOARD, null, 2);
@@ -93,7 +108,7 @@ test('each mistake in a file has its line', () => {
   const [query = '', variable = '', grafana = ''] = readDashboards(files, () => {}).problems;
   assert.match(query, /a\.yml:7: a: panels\[1\]\.queries\[1\]: .*unexpected end of input/);
   assert.match(variable, /b\.yml:4: b: variables\[1\]: kind is "lits"; it must be one of/);
-  assert.match(grafana, /c\.json: .*export it again, with the model "Classic"/);
+  assert.match(grafana, /c\.json: this is no dashboard of Grafana/);
 });
 
 test('`dashboard` and `dashboards` point to each other', () => {

@@ -21,7 +21,7 @@ import { type EntryFormat, formatOf, readEntries, type WrittenEntry } from '../c
 const plain = formatOf(dashboardKind);
 
 function entriesIn(content: unknown): readonly WrittenEntry[] {
-  if (isOfGrafana(content)) throw invalidArgument('', 'a dashboard of Grafana must be alone in its file, as JSON');
+  if (isOfGrafana(content)) throw invalidArgument('', 'a dashboard of Grafana must be alone in its file');
   if (isObject(content) && typeof content['name'] === 'string') return [[[], content['name'], content]];
   if (isObject(content) && 'panels' in content)
     throw invalidArgument('', 'the dashboard has no name; add a line such as "name: Databases"');
@@ -42,7 +42,11 @@ function typedContent(text: string): unknown {
     return JSON.parse(text);
   } catch {
     // JSON that was edited by hand, with a comma too many, is still YAML. For other mistakes, the reader of YAML finds the line.
-    if (!/schemaVersion|templating|providers|gridPos/.test(text) || !Array.isArray(readDocuments(text))) return null;
+    if (
+      !/schemaVersion|templating|providers|gridPos|ElementReference|grafana\.app/.test(text) ||
+      !Array.isArray(readDocuments(text))
+    )
+      return null;
   }
   try {
     return parseYaml(text, { logLevel: 'error' });
@@ -74,10 +78,10 @@ export function readDashboards(paths: readonly string[], warn: (message: string)
   const failures: string[] = [];
   const { entries, problems } = readEntries(dashboardFormat, paths, warn, (file, text) => {
     const content = typedContent(text);
-    const isProvisioning = isObject(content) && Array.isArray(content['providers']);
+    const isProvisioning = isObject(content) && (Array.isArray(content['providers']) || content['kind'] === 'Folder');
     if (isProvisioning) warn(`${file}: skipped, because it only tells Grafana where its dashboards are`);
     const all: unknown[] = [content].flat();
-    if (all.length === 0 || !all.every(isOfGrafana)) return isProvisioning;
+    if (isProvisioning || all.length === 0 || !all.every(isOfGrafana)) return isProvisioning;
     for (const one of all)
       try {
         translated.push([file, finish(translateDashboard(one, file === '-' ? '' : parsePath(file).name))]);

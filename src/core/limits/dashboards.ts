@@ -16,6 +16,8 @@ export const dashboards = {
   regexSizesMax: 200_000,
   /** The characters that the translation of a dashboard of Grafana copies, as for a panel that takes the queries of another. More are refused. */
   copiesLengthMax: 8 * MIB,
+  /** The levels of rows and tabs in a dashboard of Grafana. More are refused. */
+  nestedSectionsMax: 20,
   /** Characters in the name of a dashboard, in the title of a panel, and in a description. */
   nameLengthMax: 100,
   titleLengthMax: 200,

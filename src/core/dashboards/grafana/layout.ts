@@ -3,7 +3,7 @@ import type { Panel } from '../model.ts';
 import { clamp, isSet, type Json, numberIn, objectAt, objectsIn, textIn } from './json.ts';
 
 /** A line of the grid, with the gap below it. */
-const LINE_PIXELS = 38;
+export const LINE_PIXELS = 38;
 
 export function placeOf({ gridPos }: Json): Panel['place'] {
   const [x = 0, y = 0, w, h] = ['x', 'y', 'w', 'h'].map((field) => numberIn(objectAt(gridPos)[field]));

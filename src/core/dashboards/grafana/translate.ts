@@ -28,8 +28,9 @@ import {
   unwrapped,
 } from './json.ts';
 import { panelsOf } from './layout.ts';
-import { panelTranslator } from './panel.ts';
+import { panelTranslator, type Surroundings } from './panel.ts';
 import { sourcesOf } from './sources.ts';
+import { toClassic } from './v2.ts';
 import { translateVariables } from './variables.ts';
 
 export interface Translation {
@@ -89,12 +90,12 @@ export function* translateDashboard(content: unknown, fileName = ''): Work<Trans
 }
 
 function* translate(content: unknown, fileName: string): Work<Translation> {
-  const json = unwrapped(content);
-  if ('elements' in json || /grafana\.app\/v2/.test(textIn(objectAt(content)['apiVersion'])))
-    throw invalidArgument('', 'this dashboard has the schema V2 of Grafana; export it again, with the model "Classic"');
+  const { json, notes, obstacles } = toClassic(unwrapped(content));
   if (!Array.isArray(json['panels'] ?? json['rows']))
-    throw invalidArgument('panels', 'this is no dashboard of Grafana: it has no list of "panels" or "rows"');
-  const notes: { panel: string; text: string }[] = [];
+    throw invalidArgument(
+      'panels',
+      'this is no dashboard of Grafana: it has no list of "panels" or "rows", and no "layout"',
+    );
   const note: Note = (text) => void notes.push({ panel: '', text });
   const [written, templates] = [panelsOf(json), objectsIn(objectAt(json, 'templating')['list'])];
   checkCount(written, 'panels', panelsMax);
@@ -106,7 +107,7 @@ function* translate(content: unknown, fileName: string): Work<Translation> {
     ({ type, filters, current }) =>
       (type === 'adhoc' && isSet(filters)) || (type === 'groupby' && isSet(objectAt(current)['value'])),
   );
-  const translatePanel = panelTranslator({
+  const around: Surroundings = {
     ...shared,
     schemaVersion: numberIn(json['schemaVersion']) ?? 0,
     unusable,
@@ -114,12 +115,15 @@ function* translate(content: unknown, fileName: string): Work<Translation> {
     panels: new Map(written.map((panel) => [panel['id'], panel])),
     library: new Map(objectsIn(elements).map(({ uid, model }) => [textIn(uid), objectAt(model)])),
     obstacle: filter && `depends on the filter $${shortened(textIn(filter['name']), 50)}, which vedette does not have`,
-  });
+  };
+  const translatePanel = panelTranslator(around);
   const panels: Panel[] = [];
   const used = new Set(variablesIn(JSON.stringify(variables)));
   let length = 0;
   for (const one of written) {
-    const { panel, notes: own } = yield* translatePanel(one);
+    const obstacle = obstacles.get(one);
+    const translateOne = obstacle === undefined ? translatePanel : panelTranslator({ ...around, obstacle });
+    const { panel, notes: own } = yield* translateOne(one);
     const text = JSON.stringify(panel);
     yield 100 * text.length;
     panels.push(panel);

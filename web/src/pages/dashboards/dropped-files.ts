@@ -19,7 +19,7 @@ async function documentsIn(text: string): Promise<unknown[]> {
     if (jsonCommentAt(text) >= 0) throw new Error('JSON has no comments; remove those in this file');
     const { parseAllDocuments } = await import('yaml');
     // As in the command, our values stay texts as they were typed. Grafana's JSON with a comma too many needs its numbers.
-    const schema = /schemaVersion|templating|gridPos/.test(text) ? 'core' : 'failsafe';
+    const schema = /schemaVersion|templating|gridPos|ElementReference|grafana\.app/.test(text) ? 'core' : 'failsafe';
     return parseAllDocuments(text, { schema, merge: true, logLevel: 'error' }).map((document): unknown => {
       const [error] = document.errors;
       if (error !== undefined) throw new Error(`it is neither JSON nor YAML: ${error.message.split(':\n')[0]}`);
