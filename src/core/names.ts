@@ -139,7 +139,12 @@ export function* learnNames(patterns: readonly string[], names: () => Iterable<s
 export function matchSeries(selectors: readonly string[], field = 'metrics'): (series: SeriesDefinition) => boolean {
   if (selectors.length === 0) return () => true;
   const tests = selectors.map((selector) => compileSelector(selector, field));
-  return (series) => tests.some((matches) => matches(series));
+  const matchesAny = (series: SeriesDefinition): boolean => tests.some((matches) => matches(series));
+  const names = selectors.map((selector) => parseSelector(selector, field).name);
+  if (names.some(isGlob)) return matchesAny;
+  // Most series have another name, and one lookup finds that out.
+  const known = new Set(names);
+  return (series) => known.has(series.metric) && matchesAny(series);
 }
 
 function compileSelector(selector: string, field: string): (series: SeriesDefinition) => boolean {

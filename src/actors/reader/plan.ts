@@ -1,7 +1,7 @@
 // Reduces the rows in memory. `plan` turns a request into a job for `reduce` (core/compute/job.ts). It runs on the main thread, so it only
 // looks at hosts and schemas. `reduce` finds the chunks itself.
 import { cached } from '../../core/cached.ts';
-import type { Schema } from '../../core/frame.ts';
+import type { Schema, SeriesDefinition } from '../../core/frame.ts';
 import type { HostId } from '../../core/ids.ts';
 import { matchSeries } from '../../core/names.ts';
 import { matchHostNames } from '../../core/own-hosts.ts';
@@ -12,7 +12,7 @@ import { checkCells, type ReduceRequest, stepsOf } from '../../core/compute/requ
 import type { WindowMemory } from '../shard/window/window-budget.ts';
 import { Groups, hostKey, joinedKey, selectLabels, seriesGroupKey } from '../../core/compute/groups.ts';
 import { labelsOfHost } from '../../core/labels.ts';
-import { each, mapped, SLICE, type Work } from '../../core/work.ts';
+import { mapped, SLICE, type Work } from '../../core/work.ts';
 import { type Pace, runPaced } from '../../streams/run-work.ts';
 import { later } from './find-series.ts';
 import type { ReadableShard } from './reader.ts';
@@ -179,7 +179,8 @@ type ColumnMatcher = (schema: Schema) => readonly number[] | Work<readonly numbe
 
 /** Recently used selectors with their matching columns. There may be as many schemas as hosts, so matching is worth caching. */
 const selections = new Map<string, ColumnMatcher>();
-const SELECTIONS_MAX = 64;
+/** The built-in rules have about 40. If the rules have more than fit, each evaluation matches all schemas again. */
+const SELECTIONS_MAX = 256;
 const NO_COLUMNS: readonly number[] = [];
 
 function columnMatcher(metrics: readonly string[]): ColumnMatcher {
@@ -197,9 +198,16 @@ function compile(metrics: readonly string[]): ColumnMatcher {
   const isWanted = matchSeries(metrics, 'metric');
   const found = new WeakMap<Schema, readonly number[]>();
   const units = 10 + 5 * metrics.join().length;
+  const seriesInSlice = Math.ceil(SLICE / units);
   function* match(schema: Schema): Work<readonly number[]> {
     const columns: number[] = [];
-    yield* each(schema.series.entries(), units, ([column, series]) => isWanted(series) && columns.push(column));
+    // Every rule goes through every new schema, so this loop allocates nothing.
+    for (let from = 0; from < schema.series.length; from += seriesInSlice) {
+      const to = Math.min(from + seriesInSlice, schema.series.length);
+      for (let column = from; column < to; column++)
+        if (isWanted(schema.series[column] as SeriesDefinition)) columns.push(column);
+      yield units * (to - from);
+    }
     found.set(schema, columns.length === 0 ? NO_COLUMNS : columns);
     return columns;
   }
