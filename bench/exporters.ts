@@ -170,7 +170,8 @@ async function measure(name: string, store: Store, url: string, files: FileWriti
       const text = `${ms(tookMs)}, at first ${ms(firstMs)} ${problem}`.trim();
       report.row(`${name}, from files: ${title}`, text, { ms: tookMs, firstMs, problem });
     }
-    megabytes('peak of the history process, with queries', usageOf(store.processes).childPeakBytes);
+    const { childPeakBytes } = usageOf(store.processes);
+    if (childPeakBytes > 0) megabytes('peak of the history process, with queries', childPeakBytes);
   }
   clearInterval(watch);
   await store.stop();
