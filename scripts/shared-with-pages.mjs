@@ -14,6 +14,7 @@ export const SHARED_WITH_PAGES = [
   'src/core/dashboards/grafana/json.ts',
   'src/core/dashboards/model.ts',
   'src/core/dashboards/patterns.ts',
+  'src/core/dashboards/time-span.ts',
   'src/core/dashboards/units.ts',
   'src/core/dashboards/variable-syntax.ts',
   'src/core/dashboards/variables.ts',

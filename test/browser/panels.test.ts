@@ -9,6 +9,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Panel } from '../../src/core/dashboards/model.ts';
 import { prometheus } from '../../src/core/proto.ts';
+import { expectAccessible } from '../support/accessible.ts';
 import { launchBrowser, watchProblems } from '../support/browser.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
 
@@ -47,6 +48,8 @@ const PANELS: Readonly<Record<string, Omit<Panel, 'title'>>> = {
   text: { kind: 'text', queries: [], text: '# Help\n<img src=x onerror=alert(1)> [more](https://example.org/)' },
   steps: { kind: 'chart', queries: [LOAD, { promql: 'max(increase(wait_bucket[$__interval]))', name: 'more' }] },
   mixed: { kind: 'chart', queries: [{ ...LOAD, format: 'table' }] },
+  states: { kind: 'states', queries: [LOAD], thresholds: THRESHOLDS, mappings: [{ value: '4', text: 'Idle' }] },
+  earlier: { kind: 'chart', queries: [LOAD], window: '5m', shift: '10m', legend: ['min', 'max'] },
   undrawn: { kind: 'chart', queries: [], undrawn: 'asks Loki' },
   slow: {
     kind: 'number',
@@ -109,7 +112,7 @@ test.before(async () => {
   assert.ok(saved.ok, await saved.text());
   loads = await answerOf('sort(load)');
   assert.is(loads.length, 3);
-  page = await browser.newPage({ viewport: { width: 1360, height: 1200 } });
+  page = await browser.newPage({ viewport: { width: 1360, height: 1500 } });
   page.setDefaultTimeout(20_000);
   problems = watchProblems(page);
   await page.goto(`${cluster.url}/dashboards/kinds?${RANGE}`);
@@ -244,6 +247,22 @@ test('Explore fills in the macros, shows a timestamp as a date, and does not rou
     assert.match(await page.locator('.result-numbers b').innerText(), text);
   }
   assert.equal(problems, []);
+});
+
+test('a band tells its states by keyboard, and the range stays', async () => {
+  assert.equal(await texts('states', '.states-key span'), ['Idle, below 50', 'from 50']);
+  const band = card('states').getByRole('slider', { name: 'a' });
+  await band.press('ArrowLeft');
+  assert.match((await band.getAttribute('aria-valuetext')) ?? '', /^Idle for 10 min, from /);
+  await band.press('ArrowDown');
+  assert.match((await texts('states', '.states-key p')).join(), /^below 50 for 15 min, .* · b$/);
+  assert.match(page.url(), RANGE);
+  await expectAccessible(page);
+});
+
+test('a shifted panel says so, and its legend has the figures of that range', async () => {
+  assert.equal(await texts('earlier', '.legend button:first-of-type b'), ['4', 'min 4', 'max 4']);
+  assert.equal(await texts('earlier', '.result-range'), ['10 min earlier']);
 });
 
 test.run();

@@ -122,8 +122,7 @@ test('a panel that would show something else says why, and costs only itself', (
     ],
     [mixed({ type: 'prometheus', uid: 'a' }, { type: 'influxdb', uid: 'b' }), /asks InfluxDB/],
     [mixed({ type: 'prometheus', uid: 'a' }, { type: 'prometheus', uid: 'b' }), /several data sources/],
-    [{ timeShift: '1d' }, /time range/],
-    [{ timeFrom: '1d' }, /time range/],
+    [{ timeFrom: 'now/fy' }, /window is "now\/fy"; it must be a duration/],
     [{ maxDataPoints: 1, targets: [{ expr: 'increase(a[$__interval])' }] }, /a limit of 1 point/],
     [{ transformations: [{ id: 'joinByField', options: { byField: '$by' } }] }, /\$by in a transformation/],
     [{ transformations: [{ id: 'calculateField', options: { mode: 'unary' } }] }, /mode "unary"/],
@@ -184,10 +183,47 @@ test('the last value of a minute is the current one, and a line keeps its colour
   const stat = (calc: string) =>
     panelOf({ type: 'stat', timeFrom: '1m', options: { reduceOptions: { calcs: [calc] } } });
   assert.equal(stat('lastNotNull')?.queries, [{ promql: 'up', instant: true }]);
-  assert.match(stat('mean')?.undrawn ?? '', 'time range');
+  assert.equal([stat('current')?.queries[0]?.instant, stat('current')?.window], [true, undefined]);
   const properties = [{ id: 'color', value: { mode: 'fixed', fixedColor: 'green' } }];
   const overrides = [{ matcher: { id: 'byName', options: 'Free' }, properties }];
   assert.equal(panelOf({ fieldConfig: { overrides } })?.overrides, [{ name: 'Free', color: 'green' }]);
+});
+
+test('a panel keeps its own range and its shift', () => {
+  const rangeOf = (written: object) => [panelOf(written)?.window, panelOf(written)?.shift];
+  assert.equal(rangeOf({ type: 'singlestat', valueName: 'avg', timeFrom: '10s' }), ['10s', undefined]);
+  assert.equal(rangeOf({ timeFrom: 'now/d', timeShift: '1d/d' }), ['now/d', '1d/d']);
+  assert.equal(rangeOf({ timeFrom: null, timeShift: '0s' }), [undefined, undefined]);
+  assert.equal(rangeOf({ timeFrom: '1d', targets: [{ expr: 'increase(a[$__range])', instant: true }] })[0], '1d');
+});
+
+test('legends keep their figures, and a note tells of a lost figure or alert', () => {
+  const legend = { values: true, max: true, avg: true, min: false, sort: 'avg', sortDesc: true };
+  const old = { ...UP, type: 'graph', legend, nullPointMode: 'null as zero', alert: { name: 'Queue too long' } };
+  const options = { legend: { calcs: ['lastNotNull', 'stdDev'], sortBy: 'Last *' } };
+  const hidden = { ...old, legend: { ...legend, show: false }, datasource: 'Loki' };
+  const { dashboard, notes } = translate({ panels: [old, { ...UP, options }, hidden] });
+  assert.equal(
+    dashboard.panels.map((panel) => [panel.legend, panel.sortBy, panel.gapsAsZero]),
+    [
+      [['max', 'mean'], { column: 'mean', descending: true }, true],
+      [['lastNotNull'], { column: 'lastNotNull' }, undefined],
+      [undefined, undefined, undefined],
+    ],
+  );
+  const ofAlert = 'Its alert "Queue too long" is left out: write an alert rule for it.';
+  assert.equal(
+    notes.map(({ text }) => text),
+    [ofAlert, 'Its legend lacks the calculation "stdDev".', 'Not drawn: it asks Loki.', ofAlert],
+  );
+});
+
+test('a state timeline and a status history become states, with the thresholds that colour them', () => {
+  const thresholds = { steps: [{ color: 'red' }, { value: 1, color: 'green' }] };
+  const drawn = (type: string, mode: string) => panelOf({ type, fieldConfig: { defaults: { thresholds, color: { mode } } } });
+  assert.equal(drawn('state-timeline', 'thresholds')?.thresholds, [{ color: 'red' }, { from: 1, color: 'green' }]);
+  const history = drawn('status-history', 'palette-classic');
+  assert.equal([history?.kind, history?.thresholds, history?.undrawn], ['states', undefined, undefined]);
 });
 
 test('a variable with a wrong query cannot be saved', () => {

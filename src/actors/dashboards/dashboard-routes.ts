@@ -1,6 +1,7 @@
 // Saved dashboards over HTTP (docs/dashboards.md). The server of the pages is in ../dashboard.
 import { dashboardKind, panelCount } from '../../core/dashboards/dashboard.ts';
 import { translateDashboard } from '../../core/dashboards/grafana/translate.ts';
+import { storedAnswer } from '../../core/dashboards/older-brokers.ts';
 import { runWork } from '../../streams/run-work.ts';
 import { changed, type Route } from '../api/http-route.ts';
 import { route } from '../api/route.ts';
@@ -19,6 +20,8 @@ export function dashboardRoutes(ports: DocumentPorts): Route[] {
       dashboards
         .list()
         .map(({ window: _, variables: __, panels, ...rest }) => ({ ...rest, panelCount: panelCount(panels) })),
+    put: (...given) =>
+      dashboards.put(...given).then((saved) => (ports.state.features.has('release-0.4') ? saved : storedAnswer(saved))),
     get: (name) => dashboards.list().find((one) => one.name === name),
   });
   return [...documents, translate];

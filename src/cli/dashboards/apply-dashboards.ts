@@ -9,7 +9,7 @@ import { runSteps } from '../common/apply-steps.ts';
 import { findBrokers } from '../common/ask-brokers.ts';
 import type { Values } from '../common/flags.ts';
 import { hint } from '../common/process.ts';
-import { askAbout, readList, storeDocument } from '../common/stored-documents.ts';
+import { askAbout, readList, storeDocument, warnAbout } from '../common/stored-documents.ts';
 import { type DashboardFiles, readDashboards } from './dashboard-files.ts';
 
 /** Such an error is about one dashboard, so the others are still tried. */
@@ -62,6 +62,8 @@ export async function apply(values: Values, paths: readonly string[]): Promise<n
   return forEach(values, files, async ({ name, dashboard }) => {
     const stored = list.items.has(name) ? await askAbout(ask, dashboardKind, 'GET', name) : undefined;
     const before = stored && stored.complete !== false && contentOf(dashboardKind, stored);
-    return (await storeDocument(ask, dashboardKind, list, { name, body: dashboard, before })).outcome;
+    const { outcome, warnings } = await storeDocument(ask, dashboardKind, list, { name, body: dashboard, before });
+    warnAbout(name, warnings);
+    return outcome;
   });
 }

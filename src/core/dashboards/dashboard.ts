@@ -10,6 +10,7 @@ import { countText, sizeText } from '../units.ts';
 import type { Work } from '../work.ts';
 import { checkPanel, queryCheck, regexCheck } from './check-panel.ts';
 import type { Dashboard, Panel } from './model.ts';
+import { forOlderBrokers, panelFormats } from './older-brokers.ts';
 import { parseDashboard } from './parse.ts';
 import { mistakeAt, wrong } from './readers.ts';
 import { promqlIn } from './variable-syntax.ts';
@@ -24,6 +25,8 @@ export const dashboardKind = documentKind({
   read: (_, stored) => parseDashboard(stored),
   parse: checkDashboard,
   formats,
+  onlyAnswered: ['warnings'],
+  stored: (dashboard, has) => (has('release-0.4') ? dashboard : forOlderBrokers(dashboard)),
   quota: { size: limits.dashboards.stored, evicts: false },
   shown: (dashboard: Dashboard) => dashboard,
   audit: {
@@ -66,7 +69,7 @@ function* novelties(dashboard: Dashboard): Generator<string> {
 function formats(dashboard: Dashboard): Format[] {
   const [novelty] = novelties(dashboard);
   if (novelty === undefined) return [];
-  return [{ feature: 'grafana-dashboards', field: 'panels', what: `a dashboard with ${novelty}` }];
+  return [{ feature: 'grafana-dashboards', field: 'panels', what: `a dashboard with ${novelty}` }, ...panelFormats(dashboard)];
 }
 
 /** A name is a part of a URL's path, where proxies change slashes and dots. @throws VedetteError INVALID_ARGUMENT naming `name`. */

@@ -43,6 +43,7 @@ export const PANEL_KINDS = [
   'bars',
   'pie',
   'heatmap',
+  'states',
   'text',
   'row',
 ] as const;
@@ -81,7 +82,15 @@ export interface Panel extends Look {
   readonly suffix?: string;
   /** True if each series of a heat map is a row. Otherwise buckets are rows, and other values are counted in rows of equal height. */
   readonly seriesAsRows?: boolean;
-  /** The column by which a table is sorted at first. */
+  /** A time range of its own, such as `24h` or `now/d` (time-span.ts), or a variable. It ends where the range of the page ends. */
+  readonly window?: string;
+  /** Moves its range into the past, such as `1w`. */
+  readonly shift?: string;
+  /** The reducers whose figures the legend of a chart shows for each series. */
+  readonly legend?: readonly string[];
+  /** True if those figures count a step without a value as zero. */
+  readonly gapsAsZero?: boolean;
+  /** The column by which a table is sorted at first, or the reducer by which a legend is. */
   readonly sortBy?: { readonly column: string; readonly descending?: boolean };
   readonly overrides?: readonly Override[];
   readonly transformations?: readonly Transformation[];
@@ -102,6 +111,10 @@ export interface Query {
   /** The shortest step, as a duration or a variable. */
   readonly stepMin?: string;
 }
+
+/** These kinds have a time axis. */
+export const isOverTime = (kind: Panel['kind'] | undefined): boolean =>
+  kind === 'chart' || kind === 'stack' || kind === 'heatmap' || kind === 'states';
 
 /** The id of a query that has none of its own. As in Grafana, `AA` and `AB` follow `Z`. */
 export const queryIdAt = (at: number): string =>

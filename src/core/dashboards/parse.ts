@@ -31,6 +31,7 @@ import {
   withDefault,
   wrong,
 } from './readers.ts';
+import { isNoTime, timeSpanOf } from './time-span.ts';
 import { isKnownUnit, REDUCERS } from './units.ts';
 import { variablesIn } from './variables.ts';
 
@@ -141,6 +142,15 @@ const transformation: Reader<Transformation> = (value, path) => {
 
 const isStep = (step: string): boolean => durationOf(step) !== null || variablesIn(step).length > 0;
 
+const timeSpan = checked(
+  title,
+  (written) => {
+    const span = timeSpanOf(written);
+    return span === null ? variablesIn(written).length > 0 : !isNoTime(span);
+  },
+  'a duration such as 24h or 1M, the start of a day such as now/d or 1d/d, or a variable',
+);
+
 const query = object<Query>('query', {
   ...{ promql: withDefault(text(), ''), name: title, id: title, instant: flag, format: choice(['table', 'heatmap']) },
   stepMin: checked(title, isStep, 'a duration such as 1m, or a variable'),
@@ -177,6 +187,10 @@ const panel = object<Panel>(
     },
     ...{ likeGrafana: flag, shares: flag, eachRow: flag, columns: verbatim, shows: choice(['value', 'name', 'both']) },
     ...{ sparkline: flag, prefix: verbatim, suffix: verbatim, seriesAsRows: flag },
+    window: timeSpan,
+    shift: timeSpan,
+    legend: list(choice(REDUCERS), REDUCERS.length),
+    gapsAsZero: flag,
     sortBy: object('sortBy', { column: name, descending: flag }),
     ...look(list),
     ...{ overrides: list(override, itemsMax), transformations: list(transformation, 100), undrawn: text() },

@@ -1,5 +1,5 @@
 // The legend of a line chart.
-import { createMemo, For } from 'solid-js';
+import { createMemo, For, Index, Show } from 'solid-js';
 import type { Line } from './drawn-lines.ts';
 import type { TimeView } from './time-view.ts';
 import type { ValueScale } from './value-scale.ts';
@@ -14,6 +14,12 @@ export function nearest(times: readonly number[], time: number): number {
 /** Points to where a line is drawn, or to its axis. */
 const sideOf = (line: Line | undefined) => (line?.isMirrored ? '↓' : line?.axis === 1 ? '→' : undefined);
 
+/** Figures of the whole range. `rows` has the texts of each line, in the order of the legend. */
+export interface LegendFigures {
+  readonly titles: readonly string[];
+  readonly rows: ReadonlyMap<string, readonly string[]>;
+}
+
 /** Names and values: at the cursor, or otherwise the newest visible ones. */
 export function Legend(props: {
   scale: ValueScale;
@@ -23,6 +29,7 @@ export function Legend(props: {
   times: readonly number[];
   step: number;
   lines: readonly Line[];
+  figures?: LegendFigures | undefined;
   hidden: ReadonlySet<string>;
   toggle: (name: string) => void;
   onFocus: (name: string | null) => void;
@@ -35,26 +42,42 @@ export function Legend(props: {
   });
   const isWide = createMemo(() => props.scale.format(0).endsWith('/s'));
   const valueText = (line: Line | undefined) => (line?.format ?? props.scale.format)(line?.points[at()]);
+  const byName = createMemo(() => new Map(props.lines.map((line) => [line.name, line])));
+  const titles = () => props.figures?.titles ?? [];
+  const repeatsLast = () => titles().includes('last') && props.view.cursor() === null;
   return (
-    <div class="legend">
-      <For each={props.lines.map(({ name }) => name)}>
-        {(name, index) => (
-          <button
-            type="button"
-            aria-pressed={!props.hidden.has(name)}
-            title={`Show or hide ${name}`}
-            onClick={() => props.toggle(name)}
-            onPointerEnter={() => props.onFocus(name)}
-            onPointerLeave={() => props.onFocus(null)}
-          >
-            <i
-              data-pattern={props.lines[index()]?.pattern}
-              style={{ background: `var(${props.lines[index()]?.colour})` }}
-            />
-            <span data-side={sideOf(props.lines[index()])}>{name}</span>
-            <b data-wide={isWide()}>{valueText(props.lines[index()])}</b>
-          </button>
-        )}
+    <div class="legend" classList={{ figures: titles().length > 0 }} style={{ '--figures': titles().length }}>
+      <Show when={titles().length > 0}>
+        <div aria-hidden="true">
+          <Index each={titles()}>{(title) => <span>{title()}</span>}</Index>
+        </div>
+      </Show>
+      <For each={[...(props.figures?.rows ?? byName()).keys()]}>
+        {(name) => {
+          const line = () => byName().get(name);
+          return (
+            <button
+              type="button"
+              aria-pressed={!props.hidden.has(name)}
+              title={`Show or hide ${name}`}
+              onClick={() => props.toggle(name)}
+              onPointerEnter={() => props.onFocus(name)}
+              onPointerLeave={() => props.onFocus(null)}
+            >
+              <i data-pattern={line()?.pattern} style={{ background: `var(${line()?.colour})` }} />
+              <span data-side={sideOf(line())}>{name}</span>
+              <b data-wide={isWide()}>{repeatsLast() ? '' : valueText(line())}</b>
+              <Index each={props.figures?.rows.get(name)}>
+                {(text, column) => (
+                  <b>
+                    <small class="unseen">{titles()[column]} </small>
+                    {text()}
+                  </b>
+                )}
+              </Index>
+            </button>
+          );
+        }}
       </For>
     </div>
   );

@@ -10,7 +10,7 @@ import { colour, mix } from './canvas.ts';
 import { AXIS_WIDTH, ChartFrame } from './chart-frame.tsx';
 import { axisFromZero, type FittedAxis, fittedAxes, flipped, type Line, placeLines } from './drawn-lines.ts';
 import type { Axis } from './fit-axis.ts';
-import { Legend, nearest } from './legend.tsx';
+import { Legend, type LegendFigures, nearest } from './legend.tsx';
 import { type AlertMark, type Band, drawAlerts, drawBands, drawGaps, drawLeaderless } from './line-marks.ts';
 import { timeMarks } from './time-axis.ts';
 import type { TimeView } from './time-view.ts';
@@ -39,6 +39,7 @@ export interface LineChartProps {
   readonly isComplete?: boolean;
   readonly loaded?: Loaded | undefined;
   readonly lines: readonly Line[];
+  readonly figures?: LegendFigures | undefined;
   readonly bands?: readonly Band[];
   readonly view: TimeView;
   /** Times at which the shard had no leader, in seconds since 1970. They are marked on the chart. */
@@ -139,6 +140,7 @@ export function LineChart(props: LineChartProps) {
               : usualStep(filled().times, props.loaded?.step)
           }
           lines={filled().lines}
+          figures={props.figures}
           hidden={hidden()}
           toggle={toggle}
           onFocus={setFocused}

@@ -4,7 +4,7 @@
 //   ?from=…&to=…             paused or zoomed: exactly this range, in milliseconds since 1970
 //
 // All times here are in seconds since 1970.
-import { type Accessor, createMemo, createSignal, type Setter } from 'solid-js';
+import { type Accessor, createMemo, createSignal } from 'solid-js';
 import { query as fromAddress, setQuery as toAddress } from '../frame/address.ts';
 
 export type Range = readonly [from: number, to: number];
@@ -16,10 +16,12 @@ export interface TimeView {
   readonly isLive: Accessor<boolean>;
   /** The length of the live range. */
   readonly window: Accessor<number>;
+  /** For a panel with a range of its own: the length of that range, or null if no window stands for it. */
+  readonly liveWindow?: Accessor<number | null>;
   readonly cursor: Accessor<number | null>;
-  readonly setCursor: Setter<number | null>;
+  readonly setCursor: (time: number | null) => void;
   readonly dragged: Accessor<Range | null>;
-  readonly setDragged: Setter<Range | null>;
+  readonly setDragged: (range: Range | null) => void;
   readonly setWindow: (seconds: number) => void;
   readonly zoom: (range: Range) => void;
   /** Shows earlier or later times, by half the length of the range. Moving past the present makes the charts live again. */

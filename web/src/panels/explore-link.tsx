@@ -5,7 +5,7 @@ import type { TimeView } from '../charts/time-view.ts';
 import { link } from '../frame/address.ts';
 import { explorePath, type PanelSpec, type When } from './panel-spec.ts';
 
-export const whenOf = (view: TimeView): When => (view.isLive() ? view.window() : view.range());
+export const whenOf = (view: TimeView): When => (view.isLive() && (view.liveWindow ?? view.window)()) || view.range();
 
 export function ExploreLink(props: {
   spec: PanelSpec;

@@ -1,4 +1,5 @@
 // Everything that makes the picture of a panel less than the whole truth.
+import { isOverTime } from '../../../src/core/dashboards/model.ts';
 import { count } from '../parts/format.ts';
 import { asWritten, type PanelSettings } from './panel-spec.ts';
 import { numberOf, type Result } from './results.ts';
@@ -13,7 +14,7 @@ const thousands = (amount: number) => amount.toLocaleString('en');
 function remarksOf(result: Result, panel: PanelSettings): string[] {
   const { series, omitted, type, problem, promql, longerRange } = result;
   const { kind = 'chart', likeGrafana, transformations = [] } = panel;
-  const isDrawn = (kind === 'chart' || kind === 'stack' || kind === 'heatmap') && type === 'values';
+  const isDrawn = isOverTime(kind) && type === 'values';
   // The dashboards of Grafana ask for all that an exporter may have, and expect gaps.
   const drawn = isDrawn && !likeGrafana ? series.flatMap(({ samples }) => samples) : [];
   const undrawn = drawn.filter(([, text]) => !Number.isFinite(numberOf(text))).length;

@@ -1,6 +1,7 @@
 // One card of a panel. Its results become tables (frames.ts), these are transformed, and the kind of the panel draws them.
 import { createMemo, Index, type JSX, Match, Show, Switch } from 'solid-js';
 import { Dynamic } from 'solid-js/web';
+import { isOverTime } from '../../../src/core/dashboards/model.ts';
 import type { AlertMark } from '../charts/line-marks.ts';
 import type { TimeView } from '../charts/time-view.ts';
 import { dayAndSecond } from '../parts/format.ts';
@@ -9,11 +10,13 @@ import { figuresOf } from './figures.ts';
 import { framesOf, joinedFrame, lengthOf } from './frames.ts';
 import { patternProblems, show } from './look.ts';
 import { type Note, notesOf } from './notes.ts';
+import { rangeProblems } from './own-range.ts';
 import { PanelChart, type Threshold } from './panel-chart.tsx';
 import type { PanelAnswer } from './panel-data.ts';
 import { PanelBars, PanelGauges, PanelNumbers, PanelPie, ToneMark } from './panel-figures.tsx';
 import { PanelHeat } from './panel-heat.tsx';
 import { asWritten, KINDS, type PanelSettings, type PanelSpec } from './panel-spec.ts';
+import { PanelStates } from './panel-states.tsx';
 import { PanelTable } from './panel-table.tsx';
 import { Description, Markdown } from './panel-text.tsx';
 import { labelOf, type Result } from './results.ts';
@@ -27,6 +30,8 @@ export interface PanelProps extends PanelSettings {
   /** True if the panel is one card that is as high as its parent, which must have a definite height. */
   readonly fills?: boolean;
   readonly view: TimeView;
+  /** Names the range of a panel that has its own. */
+  readonly ownRange?: () => string;
   readonly threshold?: Threshold | undefined;
   readonly alerts?: readonly AlertMark[];
   /** Gives a chart a bell. */
@@ -37,6 +42,7 @@ export interface PanelProps extends PanelSettings {
 }
 
 const FIGURES = { number: PanelNumbers, gauge: PanelGauges, bars: PanelBars, pie: PanelPie };
+const OVER_TIME = { chart: PanelChart, heatmap: PanelHeat, states: PanelStates };
 
 const MIXED: Note = {
   kind: 'problem',
@@ -56,16 +62,15 @@ function contentOf(given: readonly Result[], answer: PanelAnswer, panel: PanelSe
   });
   const isOwn = kind === 'table' && !likeGrafana && results.every(({ format }) => format === undefined);
   const { frames, notes } = transform(isOwn ? [joinedFrame(results)] : framesOf(results, likeGrafana), transformations);
-  const isOverTime = kind === 'chart' || kind === 'stack' || kind === 'heatmap';
-  const series = isOverTime ? seriesOf(frames, panel, answer.grid) : [];
-  const figures = isOverTime || kind === 'table' ? [] : figuresOf(frames, panel);
+  const series = isOverTime(kind) ? seriesOf(frames, panel, answer.grid) : [];
+  const figures = isOverTime(kind) || kind === 'table' ? [] : figuresOf(frames, panel);
   const isEmpty =
     kind === 'table' ? frames.every((frame) => lengthOf(frame) === 0) : series.length + figures.length === 0;
   const form = isEmpty ? 'empty' : kind === 'stack' ? 'chart' : kind;
   const all: Note[] = [
     ...notesOf(results, { ...panel, kind: answer.kind }),
     ...notes.map((text) => ({ text, kind: 'remark' }) as const),
-    ...(isOverTime && frames.some(repeatsTime) ? [MIXED] : []),
+    ...(isOverTime(kind) && frames.some(repeatsTime) ? [MIXED] : []),
   ];
   return { form, frames, series, figures, isOwn, notes: all, grid: answer.grid, isStacked: kind === 'stack' } as const;
 }
@@ -77,8 +82,11 @@ const exploreOf = ({ queries, kind, unit, hosts }: PanelSettings): PanelSpec => 
   hosts,
 });
 
-const Notes = (props: { notes: readonly Note[] }) => (
+const Notes = (props: { notes: readonly Note[]; range: string | undefined }) => (
   <div class="result-notes small">
+    <Show when={props.range}>
+      <p class="result-range">{props.range}</p>
+    </Show>
     <Index each={props.notes}>
       {(note) => (
         <p
@@ -121,15 +129,16 @@ export function Card(props: { panel: PanelProps; results: readonly Result[]; ans
   const explore = () => (panel.isInExplore || panel.queries.length === 0 ? undefined : exploreOf(panel));
   const notes = (): Note[] => [
     ...(content()?.notes.filter(({ kind }) => kind !== 'problem' || !panel.hidesProblems) ?? []),
-    ...patternProblems(panel).map((text) => ({ text, kind: 'problem' }) as const),
+    ...[...patternProblems(panel), ...rangeProblems(panel)].map((text) => ({ text, kind: 'problem' }) as const),
   ];
   const about = (): JSX.Element => (
     <Show when={panel.description}>{(text) => <Description title={title()} text={text()} />}</Show>
   );
   const figures = () => FIGURES[form() as keyof typeof FIGURES] as typeof PanelPie | undefined;
+  const overTime = () => OVER_TIME[form() as keyof typeof OVER_TIME] as typeof PanelChart | undefined;
   return (
     <Show
-      when={(form() === 'chart' || form() === 'heatmap') && content()}
+      when={overTime() && content()}
       fallback={
         <figure class="card chart-place result" data-form={form() ?? 'empty'}>
           <figcaption>
@@ -162,13 +171,13 @@ export function Card(props: { panel: PanelProps; results: readonly Result[]; ans
               <Nothing panel={panel} />
             </Match>
           </Switch>
-          <Notes notes={notes()} />
+          <Notes notes={notes()} range={panel.ownRange?.()} />
         </figure>
       }
     >
       {(found) => (
         <Dynamic
-          component={form() === 'heatmap' ? PanelHeat : PanelChart}
+          component={overTime()}
           title={title()}
           panel={panel}
           grid={found().grid}
@@ -180,7 +189,7 @@ export function Card(props: { panel: PanelProps; results: readonly Result[]; ans
           onAlert={panel.onAlert}
           explore={explore()}
           about={about()}
-          notes={<Notes notes={notes()} />}
+          notes={<Notes notes={notes()} range={panel.ownRange?.()} />}
         />
       )}
     </Show>

@@ -6,6 +6,7 @@ import { type Line, LineChart } from '../charts/line-chart.tsx';
 import type { AlertMark } from '../charts/line-marks.ts';
 import { COLOURS, strokeOf } from '../charts/strokes.ts';
 import type { TimeView } from '../charts/time-view.ts';
+import { legendFigures } from './legend-figures.ts';
 import { type Field, show, type Tone, toneOf } from './look.ts';
 import type { PanelSettings, PanelSpec } from './panel-spec.ts';
 import { readQuery } from './read-query.ts';
@@ -112,6 +113,7 @@ export function PanelChart(
       }),
     ),
   );
+  const figures = createMemo(() => legendFigures(props.series, props.panel));
   const asShares = () => props.isStacked && props.panel.shares;
   const axes = createMemo((): FittedAxis[] =>
     leaders().map(({ scale, look: { min, max } }) =>
@@ -147,6 +149,7 @@ export function PanelChart(
       times={times()}
       isComplete
       lines={lines()}
+      figures={figures()}
       view={props.view}
       alerts={props.alerts ?? marks()}
       onAlert={props.onAlert}

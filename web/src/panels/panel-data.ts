@@ -1,10 +1,10 @@
 // Keeps the answer of a panel up to date: with its queries, with the range, and with the time while the range is live.
 import { type Accessor, createEffect, createMemo, createSignal, onCleanup, untrack } from 'solid-js';
-import { queryIdAt } from '../../../src/core/dashboards/model.ts';
+import { isOverTime, queryIdAt } from '../../../src/core/dashboards/model.ts';
 import type { TimeView } from '../charts/time-view.ts';
 import { type Answer, askAgainIfEmpty, askAll, askLive } from './ask.ts';
 import type { PanelSettings } from './panel-spec.ts';
-import { gridFor, isOverTime } from './steps.ts';
+import { gridFor } from './steps.ts';
 
 type Kind = NonNullable<PanelSettings['kind']>;
 type Limits = Readonly<Partial<Record<Kind, number>>>;
@@ -63,6 +63,8 @@ export function createPanelData(
       queries().map(({ promql, instant, stepMin }) => [promql, instant, stepMin]),
       spec().kind,
       spec().reduce,
+      spec().window,
+      spec().shift,
       view.isLive() ? view.window() : view.range(),
     ]),
   );

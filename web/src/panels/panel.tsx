@@ -3,6 +3,7 @@
 import { type Accessor, createMemo, createSignal, Index, mergeProps, onMount } from 'solid-js';
 import { watchVisible } from '../charts/on-screen.ts';
 import type { Range, TimeView } from '../charts/time-view.ts';
+import { ownView, rangeText } from './own-range.ts';
 import { Card, type PanelProps } from './panel-card.tsx';
 import './panel.css';
 import { createPanelData, type PanelAnswer, type PanelData } from './panel-data.ts';
@@ -29,11 +30,13 @@ export function Panel(props: PanelProps) {
   onMount(() => watchVisible(place, setVisible));
   const asks = () => props.kind !== 'text' && !props.undrawn;
   const isWanted = createMemo(() => isVisible() && asks());
-  const data = createPanelData(() => props, props.view, isWanted, {});
-  const view = calmView(props.view, isVisible, () => data.answer()?.grid.end ?? 0);
+  const own = ownView(props, props.view);
+  const data = createPanelData(() => props, own, isWanted, {});
+  const ownRange = createMemo(() => rangeText(props, props.view));
+  const view = calmView(own, isVisible, () => data.answer()?.grid.end ?? 0);
   return (
     <div class="panel-place" data-fills={props.fills} ref={place}>
-      <PanelCards {...mergeProps(props, { view, data })} />
+      <PanelCards {...mergeProps(props, { view, data, ownRange })} />
     </div>
   );
 }

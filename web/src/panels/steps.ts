@@ -1,4 +1,5 @@
 // Chooses the times at which the queries of a panel are evaluated, and fills in the macros that depend on them.
+import { isOverTime } from '../../../src/core/dashboards/model.ts';
 import { fillMacros, type MacroTimes, variablesIn } from '../../../src/core/dashboards/variables.ts';
 import { secondsOf } from '../parts/format.ts';
 import type { PanelQuery, PanelSettings } from './panel-spec.ts';
@@ -40,9 +41,6 @@ export function leastStepOf(query: PanelQuery, rangeSeconds: number): number {
   const usual = stepMinOf(query, rangeSeconds) || (macros.length > 0 ? FAST_SCRAPE : 1);
   return query.isSlow && macros.includes('__interval') ? Math.max(usual, SLOW_RANGE) : usual;
 }
-
-export const isOverTime = (kind: PanelSettings['kind']): boolean =>
-  kind === 'chart' || kind === 'stack' || kind === 'heatmap';
 
 /** The step is 0 if the panel shows only the end of the range. */
 export function gridFor(panel: PanelSettings, range: Range, leastStep = 1): Grid {

@@ -83,6 +83,10 @@ const Panel = z.object({
     likeGrafana: flag.describe('Series and columns are named as in Grafana.'),
     ...{ shares: flag, eachRow: flag, columns: regex, shows: z.enum(['value', 'name', 'both']) },
     ...{ sparkline: flag, seriesAsRows: flag, prefix: text, suffix: text },
+    window: text.describe('A time range of its own, such as `24h`, or `now/d` for today.'),
+    shift: text.describe('Moves its range into the past, such as `1w`.'),
+    legend: texts.describe('The figures in the legend of a chart, such as `mean` and `max`.'),
+    gapsAsZero: flag.describe('Those figures count a step without a value as zero.'),
     sortBy: z.object({ column: text, descending: flag.exactOptional() }),
     overrides: z.array(override).describe('Settings for the series and columns with a `name`, `regex` or `query`.'),
     transformations: z.array(transformation),
@@ -139,6 +143,10 @@ const Annotation = z.object({
 export const dashboardSchemas = {
   Panel,
   Dashboard: Dashboard.extend(mayBeOld),
+  SavedDashboard: Dashboard.extend({
+    ...mayBeOld,
+    warnings: texts.exactOptional().describe('Tells what was left out, because older brokers could not read it.'),
+  }),
   NewDashboard: z
     .strictObject({
       ...Dashboard.shape,

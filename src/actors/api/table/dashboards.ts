@@ -14,7 +14,7 @@ export const dashboards = {
       list: 'DashboardList',
       one: 'Dashboard',
       body: 'NewDashboard',
-      saved: 'Dashboard',
+      saved: 'SavedDashboard',
     },
     { access: 'operator' },
   ),

@@ -75,7 +75,7 @@ function showsThresholds(settings: Json, { type, options }: Drawing): boolean {
   if ((objectAt(settings, 'color')['mode'] ?? 'thresholds') !== 'thresholds') return false;
   const cell = textIn(objectAt(settings, 'custom.cellOptions')['type'] ?? settings['custom.displayMode']);
   if (type === 'table') return /color|gauge|basic/.test(cell);
-  return type === 'stat' ? options['colorMode'] !== 'none' : type.endsWith('gauge');
+  return type === 'stat' ? options['colorMode'] !== 'none' : /gauge$|^state-timeline$|^status-history$/.test(type);
 }
 
 function thresholdsOf(settings: Json, drawing: Drawing): object[] {

@@ -22,6 +22,15 @@ const mappingsOf = ({ mappingType, valueMaps, rangeMaps }: Json) =>
     ? objectsIn(rangeMaps).map((one) => ({ ...one, type: 2 }))
     : objectsIn(valueMaps).map((one) => ({ ...one, type: 1 }));
 
+function legendOf(legend: Json): Json {
+  return {
+    showLegend: legend['show'],
+    calcs: legend['values'] ? ['min', 'max', 'avg', 'current', 'total'].filter((id) => legend[id]) : [],
+    sortBy: legend['sort'],
+    sortDesc: legend['sortDesc'],
+  };
+}
+
 function graph(panel: Json): Json {
   const [left = {}, right = {}] = objectsIn(panel['yaxes']);
   const [config, xaxis] = [objectAt(panel, 'fieldConfig'), objectAt(panel, 'xaxis')];
@@ -59,7 +68,7 @@ function graph(panel: Json): Json {
   if (mode !== 'time' && mode !== 'series') lacks(`an x-axis of the mode "${mode}"`);
   return {
     type: mode === 'time' ? 'timeseries' : 'bargauge',
-    options: mode === 'time' ? {} : { reduceOptions: { calcs: textsIn(xaxis['values'] ?? 'total') } },
+    options: mode === 'time' ? { legend: legendOf(objectAt(panel, 'legend')) } : { reduceOptions: { calcs: textsIn(xaxis['values'] ?? 'total') } },
     fieldConfig: {
       defaults: {
         ...{ displayName: defaults['displayName'], unit, min: left['min'], max: left['max'] },
@@ -68,6 +77,7 @@ function graph(panel: Json): Json {
           thresholds: { steps: lines.length > 0 ? [{}, ...lines] : [] },
           custom,
         },
+        nullValueMode: panel['nullPointMode'],
       },
       overrides: [...objectsIn(config['overrides']), ...overrides],
     },

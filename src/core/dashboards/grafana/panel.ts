@@ -4,8 +4,9 @@ import { limits } from '../../limits.ts';
 import { countText, durationOf, durationText } from '../../units.ts';
 import { SLICE, type Work } from '../../work.ts';
 import { checkPanel, type Checks } from '../check-panel.ts';
-import { type Panel, type Query, queryIdAt } from '../model.ts';
+import { isOverTime, type Panel, type Query, queryIdAt } from '../model.ts';
 import { parsePanel } from '../parse.ts';
+import { isNoTime, timeSpanOf } from '../time-span.ts';
 import { unitFromGrafana } from '../units.ts';
 import { fillMacros, variablesIn } from '../variables.ts';
 import type { CountCopies } from './copies.ts';
@@ -28,6 +29,7 @@ import {
   words,
 } from './json.ts';
 import { placeOf } from './layout.ts';
+import { legendOf } from './legend.ts';
 import { modernPanel } from './old-panels.ts';
 import { checkSource, type SourceOf } from './sources.ts';
 import { reducerOf, translateTransformations } from './transformations.ts';
@@ -54,6 +56,8 @@ const KINDS = new Map<string, Panel['kind']>([
   ['piechart', 'pie'],
   ['table', 'table'],
   ['heatmap', 'heatmap'],
+  ['state-timeline', 'states'],
+  ['status-history', 'states'],
 ]);
 
 /** The options that are translated or checked, and after the first two lines those that change no figure, name or unit. */
@@ -64,7 +68,7 @@ const OPTIONS =
   effects enablePagination endpointMarker exemplars frozenColumns justifyMode legend maxRowHeight maxVizHeight minVizHeight
   minVizWidth namePlacement orientation percentChangeColorMode pieType segmentCount segmentSpacing selectionMode shape showHeader
   showThresholdLabels showThresholdMarkers showTypeIcons showUnfilled showValue sizing sort sparkline text tooltip tooltipOptions
-  valueMode wideLayout`);
+  valueMode wideLayout alignValue colWidth mergeValues perPage rowHeight`);
 
 /** The fields in which other data sources have their query. */
 const OTHER_QUERIES = ['rawSql', 'query', 'target', 'measurement', 'metricName', 'expression', 'scenarioId'];
@@ -157,7 +161,7 @@ function optionsOf(type: string, options: Json, targets: readonly Json[], note: 
   checkKnown(options, OPTIONS, 'the option');
   if (textsIn(options['timezone']).some((zone) => zone !== '' && zone !== 'browser'))
     note('Its times are in the time zone of the browser.');
-  if (type === 'timeseries') return {};
+  if (type === 'timeseries' || KINDS.get(type) === 'states') return {};
   if (type === 'heatmap') {
     const { calculate, calculation, yAxis } = options;
     checkCells(options, note);
@@ -194,18 +198,30 @@ function textOf({ content, mode }: Json, note: Note): string {
 /** A figure of the last value within the last few minutes is the current value. */
 function withCurrentValues(panel: Json, targets: readonly Json[]): readonly Json[] {
   const { calcs, values } = objectAt(panel, 'options', 'reduceOptions');
-  const isLast = !values && /^last(?:NotNull)?$/.test(textsIn(calcs).join()) && !isSet(panel['transformations']);
+  const isLast = !values && /^(?:last|lastNotNull|current)$/.test(textsIn(calcs).join()) && !isSet(panel['transformations']);
   const isShort = (durationOf(textIn(panel['timeFrom'])) ?? Number.POSITIVE_INFINITY) <= 5 * 60_000;
   return isLast && isShort ? targets.map((target) => ({ ...target, instant: true, range: false })) : targets;
 }
 
-/** All panels share the range and choose their own steps. That must not change a figure. */
+/** A window changes nothing for queries that ask only for the end of the range. */
+function rangeOf({ timeFrom, timeShift }: Json, targets: readonly Json[]): object {
+  const readsRange = targets.some(
+    ({ expr, instant, range }) =>
+      instant !== true || range === true || variablesIn(textIn(expr)).some((name) => name.startsWith('__')),
+  );
+  const given = (written: unknown): string => {
+    const text = textIn(written).replace(/\s/g, '');
+    const span = timeSpanOf(text);
+    return span !== null && isNoTime(span) ? '' : text;
+  };
+  return { window: readsRange ? given(timeFrom) : '', shift: given(timeShift) };
+}
+
+/** Panels choose their own steps. That must not change a figure. */
 function checkTimes(panel: Json, targets: readonly Json[], note: Note): void {
-  const { timeFrom, timeShift, maxDataPoints } = panel;
+  const { maxDataPoints } = panel;
   const names = targets.flatMap(({ expr }) => variablesIn(textIn(expr)));
   const isInstant = targets.every(({ instant }) => instant === true);
-  const readsRange = !isInstant || names.some((name) => name.startsWith('__'));
-  if (isSet(timeShift) || (isSet(timeFrom) && readsRange)) refuse('has a time range of its own');
   const calcs = textsIn(objectAt(panel, 'options', 'reduceOptions')['calcs']);
   const addsUp = !isInstant && panel['type'] !== 'timeseries' && calcs.some((id) => /^(?:sum|total|count)$/.test(id));
   const usesStep = names.some((name) => /^__(?:rate_)?interval/.test(name));
@@ -219,7 +235,7 @@ function checkTimes(panel: Json, targets: readonly Json[], note: Note): void {
 
 /** A line has one value for each time. A table of several series has more, unless it is grouped by the time alone. */
 function checkLines({ kind, queries, transformations = [] }: Panel): void {
-  if (kind !== 'chart' && kind !== 'stack' && kind !== 'heatmap') return;
+  if (!isOverTime(kind)) return;
   let mayRepeat = queries.some(({ format }) => format === 'table');
   for (const step of transformations)
     if (step.kind === 'merge') mayRepeat = true;
@@ -259,6 +275,8 @@ function translated(written: Json, placed: object, around: Surroundings, note: N
     ...{ kind, likeGrafana: true, queries: queriesOf(panel, targets, around) },
     ...translateFields(objectAt(panel, 'fieldConfig'), { type, options, note, countCopies: around.countCopies }),
     ...optionsOf(type, options, targets, note),
+    ...rangeOf(panel, targets),
+    ...(type === 'timeseries' && legendOf(panel, note)),
     transformations: translateTransformations(panel['transformations']),
   };
   const parsed = parsePanel({ ...placed, ...content }, 'panel');
@@ -272,7 +290,7 @@ function checkVariables(panel: Panel, repeat: string, { usable, unusable }: Surr
   const unfilled = JSON.stringify([transformations, columns, overrides?.map(({ regex }) => regex)]);
   for (const name of variablesIn(unfilled))
     if (usable.has(name)) lacks(`the variable $${name} in a transformation or a pattern`);
-  const text = queries.map(({ promql, name }) => `${promql} ${name}`).join(' ');
+  const text = [panel.window, panel.shift, ...queries.map(({ promql, name }) => `${promql} ${name}`)].join(' ');
   for (const name of [repeat, ...variablesIn(fillMacros(text, { stepSeconds: 1, rangeSeconds: 1, endMs: 0 }))]) {
     if (unusable.has(name)) refuse(`uses the variable $${name}, which ${unusable.get(name)}`);
     if (name.startsWith('__')) lacks(`the variable $${name}`);
@@ -343,6 +361,8 @@ function* translatePanel(written: Json, around: Surroundings): Work<Translated> 
     return { panel: parsePanel({ ...frame, kind: 'row', folded: collapsed === true }, 'row'), notes: [] };
   yield SLICE;
   const notes = new Set<string>();
+  const alert = shortened(textIn(objectAt(written, 'alert')['name']), 100);
+  const ofAlert = isSet(written['alert']) ? [`Its alert ${alert && `"${alert}" `}is left out: write an alert rule for it.`] : [];
   const sideBySide = repeatDirection === 'v' ? 1 : clamp(numberIn(maxPerRow) || 4, 1, 24);
   const placed = {
     ...frame,
@@ -354,7 +374,7 @@ function* translatePanel(written: Json, around: Surroundings): Work<Translated> 
     const panel = translated(written, placed, around, (text) => void notes.add(text));
     checkVariables(panel, repeat, around);
     yield* checkPanel(panel, 'panel', around);
-    return { panel, notes: [...notes] };
+    return { panel, notes: [...notes, ...ofAlert] };
   } catch (error) {
     if (!(error instanceof VedetteError)) throw error;
     const undrawn = shortened(
@@ -366,7 +386,7 @@ function* translatePanel(written: Json, around: Surroundings): Work<Translated> 
     const remains = yield* unlessRefused(() => remainsOf(written, around));
     return {
       panel: parsePanel({ ...remains, ...placed, repeat: '', sideBySide: undefined, undrawn }, 'panel'),
-      notes: [`Not drawn: it ${undrawn}.`],
+      notes: [`Not drawn: it ${undrawn}.`, ...ofAlert],
     };
   }
 }

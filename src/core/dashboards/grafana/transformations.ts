@@ -21,8 +21,10 @@ const FORMER_REDUCERS = new Map([
   ['total', 'sum'],
 ]);
 
+export const currentReducer = (written: string): string => FORMER_REDUCERS.get(written) ?? written;
+
 export function reducerOf(written: string): string {
-  const id = FORMER_REDUCERS.get(written) ?? written;
+  const id = currentReducer(written);
   return REDUCERS.find((known) => known === id) ?? lacks(`the calculation "${written}"`);
 }
 
@@ -78,7 +80,7 @@ const TITLES = new Map([
   ...Object.entries({ lastNotNull: 'Last *', firstNotNull: 'First *', sum: 'Total', diff: 'Difference' }),
   ...Object.entries({ changeCount: 'Change count', distinctCount: 'Distinct count' }),
 ]);
-const titleOf = (reducer: string): string => TITLES.get(reducer) ?? reducer.charAt(0).toUpperCase() + reducer.slice(1);
+export const titleOf = (reducer: string): string => TITLES.get(reducer) ?? reducer.charAt(0).toUpperCase() + reducer.slice(1);
 
 function reduce({ mode, reducers = 'max' }: Json): object[] {
   if (isSet(mode) && mode !== 'seriesToRows') lacks(`the transformation "reduce" of the mode "${textIn(mode)}"`);

@@ -1,9 +1,9 @@
 // Puts the values of variables into a panel, and takes the changes of Explore back into it.
-import { type Panel, type Query, queryIdAt } from '../../../../src/core/dashboards/model.ts';
+import { isOverTime, type Panel, type Query, queryIdAt } from '../../../../src/core/dashboards/model.ts';
 import { fillVariables, type Values } from '../../../../src/core/dashboards/variables.ts';
 
 /** The fields, at any depth, that are shown to people or compared with what is shown. */
-const TEXTS = new Set(['title', 'description', 'text', 'name', 'displayName', 'prefix', 'suffix']);
+const TEXTS = new Set(['title', 'description', 'text', 'name', 'displayName', 'prefix', 'suffix', 'window', 'shift']);
 const QUERIES = new Set(['promql', 'stepMin']);
 
 export const fillPanel = (panel: Panel, values: Values): Panel =>
@@ -26,7 +26,7 @@ export function changed<Item extends object>(
 
 /** A panel that becomes a chart needs the whole range, and its series apart instead of in one table. */
 export function withKind(panel: Panel, kind: Panel['kind']): Panel {
-  if (kind === panel.kind || !['chart', 'stack', 'heatmap'].includes(kind)) return { ...panel, kind };
+  if (kind === panel.kind || !isOverTime(kind)) return { ...panel, kind };
   const queries = panel.queries.map((query) =>
     changed(query, { instant: false, ...(query.format === 'table' && { format: undefined }) }),
   );

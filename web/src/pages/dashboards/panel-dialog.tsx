@@ -2,6 +2,7 @@
 import { createSignal, Index, Show } from 'solid-js';
 import type { Panel } from '../../../../src/core/dashboards/model.ts';
 import { link } from '../../frame/address.ts';
+import { reducerText } from '../../panels/legend-figures.ts';
 import { type Tone, toneOf } from '../../panels/look.ts';
 import { UNITS } from '../../panels/units.ts';
 import { Field, FormDialog } from '../../parts/form-dialog.tsx';
@@ -21,6 +22,7 @@ const KINDS: readonly (readonly [Panel['kind'], string])[] = [
   ['bars', 'Bars'],
   ['pie', 'Pie'],
   ['heatmap', 'Heat map'],
+  ['states', 'States'],
 ];
 const COLOURS: Readonly<Record<Tone, string>> = {
   ok: 'green',
@@ -101,6 +103,7 @@ export function PanelDialog(props: { before: Dashboard; panel: Panel; inExplore:
             onInput={(unit) => change({ unit })}
           />
         </div>
+        <RangeAndLegend panel={draft()} onInput={change} />
         <ThresholdFields thresholds={draft().thresholds ?? []} onInput={(thresholds) => change({ thresholds })} />
       </Show>
       <Show when={panel.undrawn !== undefined && panel.queries.length > 0}>
@@ -122,6 +125,33 @@ export function PanelDialog(props: { before: Dashboard; panel: Panel; inExplore:
         <a href={link(props.inExplore)}>Edit its queries in Explore</a>
       </Show>
     </FormDialog>
+  );
+}
+
+const LEGEND = ['min', 'mean', 'max', 'lastNotNull'];
+
+function RangeAndLegend(props: { panel: Panel; onInput: (changes: Partial<Panel>) => void }) {
+  const legend = () => props.panel.legend ?? [];
+  const offered = [...new Set([...LEGEND, ...legend()])];
+  return (
+    <>
+      <div class="pair">
+        <Field label="Own range, such as 24h" value={props.panel.window ?? ''} onInput={(window) => props.onInput({ window })} />
+        <Field label="Earlier by, such as 1w" value={props.panel.shift ?? ''} onInput={(shift) => props.onInput({ shift })} />
+      </div>
+      <Show when={props.panel.kind === 'chart' || props.panel.kind === 'stack'}>
+        <div class="legend-choices" role="group" aria-label="Figures in the legend">
+          <span>In the legend</span>
+          {offered.map((id) => (
+            <Check
+              label={reducerText(id)}
+              value={legend().includes(id)}
+              onInput={(isOn) => props.onInput({ legend: isOn ? [...legend(), id] : legend().filter((one) => one !== id) })}
+            />
+          ))}
+        </div>
+      </Show>
+    </>
   );
 }
 
