@@ -243,7 +243,8 @@ test('while 0.3.0 is among the brokers, new panels are refused, and those from G
   await cluster.until('the formats of 0.3.0 are on', () => state.features.has('grafana-dashboards'));
   const { save, read } = clientOf(cluster);
   const panels = [{ legend: ['max'] }, { shift: '1d' }, { kind: 'states' }].map((own) => ({ ...UP, ...own }));
-  for (const panel of panels) await rejects(save('own', { panels: [panel] }), /a panel with the .*"release-0.4" is off/);
+  for (const panel of panels)
+    await rejects(save('own', { panels: [panel] }), /a panel with the .*"release-0.4" is off/);
   const imported = { panels: panels.map((panel) => ({ ...panel, likeGrafana: true })) };
   const { warnings, ...saved } = await save('imported', imported);
   assert.match(String(warnings), /draws less of 3 panels/);

@@ -220,7 +220,8 @@ test('legends keep their figures, and a note tells of a lost figure or alert', (
 
 test('a state timeline and a status history become states, with the thresholds that colour them', () => {
   const thresholds = { steps: [{ color: 'red' }, { value: 1, color: 'green' }] };
-  const drawn = (type: string, mode: string) => panelOf({ type, fieldConfig: { defaults: { thresholds, color: { mode } } } });
+  const drawn = (type: string, mode: string) =>
+    panelOf({ type, fieldConfig: { defaults: { thresholds, color: { mode } } } });
   assert.equal(drawn('state-timeline', 'thresholds')?.thresholds, [{ color: 'red' }, { from: 1, color: 'green' }]);
   const history = drawn('status-history', 'palette-classic');
   assert.equal([history?.kind, history?.thresholds, history?.undrawn], ['states', undefined, undefined]);

@@ -43,7 +43,10 @@ test('a panel says its range, and follows a zoom with its shift', () => {
 
 test('a wrong range is refused, or named if it comes from a variable', () => {
   for (const window of ['soon', '0s', '-1h', '1d/q', '900y'])
-    assert.throws(() => parsePanel({ query: 'up', window }, 'panel'), /window is ".+"; it must be a duration such as 24h/);
+    assert.throws(
+      () => parsePanel({ query: 'up', window }, 'panel'),
+      /window is ".+"; it must be a duration such as 24h/,
+    );
   assert.is(parsePanel({ query: 'up', shift: '$back' }, 'panel').shift, '$back');
   assert.equal(rangeProblems({ shift: 'soon' }), ['Its shift is ignored: "soon" is no duration such as 24h.']);
 });
@@ -54,7 +57,16 @@ function drawn(settings: Partial<PanelSettings>, all: Readonly<Record<string, re
     labels: { pod },
     samples: values.flatMap((value, step) => (value === null ? [] : [[10 * step, String(value)] as const])),
   }));
-  const result: Result = { promql: 'x', name: '{{pod}}', type: 'values', unit: 'plain', series, omitted: 0, warnings: [], problem: '' };
+  const result: Result = {
+    promql: 'x',
+    name: '{{pod}}',
+    type: 'values',
+    unit: 'plain',
+    series,
+    omitted: 0,
+    warnings: [],
+    problem: '',
+  };
   const panel = { queries: [], ...settings };
   const grid = { start: 0, end: 30, step: 10 };
   return { series: seriesOf(framesOf([result], true), panel, grid), panel, grid };
@@ -70,7 +82,11 @@ function periodsOf(settings: Partial<PanelSettings>, ...values: (number | null)[
 test('a state is a mapping, else a range of the thresholds, else a value', () => {
   const thresholds = [{ color: 'green' }, { from: 80, color: 'red' }];
   const mappings = [{ value: '0', text: 'Off', color: 'blue' }];
-  assert.equal(periodsOf({ thresholds, mappings }, 0, 5, 7, 80), ['0-10 Off blue', '10-30 below 80 ok', '30-40 from 80 bad']);
+  assert.equal(periodsOf({ thresholds, mappings }, 0, 5, 7, 80), [
+    '0-10 Off blue',
+    '10-30 below 80 ok',
+    '30-40 from 80 bad',
+  ]);
   assert.equal(periodsOf({}, 1, 1, null, 0), ['0-20 1 shade-4', '20-30 gap', '30-40 0 shade-0']);
   const gone = [{ special: 'null', text: 'Gone', color: 'red' }] as const;
   assert.equal(periodsOf({ mappings: gone }, 1).at(-1), '10-40 Gone bad');

@@ -20,8 +20,10 @@ export function dashboardRoutes(ports: DocumentPorts): Route[] {
       dashboards
         .list()
         .map(({ window: _, variables: __, panels, ...rest }) => ({ ...rest, panelCount: panelCount(panels) })),
-    put: (...given) =>
-      dashboards.put(...given).then((saved) => (ports.state.features.has('release-0.4') ? saved : storedAnswer(saved))),
+    put: (name, written, version, signal) =>
+      dashboards
+        .put(name, written, version, signal)
+        .then((saved) => (ports.state.features.has('release-0.4') ? saved : storedAnswer(saved))),
     get: (name) => dashboards.list().find((one) => one.name === name),
   });
   return [...documents, translate];

@@ -69,7 +69,10 @@ function* novelties(dashboard: Dashboard): Generator<string> {
 function formats(dashboard: Dashboard): Format[] {
   const [novelty] = novelties(dashboard);
   if (novelty === undefined) return [];
-  return [{ feature: 'grafana-dashboards', field: 'panels', what: `a dashboard with ${novelty}` }, ...panelFormats(dashboard)];
+  return [
+    { feature: 'grafana-dashboards', field: 'panels', what: `a dashboard with ${novelty}` },
+    ...panelFormats(dashboard),
+  ];
 }
 
 /** A name is a part of a URL's path, where proxies change slashes and dots. @throws VedetteError INVALID_ARGUMENT naming `name`. */

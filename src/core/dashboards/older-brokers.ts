@@ -20,7 +20,9 @@ function noveltyOf(panel: Panel): string | undefined {
 }
 
 export function panelFormats({ panels }: Dashboard): Format[] {
-  const [novelty] = panels.flatMap((panel) => (panel.likeGrafana ? [] : (noveltyOf(panel) ?? fieldIn(panel, EXTRAS) ?? [])));
+  const [novelty] = panels.flatMap((panel) =>
+    panel.likeGrafana ? [] : (noveltyOf(panel) ?? fieldIn(panel, EXTRAS) ?? []),
+  );
   return novelty === undefined ? [] : [{ feature: 'release-0.4', field: 'panels', what: `a panel with ${novelty}` }];
 }
 
@@ -29,7 +31,8 @@ function olderPanel(panel: Panel): Panel {
   const added: readonly string[] = [...EXTRAS, ...FIELDS];
   const rest = Object.fromEntries(Object.entries(panel).filter(([field]) => !added.includes(field))) as Panel;
   if (novelty === undefined) return rest;
-  const undrawn = panel.undrawn ?? `has ${novelty}, which needs the format release-0.4; import it again when that is on`;
+  const undrawn =
+    panel.undrawn ?? `has ${novelty}, which needs the format release-0.4; import it again when that is on`;
   return { ...rest, kind: panel.kind === 'states' ? 'chart' : panel.kind, undrawn };
 }
 

@@ -83,3 +83,9 @@ export function axisFromZero(
   }));
   return { low: below ? -high : 0, high, marks };
 }
+
+/** Figures of the whole range. `rows` has the texts of each line, in the order of the legend. */
+export interface LegendFigures {
+  readonly titles: readonly string[];
+  readonly rows: ReadonlyMap<string, readonly string[]>;
+}

@@ -1,6 +1,6 @@
 // The legend of a line chart.
 import { createMemo, For, Index, Show } from 'solid-js';
-import type { Line } from './drawn-lines.ts';
+import type { LegendFigures, Line } from './drawn-lines.ts';
 import type { TimeView } from './time-view.ts';
 import type { ValueScale } from './value-scale.ts';
 
@@ -13,12 +13,6 @@ export function nearest(times: readonly number[], time: number): number {
 
 /** Points to where a line is drawn, or to its axis. */
 const sideOf = (line: Line | undefined) => (line?.isMirrored ? '↓' : line?.axis === 1 ? '→' : undefined);
-
-/** Figures of the whole range. `rows` has the texts of each line, in the order of the legend. */
-export interface LegendFigures {
-  readonly titles: readonly string[];
-  readonly rows: ReadonlyMap<string, readonly string[]>;
-}
 
 /** Names and values: at the cursor, or otherwise the newest visible ones. */
 export function Legend(props: {

@@ -8,9 +8,17 @@ import { breakAtGaps, type Gap, gapsIn, type Loaded, usualStep } from '../store/
 import { withValues } from '../store/points.ts';
 import { colour, mix } from './canvas.ts';
 import { AXIS_WIDTH, ChartFrame } from './chart-frame.tsx';
-import { axisFromZero, type FittedAxis, fittedAxes, flipped, type Line, placeLines } from './drawn-lines.ts';
+import {
+  axisFromZero,
+  type FittedAxis,
+  fittedAxes,
+  flipped,
+  type LegendFigures,
+  type Line,
+  placeLines,
+} from './drawn-lines.ts';
 import type { Axis } from './fit-axis.ts';
-import { Legend, type LegendFigures, nearest } from './legend.tsx';
+import { Legend, nearest } from './legend.tsx';
 import { type AlertMark, type Band, drawAlerts, drawBands, drawGaps, drawLeaderless } from './line-marks.ts';
 import { timeMarks } from './time-axis.ts';
 import type { TimeView } from './time-view.ts';

@@ -1,5 +1,5 @@
 // The figures of each series in the legend of a chart, such as its mean and its maximum.
-import type { LegendFigures } from '../charts/legend.tsx';
+import type { LegendFigures } from '../charts/drawn-lines.ts';
 import { type Cell, sortedRows } from './frames.ts';
 import { show } from './look.ts';
 import type { PanelSettings } from './panel-spec.ts';

@@ -59,7 +59,9 @@ function Periods(props: { band: Band; range: Range; width: number }) {
     [...new Set(placed().map(({ state }) => state.fill))].map((fill) => {
       const all = placed().filter(({ state }) => state.fill === fill);
       // A short period stays visible, and a long one ends with a gap.
-      const boxes = all.map(({ left, width }) => `M${left} 0h${width > 8 ? width - 1 : Math.max(2, width)}v999H${left}z`);
+      const boxes = all.map(
+        ({ left, width }) => `M${left} 0h${width > 8 ? width - 1 : Math.max(2, width)}v999H${left}z`,
+      );
       return { fill, path: `path("${boxes.join('')}")` };
     }),
   );
@@ -110,11 +112,15 @@ export function PanelStates(props: OverTime) {
   });
 
   return (
-    <ChartFrame title={props.title} view={view} explore={props.explore} legend={<Key states={key()} band={bands()[pointed()]} view={view} />} about={props.about} notes={props.notes}>
-      <div
-        class="states"
-        onPointerLeave={() => setPointed(-1)}
-      >
+    <ChartFrame
+      title={props.title}
+      view={view}
+      explore={props.explore}
+      legend={<Key states={key()} band={bands()[pointed()]} view={view} />}
+      about={props.about}
+      notes={props.notes}
+    >
+      <div class="states" onPointerLeave={() => setPointed(-1)}>
         <Index each={bands()}>
           {(band, at) => (
             <div

@@ -68,7 +68,10 @@ function graph(panel: Json): Json {
   if (mode !== 'time' && mode !== 'series') lacks(`an x-axis of the mode "${mode}"`);
   return {
     type: mode === 'time' ? 'timeseries' : 'bargauge',
-    options: mode === 'time' ? { legend: legendOf(objectAt(panel, 'legend')) } : { reduceOptions: { calcs: textsIn(xaxis['values'] ?? 'total') } },
+    options:
+      mode === 'time'
+        ? { legend: legendOf(objectAt(panel, 'legend')) }
+        : { reduceOptions: { calcs: textsIn(xaxis['values'] ?? 'total') } },
     fieldConfig: {
       defaults: {
         ...{ displayName: defaults['displayName'], unit, min: left['min'], max: left['max'] },

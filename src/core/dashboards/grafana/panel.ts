@@ -198,7 +198,8 @@ function textOf({ content, mode }: Json, note: Note): string {
 /** A figure of the last value within the last few minutes is the current value. */
 function withCurrentValues(panel: Json, targets: readonly Json[]): readonly Json[] {
   const { calcs, values } = objectAt(panel, 'options', 'reduceOptions');
-  const isLast = !values && /^(?:last|lastNotNull|current)$/.test(textsIn(calcs).join()) && !isSet(panel['transformations']);
+  const isLast =
+    !values && /^(?:last|lastNotNull|current)$/.test(textsIn(calcs).join()) && !isSet(panel['transformations']);
   const isShort = (durationOf(textIn(panel['timeFrom'])) ?? Number.POSITIVE_INFINITY) <= 5 * 60_000;
   return isLast && isShort ? targets.map((target) => ({ ...target, instant: true, range: false })) : targets;
 }
@@ -362,7 +363,9 @@ function* translatePanel(written: Json, around: Surroundings): Work<Translated> 
   yield SLICE;
   const notes = new Set<string>();
   const alert = shortened(textIn(objectAt(written, 'alert')['name']), 100);
-  const ofAlert = isSet(written['alert']) ? [`Its alert ${alert && `"${alert}" `}is left out: write an alert rule for it.`] : [];
+  const ofAlert = isSet(written['alert'])
+    ? [`Its alert ${alert && `"${alert}" `}is left out: write an alert rule for it.`]
+    : [];
   const sideBySide = repeatDirection === 'v' ? 1 : clamp(numberIn(maxPerRow) || 4, 1, 24);
   const placed = {
     ...frame,

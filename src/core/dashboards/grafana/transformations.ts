@@ -80,7 +80,8 @@ const TITLES = new Map([
   ...Object.entries({ lastNotNull: 'Last *', firstNotNull: 'First *', sum: 'Total', diff: 'Difference' }),
   ...Object.entries({ changeCount: 'Change count', distinctCount: 'Distinct count' }),
 ]);
-export const titleOf = (reducer: string): string => TITLES.get(reducer) ?? reducer.charAt(0).toUpperCase() + reducer.slice(1);
+export const titleOf = (reducer: string): string =>
+  TITLES.get(reducer) ?? reducer.charAt(0).toUpperCase() + reducer.slice(1);
 
 function reduce({ mode, reducers = 'max' }: Json): object[] {
   if (isSet(mode) && mode !== 'seriesToRows') lacks(`the transformation "reduce" of the mode "${textIn(mode)}"`);

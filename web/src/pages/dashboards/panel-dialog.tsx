@@ -136,8 +136,16 @@ function RangeAndLegend(props: { panel: Panel; onInput: (changes: Partial<Panel>
   return (
     <>
       <div class="pair">
-        <Field label="Own range, such as 24h" value={props.panel.window ?? ''} onInput={(window) => props.onInput({ window })} />
-        <Field label="Earlier by, such as 1w" value={props.panel.shift ?? ''} onInput={(shift) => props.onInput({ shift })} />
+        <Field
+          label="Own range, such as 24h"
+          value={props.panel.window ?? ''}
+          onInput={(window) => props.onInput({ window })}
+        />
+        <Field
+          label="Earlier by, such as 1w"
+          value={props.panel.shift ?? ''}
+          onInput={(shift) => props.onInput({ shift })}
+        />
       </div>
       <Show when={props.panel.kind === 'chart' || props.panel.kind === 'stack'}>
         <div class="legend-choices" role="group" aria-label="Figures in the legend">
@@ -146,7 +154,9 @@ function RangeAndLegend(props: { panel: Panel; onInput: (changes: Partial<Panel>
             <Check
               label={reducerText(id)}
               value={legend().includes(id)}
-              onInput={(isOn) => props.onInput({ legend: isOn ? [...legend(), id] : legend().filter((one) => one !== id) })}
+              onInput={(isOn) =>
+                props.onInput({ legend: isOn ? [...legend(), id] : legend().filter((one) => one !== id) })
+              }
             />
           ))}
         </div>
