@@ -237,18 +237,6 @@ test('a pattern that takes too long does not freeze the page, and its panel says
   await card('slow').getByRole('alert').filter({ hasText: 'overrides[0].regex is ignored' }).waitFor();
 });
 
-test('Explore fills in the macros, shows a timestamp as a date, and does not round up to 100 %', async () => {
-  for (const [parameters, text] of [
-    ['q=max(rate(wait_bucket[$__rate_interval]))', '9/s'],
-    ['q=last_backup_timestamp_seconds', '2026'],
-    ['q=vector(0.9996)&unit=1', '99.96 %'],
-  ] as const) {
-    await page.goto(`${cluster.url}/explore?${parameters}&as=number&${RANGE}`);
-    assert.match(await page.locator('.result-numbers b').innerText(), text);
-  }
-  assert.equal(problems, []);
-});
-
 test('a band tells its states by keyboard, and the range stays', async () => {
   assert.equal(await texts('states', '.states-key span'), ['Idle, below 50', 'from 50']);
   const band = card('states').getByRole('slider', { name: 'a' });
@@ -263,6 +251,18 @@ test('a band tells its states by keyboard, and the range stays', async () => {
 test('a shifted panel says so, and its legend has the figures of that range', async () => {
   assert.equal(await texts('earlier', '.legend button:first-of-type b'), ['4', 'min 4', 'max 4']);
   assert.equal(await texts('earlier', '.result-range'), ['10 min earlier']);
+});
+
+test('Explore fills in the macros, shows a timestamp as a date, and does not round up to 100 %', async () => {
+  for (const [parameters, text] of [
+    ['q=max(rate(wait_bucket[$__rate_interval]))', '9/s'],
+    ['q=last_backup_timestamp_seconds', '2026'],
+    ['q=vector(0.9996)&unit=1', '99.96 %'],
+  ] as const) {
+    await page.goto(`${cluster.url}/explore?${parameters}&as=number&${RANGE}`);
+    assert.match(await page.locator('.result-numbers b').innerText(), text);
+  }
+  assert.equal(problems, []);
 });
 
 test.run();
