@@ -38,6 +38,7 @@ const NEEDS = {
     debian: 'monitoring-plugins-basic',
     variable: 'VEDETTE_CHECK_TCP',
   },
+  sqlite3: { programs: ['sqlite3'], debian: 'sqlite3', variable: 'VEDETTE_SQLITE3' },
   ip: { programs: ['ip'], debian: 'iproute2', variable: 'VEDETTE_IP' },
   'postgres-exporter': {
     programs: ['prometheus-postgres-exporter'],

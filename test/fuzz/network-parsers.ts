@@ -36,8 +36,10 @@ import { parseInhibition } from '../../src/core/alerts/inhibitions/inhibition.ts
 import { parseSilence } from '../../src/core/alerts/silence.ts';
 import { parseAnnotation } from '../../src/core/annotations/annotation.ts';
 import { checkDashboard } from '../../src/core/dashboards/dashboard.ts';
+import { translateMonitors } from '../../src/core/checks/kuma.ts';
 import { translateDashboard } from '../../src/core/dashboards/grafana/translate.ts';
 import { GRAFANA_DASHBOARD, OLD_GRAFANA_DASHBOARD } from '../support/grafana-dashboards.ts';
+import { KUMA_MONITORS } from '../support/kuma-monitors.ts';
 import { V2_DASHBOARD } from '../support/grafana-v2.ts';
 import { CELL } from '../../src/core/compute/cells.ts';
 import { decodePart, decodeRequest, encodePart, encodeRequest } from '../../src/core/compute/codec.ts';
@@ -530,6 +532,7 @@ export const networkParsers: readonly Parser[] = [
       throw new Error(`brokers would refuse this translation: ${cause}`, { cause });
     }
   }),
+  ofValues('monitors of Uptime Kuma', KUMA_MONITORS, (monitor) => translateMonitors([{ ...(monitor as object) }])),
   ofText('patterns of dashboards', ['^(?!a|b)(?<n>\\w+)-\\1[^\\]]{1,2}?(?<=\\x61)\\k<n>$'], (regex) =>
     finish(checkDashboard('a', { panels: [{ queries: ['up'], columns: regex }] })),
   ),
