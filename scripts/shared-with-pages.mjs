@@ -12,6 +12,7 @@ export const SHARED_WITH_PAGES = [
   'src/core/checks/job-command.ts',
   'src/core/dashboards/backtracking.ts',
   'src/core/dashboards/grafana/json.ts',
+  'src/core/dashboards/intervals.ts',
   'src/core/dashboards/model.ts',
   'src/core/dashboards/patterns.ts',
   'src/core/dashboards/time-span.ts',

@@ -47,9 +47,8 @@ test('a dashboard keeps its variables, its order, and the settings of its panels
   const [orders, open, row, help, log, tills] = dashboard.panels;
   assert.equal(orders, {
     ...{ title: 'Orders', kind: 'stack', unit: 'reqps', place: place(0, 0), likeGrafana: true },
-    queries: [
-      { promql: 'rate(orders_total{till=~"$till"}[$__rate_interval])', name: '{{till}}', id: 'B', stepMin: '30s' },
-    ],
+    queries: [{ promql: 'rate(orders_total{till=~"$till"}[$__rate_interval])', name: '{{till}}', id: 'B' }],
+    stepMin: '30s',
     overrides: [{ regex: '[bB][aA][cC][kK]', mirrored: true }],
   });
   assert.equal(open, {
@@ -123,7 +122,8 @@ test('a panel that would show something else says why, and costs only itself', (
     [mixed({ type: 'prometheus', uid: 'a' }, { type: 'influxdb', uid: 'b' }), /asks InfluxDB/],
     [mixed({ type: 'prometheus', uid: 'a' }, { type: 'prometheus', uid: 'b' }), /several data sources/],
     [{ timeFrom: 'now/fy' }, /window is "now\/fy"; it must be a duration/],
-    [{ maxDataPoints: 1, targets: [{ expr: 'increase(a[$__interval])' }] }, /a limit of 1 point/],
+    [{ interval: '$app' }, /uses the variable \$app, which asks Loki/],
+    [{ interval: 'soon' }, /the interval "soon"/],
     [{ transformations: [{ id: 'joinByField', options: { byField: '$by' } }] }, /\$by in a transformation/],
     [{ transformations: [{ id: 'calculateField', options: { mode: 'unary' } }] }, /mode "unary"/],
     [{ transformations: [{ id: 'regression' }] }, /transformation "regression"/],
@@ -313,17 +313,6 @@ test('any title gives a valid name, and our own dashboards are not taken for tho
     [GRAFANA_DASHBOARD, { panels: [UP] }, { name: 'a', title: 'b', panels: [{ query: 'up' }] }, null].map(isOfGrafana),
     [true, true, false, false],
   );
-});
-
-test('the resolution of a query lengthens its least step, if its figures depend on the step', () => {
-  const stepOf = (expr: string, own: object, ofPanel?: string) => {
-    const targets = [{ expr, intervalFactor: 2, ...own }];
-    return translate({ panels: [{ ...UP, interval: ofPanel, targets }] }).dashboard.panels[0]?.queries[0]?.stepMin;
-  };
-  assert.is(stepOf('increase(x[$__interval:])', { interval: '1m' }), '2m');
-  assert.is(stepOf('increase(x[$__interval])', { intervalFactor: 3 }, '30s'), '90s');
-  assert.is(stepOf('increase(x[$__interval])', { interval: '1m', intervalFactor: 0 }), '1m');
-  assert.is(stepOf('rate(x[$__rate_interval])', { interval: '1m' }), '1m');
 });
 
 test.run();

@@ -23,7 +23,7 @@ export interface Variable {
   readonly query?: string;
   /** Keeps the results of the query that match, and takes its group if it has one. */
   readonly regex?: string;
-  readonly sort?: 'text' | 'text-desc' | 'number' | 'number-desc';
+  readonly sort?: (typeof SORTS)[number];
   /** The choices of a list or an interval. */
   readonly options?: readonly { readonly value: string; readonly text?: string }[];
   /** The values that it opens with. `$__all` is "All". */
@@ -33,6 +33,18 @@ export interface Variable {
   /** The text that "All" stands for, instead of the list of all values. It is not escaped. */
   readonly allValue?: string;
 }
+
+/** In the order of their numbers in Grafana, from 1. */
+export const SORTS = [
+  'text',
+  'text-desc',
+  'number',
+  'number-desc',
+  'caseless',
+  'caseless-desc',
+  'natural',
+  'natural-desc',
+] as const;
 
 export const PANEL_KINDS = [
   'chart',
@@ -65,6 +77,10 @@ export interface Panel extends Look {
   readonly text?: string;
   /** Turns a series into one figure, such as `mean`. Without it, the figure is the value at the end of the range. */
   readonly reduce?: string;
+  /** The shortest step of the queries that have none of their own, as a duration or a variable. */
+  readonly stepMin?: string;
+  /** The step is a round duration near the range divided by this number. */
+  readonly pointsMax?: number;
   /** True if series and columns are named as in Grafana, and series of all units share one chart. No unit follows from the metadata. */
   readonly likeGrafana?: boolean;
   /** True if a stack shows the share of each series in their sum. */
@@ -108,8 +124,10 @@ export interface Query {
   readonly instant?: boolean;
   /** `table` gives each label a column. `heatmap` turns the cumulative buckets of a histogram into single ones. */
   readonly format?: 'table' | 'heatmap';
-  /** The shortest step, as a duration or a variable. */
+  /** The shortest step, as a duration or a variable. `$__rate_interval` takes it for the scrape interval. */
   readonly stepMin?: string;
+  /** Multiplies the step, but not `$__rate_interval`. */
+  readonly stepFactor?: number;
 }
 
 /** These kinds have a time axis. */

@@ -12,6 +12,7 @@ import {
   PANEL_KINDS,
   type Panel,
   type Query,
+  SORTS,
   type Transformation,
   type Variable,
 } from './model.ts';
@@ -141,6 +142,7 @@ const transformation: Reader<Transformation> = (value, path) => {
 };
 
 const isStep = (step: string): boolean => durationOf(step) !== null || variablesIn(step).length > 0;
+const stepMin = checked(title, isStep, 'a duration such as 1m, or a variable');
 
 const timeSpan = checked(
   title,
@@ -153,7 +155,8 @@ const timeSpan = checked(
 
 const query = object<Query>('query', {
   ...{ promql: withDefault(text(), ''), name: title, id: title, instant: flag, format: choice(['table', 'heatmap']) },
-  stepMin: checked(title, isStep, 'a duration such as 1m, or a variable'),
+  stepMin,
+  stepFactor: integer(1, 100),
 });
 
 const place = object<NonNullable<Panel['place']>>(
@@ -185,6 +188,8 @@ const panel = object<Panel>(
       text: verbatim,
       reduce: choice(REDUCERS),
     },
+    stepMin,
+    pointsMax: integer(1, 10_000),
     ...{ likeGrafana: flag, shares: flag, eachRow: flag, columns: verbatim, shows: choice(['value', 'name', 'both']) },
     ...{ sparkline: flag, prefix: verbatim, suffix: verbatim, seriesAsRows: flag },
     window: timeSpan,
@@ -218,7 +223,7 @@ export const parseVariable = required(
       ),
       kind: required(choice(VARIABLE_KINDS), `one of ${VARIABLE_KINDS.join(', ')}`),
       ...{ label: title, hidden: flag, query: text(), regex: verbatim },
-      sort: choice(['text', 'text-desc', 'number', 'number-desc']),
+      sort: choice(SORTS),
       options: list((value, path) => option(isObject(value) ? value : { value }, path), itemsMax),
       selected: (value, path) => names(typeof value === 'string' ? [value] : value, path),
       ...{ multiple: flag, all: flag, allValue: text() },

@@ -4,6 +4,7 @@
 //   fillMacros(fillVariables(promql, values, 'query'), { stepSeconds: 15, rangeSeconds: 3600 })
 //
 // An unknown name stays as it is written: it may be `$hosts`, which the pages fill in afterwards, or the `$1` of label_replace.
+import { inWholeUnit, roundSeconds } from './intervals.ts';
 import type { Variable } from './model.ts';
 
 /** The value of "All" in `selected` and in addresses. */
@@ -100,6 +101,10 @@ export function fillVariables(text: string, values: Values, as: 'query' | 'text'
 
 export interface MacroTimes {
   readonly stepSeconds: number;
+  /** The step of the panel, from which `$__rate_interval` follows. By default, that of the query. */
+  readonly intervalSeconds?: number;
+  /** True if `$__interval` is cut to its largest unit, as Grafana does: 90 s become a minute. */
+  readonly inWholeUnits?: boolean;
   readonly rangeSeconds: number;
   /** The end of the range. Without it, `$__from` and `$__to` stay as they are. */
   readonly endMs?: number;
@@ -107,22 +112,13 @@ export interface MacroTimes {
   readonly scrapeSeconds?: number;
 }
 
-const [MINUTE, HOUR, DAY] = [60, 3_600, 86_400];
-const ROUND_SECONDS = [
-  ...[1, MINUTE].flatMap((unit) => [1, 2, 5, 10, 15, 20, 30].map((count) => count * unit)),
-  ...[1, 2, 3, 6, 12].map((count) => count * HOUR),
-  ...[1, 7, 30, 365].map((count) => count * DAY),
-];
-
 const duration = (seconds: number): string =>
   Number.isInteger(seconds) ? `${seconds}s` : `${Math.max(1, Math.round(seconds * 1000))}ms`;
 
 /** The choice "auto" of an interval is `${__auto:30:10}`: a round duration near a 30th of the range, and at least 10 s. */
 function autoSeconds(rangeSeconds: number, format = ''): number {
   const [count, least] = format.split(':').map(Number);
-  const distance = (seconds: number): number => Math.abs(seconds - rangeSeconds / (count || 30));
-  const nearest = ROUND_SECONDS.reduce((best, seconds) => (distance(seconds) <= distance(best) ? seconds : best));
-  return Math.max(nearest, least || 10);
+  return inWholeUnit(Math.max(roundSeconds(rangeSeconds / (count || 30)), least || 10));
 }
 
 function timeText(ms: number, format?: string): string | undefined {
@@ -133,10 +129,10 @@ function timeText(ms: number, format?: string): string | undefined {
 
 /** Fills in `$__interval`, `$__rate_interval`, `$__range` and their like. Call it after `fillVariables`, because a value may be a macro. */
 export function fillMacros(promql: string, times: MacroTimes): string {
-  const { stepSeconds, rangeSeconds, endMs, scrapeSeconds = 15 } = times;
-  const rateSeconds = Math.max(stepSeconds + scrapeSeconds, 4 * scrapeSeconds);
+  const { stepSeconds, intervalSeconds = stepSeconds, rangeSeconds, endMs, scrapeSeconds = 15 } = times;
+  const rateSeconds = Math.max(intervalSeconds + scrapeSeconds, 4 * scrapeSeconds);
   const plain = new Map([
-    ['__interval', duration(stepSeconds)],
+    ['__interval', duration(times.inWholeUnits ? inWholeUnit(stepSeconds) : stepSeconds)],
     ['__interval_ms', String(Math.round(stepSeconds * 1000))],
     ['__rate_interval', duration(rateSeconds)],
     ['__rate_interval_ms', String(Math.round(rateSeconds * 1000))],

@@ -4,7 +4,7 @@ import { unitOfMetric } from './metadata.ts';
 import type { PanelQuery } from './panel-spec.ts';
 import { readQuery } from './read-query.ts';
 import { type Grid, numberOf, type Result, type ResultSeries } from './results.ts';
-import { gridOf, leastStepOf, macroRangeOf, SLOW_RANGE, withMacros } from './steps.ts';
+import { coarser, macroRangeOf, ownGrid, SLOW_RANGE, withMacros } from './steps.ts';
 import { unitOfResult } from './units.ts';
 
 const POINTS_MIN = 8;
@@ -34,7 +34,7 @@ function seriesIn({ data }: Json<'PrometheusResult'>): ResultSeries[] {
 }
 
 async function askOne(query: PanelQuery, grid: Grid, { largest, isBare }: Asking): Promise<Result> {
-  const { start, end, step } = grid;
+  const { start, end, step } = ownGrid(query, grid);
   const sent = withMacros(query, grid);
   const facts = readQuery(sent);
   const common = { query: sent, largest: `${largest}` };
@@ -57,6 +57,7 @@ async function askOne(query: PanelQuery, grid: Grid, { largest, isBare }: Asking
     type: answer.data.resultType === 'string' ? 'string' : facts.isRaw ? 'samples' : 'values',
     unit: isBare ? 'plain' : unitOfResult(derived, sent, newest),
     series,
+    ...(!query.instant && { step }),
     omitted: answer.omitted ?? 0,
     ...(query.isSlow && { isSlow: true, longerRange: macroRangeOf(query, grid) }),
     warnings: [...(answer.warnings ?? []), ...((!isBare && answer.infos) || [])],
@@ -69,7 +70,7 @@ const isEmpty = (result: Result | undefined): boolean => result?.series.length =
 /** The brokers name this field whenever series × steps exceed a limit. */
 const hasTooManySteps = (error: unknown) => error instanceof ApiError && error.field === 'step';
 
-/** Never rejects: a query that fails has a `problem`. All queries get the same steps, which become longer if one has too many values. */
+/** Never rejects: a query that fails has a `problem`. The shortest steps become longer if a query has too many values. */
 export async function askAll(queries: readonly PanelQuery[], grid: Grid, asking: Asking): Promise<Answer> {
   const errors: unknown[] = [];
   const results = await Promise.all(
@@ -83,8 +84,10 @@ export async function askAll(queries: readonly PanelQuery[], grid: Grid, asking:
   );
   const { start, end, step } = grid;
   if (step > 0 && (end - start) / step > POINTS_MIN && errors.some(hasTooManySteps))
-    return askAll(queries, { ...grid, ...gridOf([start, end], 2 * step) }, asking);
-  return { grid, results, mayRecover: errors.some(isTransient) };
+    return askAll(queries, coarser(grid), asking);
+  const owns = queries.flatMap((query) => (query.instant ? [] : ownGrid(query, grid)));
+  const [finest = grid] = owns.sort((a, b) => a.step - b.step);
+  return { grid: finest, results, mayRecover: errors.some(isTransient) };
 }
 
 /**
@@ -106,18 +109,14 @@ export async function askAgainIfEmpty(queries: readonly PanelQuery[], first: Ans
       .map((query): [PanelQuery, PanelQuery] => [query, { ...query, isSlow: true }]),
   );
   if (slow.size === 0) return first;
-  const { start, end, step, seconds = end - start } = first.grid;
-  const least = Math.max(...[...slow.values()].map((query) => leastStepOf(query, seconds)));
-  const grid = step > 0 && least > step ? { ...first.grid, ...gridOf([start, end], least) } : first.grid;
-  const second = await askAll([...slow.values()], grid, asking);
+  const second = await askAll([...slow.values()], first.grid, asking);
   if (second.results.every(({ series }) => series.length === 0))
     return { ...first, mayRecover: first.mayRecover || second.mayRecover };
-  // All queries of a panel have the same steps.
-  if (second.grid.step !== step && slow.size < queries.length) {
-    const all = queries.map((query) => slow.get(query) ?? query);
-    return askAll(all, second.grid, asking);
-  }
   const again = new Map([...slow.keys()].map((query, at) => [query, second.results[at]]));
   const results = queries.flatMap((query, at) => again.get(query) ?? first.results[at] ?? []);
-  return { grid: second.grid, results, mayRecover: first.mayRecover || second.mayRecover };
+  return {
+    grid: slow.size < queries.length ? first.grid : second.grid,
+    results,
+    mayRecover: first.mayRecover || second.mayRecover,
+  };
 }

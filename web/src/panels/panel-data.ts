@@ -60,7 +60,9 @@ export function createPanelData(
   const question = createMemo(() =>
     JSON.stringify([
       turn(),
-      queries().map(({ promql, instant, stepMin }) => [promql, instant, stepMin]),
+      queries().map(({ promql, instant, stepMin, stepFactor }) => [promql, instant, stepMin, stepFactor]),
+      spec().stepMin,
+      spec().pointsMax,
       spec().kind,
       spec().reduce,
       spec().window,

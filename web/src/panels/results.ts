@@ -15,6 +15,8 @@ export interface Result extends PanelQuery {
   readonly type: 'values' | 'samples' | 'string';
   readonly unit: string;
   readonly series: readonly ResultSeries[];
+  /** The seconds between its samples. Other queries of the panel may have shorter steps. */
+  readonly step?: number;
   /** The number of smaller series that are left out. */
   readonly omitted: number;
   /** The seconds that a macro stood for, if the usual range gave no series. */
@@ -24,6 +26,19 @@ export interface Result extends PanelQuery {
   readonly problem: string;
 }
 
+/** The part of a panel from which the steps of its queries follow. */
+export interface Stepping {
+  readonly likeGrafana: boolean;
+  /** 0 if the panel has none. */
+  readonly pointsMax: number;
+  readonly range: readonly [from: number, to: number];
+  readonly isOverTime: boolean;
+  /** The panel's `stepMin` in seconds, or 0. */
+  readonly least: number;
+  /** The shortest step if nobody has chosen one. */
+  readonly usual: number;
+}
+
 /** The times of evaluation, in seconds since 1970. `step` is 0 for a single one. */
 export interface Grid {
   readonly start: number;
@@ -31,6 +46,8 @@ export interface Grid {
   readonly step: number;
   /** The length of the range that is shown, for `$__range`. By default, from `start` to `end`. */
   readonly seconds?: number;
+  /** Without it, all queries have these times. */
+  readonly stepping?: Stepping;
 }
 
 export const numberOf = (text: string): number => Number(text.replace('Inf', 'Infinity'));

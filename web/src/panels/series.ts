@@ -34,8 +34,12 @@ export function seriesOf(frames: readonly Frame[], panel: PanelSettings, grid: G
       .filter(({ type }) => type === 'number' && times.length > 0)
       .map((field) => {
         const points = new Array<number | null>(length).fill(null);
+        const placeOf = (time: number) => Math.max(-1, Math.round((time - grid.start) / (grid.step || 1)));
+        // The value of a longer step fills all the points of that step.
+        const step = Math.max(field.result.step ?? 0, grid.step || 1);
         field.cells.forEach((cell, row) => {
-          if (isFinite(cell)) points[Math.round((Number(times[row]) - grid.start) / (grid.step || 1))] = cell;
+          const time = Number(times[row]);
+          if (isFinite(cell)) points.fill(cell, placeOf(time - step) + 1, placeOf(time) + 1);
         });
         const count = (taken.get(field.title) ?? 0) + 1;
         taken.set(field.title, count);

@@ -1,6 +1,6 @@
 // The bodies and answers of dashboards.ts.
 import { z } from 'zod';
-import { PANEL_KINDS } from '../../../core/dashboards/model.ts';
+import { PANEL_KINDS, SORTS } from '../../../core/dashboards/model.ts';
 import { completeness, count, mayBeOld, text, texts, time, version } from './common-schemas.ts';
 
 const optional = <Shape extends z.ZodRawShape>(shape: Shape) =>
@@ -20,6 +20,7 @@ const query = z.object({
     instant: flag.describe('It asks only for the end of the range.'),
     format: z.enum(['table', 'heatmap']),
     stepMin: text.describe('The shortest step, as a duration or a variable.'),
+    stepFactor: count.describe('Multiplies the step.'),
   }),
 });
 
@@ -80,6 +81,8 @@ const Panel = z.object({
     folded: flag,
     text: text.describe('The Markdown of a text panel.'),
     reduce: text.describe('Turns a series into one figure, such as `mean`.'),
+    stepMin: text.describe('The shortest step of the queries that have none of their own.'),
+    pointsMax: count.describe('The step is a round duration near the range divided by this number.'),
     likeGrafana: flag.describe('Series and columns are named as in Grafana.'),
     ...{ shares: flag, eachRow: flag, columns: regex, shows: z.enum(['value', 'name', 'both']) },
     ...{ sparkline: flag, seriesAsRows: flag, prefix: text, suffix: text },
@@ -106,7 +109,7 @@ const variable = z.object({
   name: text,
   kind: z.enum(['query', 'list', 'interval', 'constant', 'text']),
   ...optional({
-    ...{ label: text, hidden: flag, sort: z.enum(['text', 'text-desc', 'number', 'number-desc']) },
+    ...{ label: text, hidden: flag, sort: z.enum(SORTS) },
     regex: text.describe('Keeps the results that match it wholly, or in the form `/…/` partly, and takes its group.'),
     query: text.describe('Such as `label_values(up, job)`.'),
     options: z.array(z.object({ value: text, text: text.exactOptional() })),

@@ -1,7 +1,7 @@
 // Translates one panel. It knows what is translated, and what changes only the looks. Anything else makes the panel `undrawn`.
 import { VedetteError } from '../../errors.ts';
 import { limits } from '../../limits.ts';
-import { countText, durationOf, durationText } from '../../units.ts';
+import { durationOf } from '../../units.ts';
 import { SLICE, type Work } from '../../work.ts';
 import { checkPanel, type Checks } from '../check-panel.ts';
 import { isOverTime, type Panel, type Query, queryIdAt } from '../model.ts';
@@ -32,6 +32,7 @@ import { placeOf } from './layout.ts';
 import { legendOf } from './legend.ts';
 import { modernPanel } from './old-panels.ts';
 import { checkSource, type SourceOf } from './sources.ts';
+import { stepsOfPanel, stepsOfQuery } from './steps.ts';
 import { reducerOf, translateTransformations } from './transformations.ts';
 
 export interface Surroundings extends Checks {
@@ -73,13 +74,6 @@ const OPTIONS =
 /** The fields in which other data sources have their query. */
 const OTHER_QUERIES = ['rawSql', 'query', 'target', 'measurement', 'metricName', 'expression', 'scenarioId'];
 
-function stepOf(written: unknown, { usable }: Surroundings): string {
-  const step = textIn(written).replace(/[<>\s]/g, '');
-  const [name] = variablesIn(step);
-  if (name !== undefined) return usable.has(name) ? step : '';
-  return /^\d+$/.test(step) ? `${step}s` : durationOf(step) === null ? '' : step;
-}
-
 /** Returns the targets that are not hidden, each with an id, after it has checked whom they ask. */
 function targetsOf(panel: Json, around: Surroundings, isShared = false): Json[] {
   const all = objectsIn(panel['targets']);
@@ -110,25 +104,18 @@ function targetsOf(panel: Json, around: Surroundings, isShared = false): Json[] 
   return shown.filter(({ expr }) => textIn(expr).trim() !== '');
 }
 
-/**
- * Grafana multiplies the step by `intervalFactor`, which changes the figures of a query with `$__interval`. Other queries keep their least step,
- * because `$__rate_interval` is computed from it, and does not grow with the factor.
- */
-function withFactor(step: string, expr: unknown, intervalFactor: unknown): string {
-  const [ms, factor] = [durationOf(step), clamp(numberIn(intervalFactor) ?? 1, 1, 10)];
-  const usesStep = variablesIn(textIn(expr)).some((name) => name.startsWith('__interval'));
-  return ms !== null && factor > 1 && usesStep ? durationText(ms * factor) : step;
-}
-
 function queriesOf(panel: Json, targets: readonly Json[], around: Surroundings): object[] {
-  return targets.map(({ expr, legendFormat, refId, instant, range, format, interval, intervalFactor }, at) => ({
-    promql: textIn(expr),
-    name: textIn(legendFormat),
-    id: refId === queryIdAt(at) ? '' : textIn(refId),
-    instant: instant === true && range !== true,
-    format: format === 'table' || format === 'heatmap' ? format : undefined,
-    stepMin: withFactor(stepOf(interval, around) || stepOf(panel['interval'], around), expr, intervalFactor),
-  }));
+  return targets.map((target, at) => {
+    const { expr, legendFormat, refId, instant, range, format } = target;
+    return {
+      promql: textIn(expr),
+      name: textIn(legendFormat),
+      id: refId === queryIdAt(at) ? '' : textIn(refId),
+      instant: instant === true && range !== true,
+      format: format === 'table' || format === 'heatmap' ? format : undefined,
+      ...stepsOfQuery(target, panel, around),
+    };
+  });
 }
 
 function figuresOf(type: string, options: Json, note: Note): object {
@@ -218,22 +205,6 @@ function rangeOf({ timeFrom, timeShift }: Json, targets: readonly Json[]): objec
   return { window: readsRange ? given(timeFrom) : '', shift: given(timeShift) };
 }
 
-/** Panels choose their own steps. That must not change a figure. */
-function checkTimes(panel: Json, targets: readonly Json[], note: Note): void {
-  const { maxDataPoints } = panel;
-  const names = targets.flatMap(({ expr }) => variablesIn(textIn(expr)));
-  const isInstant = targets.every(({ instant }) => instant === true);
-  const calcs = textsIn(objectAt(panel, 'options', 'reduceOptions')['calcs']);
-  const addsUp = !isInstant && panel['type'] !== 'timeseries' && calcs.some((id) => /^(?:sum|total|count)$/.test(id));
-  const usesStep = names.some((name) => /^__(?:rate_)?interval/.test(name));
-  // Without this setting, Grafana asks for a point for each pixel. Only far fewer points are meant to change the figures.
-  const points = numberIn(maxDataPoints) || Number.POSITIVE_INFINITY;
-  if (points < 100 && addsUp !== usesStep)
-    refuse(`depends on a limit of ${countText(points, 'point')}, which vedette does not have`);
-  if (addsUp && !names.includes('__interval'))
-    note('Its figure adds up the points, so it depends on their distance, as in Grafana.');
-}
-
 /** A line has one value for each time. A table of several series has more, unless it is grouped by the time alone. */
 function checkLines({ kind, queries, transformations = [] }: Panel): void {
   if (!isOverTime(kind)) return;
@@ -269,11 +240,11 @@ function translated(written: Json, placed: object, around: Surroundings, note: N
   const kind = KINDS.get(type) ?? refuse(`is of the type "${shortened(type, 50)}", which vedette does not have`);
   if (targets.length === 0) refuse('has no query');
   if (around.obstacle !== undefined) refuse(around.obstacle);
-  checkTimes(panel, targets, note);
   if (type === 'table' && targets.some(({ instant, range }) => instant && range))
     lacks('a query that is both instant and for the range');
   const content = {
     ...{ kind, likeGrafana: true, queries: queriesOf(panel, targets, around) },
+    ...stepsOfPanel(panel, targets, around, note),
     ...translateFields(objectAt(panel, 'fieldConfig'), { type, options, note, countCopies: around.countCopies }),
     ...optionsOf(type, options, targets, note),
     ...rangeOf(panel, targets),

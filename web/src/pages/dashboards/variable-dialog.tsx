@@ -20,6 +20,10 @@ const SORTS = [
   ['text-desc', 'Z to A'],
   ['number', 'by number, rising'],
   ['number-desc', 'by number, falling'],
+  ['caseless', 'A to Z, in any case'],
+  ['caseless-desc', 'Z to A, in any case'],
+  ['natural', 'natural, rising'],
+  ['natural-desc', 'natural, falling'],
 ] as const;
 const AUTO: Option = { value: '$__auto', text: 'auto' };
 

@@ -86,8 +86,8 @@ export function createList(
     });
     const load = async (): Promise<void> => {
       const [from, to] = view.range();
-      const stepSeconds = Math.max(15, Math.round((to - from) / 480));
-      const question = questionOf(fillMacros(query, { stepSeconds, rangeSeconds: to - from, endMs: to * 1000 }));
+      // As in Grafana, the step of a variable is the scrape interval.
+      const question = questionOf(fillMacros(query, { stepSeconds: 15, rangeSeconds: to - from, endMs: to * 1000 }));
       let pauseMs = view.isLive() ? REFRESH_MS : null;
       let list: List;
       try {

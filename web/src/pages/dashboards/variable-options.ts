@@ -22,6 +22,8 @@ function optionsIn(text: string, pattern: Pattern): Option[] {
 
 export const textOf = ({ value, text }: Option): string => text ?? value;
 
+const NATURAL = new Intl.Collator(undefined, { numeric: true, sensitivity: 'accent' });
+
 /** @param regex that of the variable, with other variables filled in. @throws SyntaxError if it is invalid. */
 export function optionsOf(texts: readonly string[], regex: string, sort: Variable['sort']): Option[] {
   const { source, flags } = readPattern(regex);
@@ -32,10 +34,18 @@ export function optionsOf(texts: readonly string[], regex: string, sort: Variabl
       if (!found.has(option.value)) found.set(option.value, option);
   const options = [...found.values()];
   if (sort === undefined) return options;
-  const keyOf = (option: Option) =>
-    sort.startsWith('text') ? textOf(option) : Number(/\d+/.exec(textOf(option))?.[0] ?? -1);
-  const keyed = options.map((option) => ({ option, key: keyOf(option) }));
-  const sorted = keyed.sort((a, b) => Number(a.key > b.key) - Number(a.key < b.key)).map(({ option }) => option);
+  const keyOf = (text: string) =>
+    sort.startsWith('number')
+      ? Number(/\d+/.exec(text)?.[0] ?? -1)
+      : sort.startsWith('caseless')
+        ? text.toLowerCase()
+        : text;
+  const keyed = options.map((option) => ({ option, key: keyOf(textOf(option)) }));
+  const sorted = keyed
+    .sort(({ key: a }, { key: b }) =>
+      sort.startsWith('natural') ? NATURAL.compare(`${a}`, `${b}`) : Number(a > b) - Number(a < b),
+    )
+    .map(({ option }) => option);
   return sort.endsWith('-desc') ? sorted.reverse() : sorted;
 }
 
