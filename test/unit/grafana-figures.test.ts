@@ -6,6 +6,7 @@ import { translateDashboard } from '../../src/core/dashboards/grafana/translate.
 import { chosenOf } from '../../src/core/dashboards/variables.ts';
 import { finish } from '../../src/core/work.ts';
 import { fillPanel } from '../../web/src/pages/dashboards/fill-panel.ts';
+import { optionsOf } from '../../web/src/pages/dashboards/variable-options.ts';
 import { framesOf } from '../../web/src/panels/frames.ts';
 import type { Result } from '../../web/src/panels/results.ts';
 import { seriesOf } from '../../web/src/panels/series.ts';
@@ -106,6 +107,111 @@ test('steps of a day end at midnight, and a current value is current', () => {
   );
   const current = { type: 'singlestat', valueName: 'current', maxDataPoints: 100 };
   assert.is(requestsOf(chart(current, { expr: 'up', intervalFactor: 2 }), 30 * DAY)[0]?.end, END);
+});
+
+const notesOf = (json: object): string[] =>
+  translate(json).notes.map(({ panel, text }) => (panel === '' ? text : `${panel}: ${text}`));
+const withVariables = (expr: string, ...list: object[]) => ({ ...chart({}, { expr }), templating: { list } });
+const SITES = { name: 'site', type: 'custom', query: 'a,b', multi: true, current: { value: ['a', 'b'] } };
+
+test('an input is put in as it is written, also if it is empty', () => {
+  const __inputs = [
+    { name: 'VAR_PREFIX', type: 'constant', value: '' },
+    { name: 'SITE', type: 'constant', value: 'a\\\\.b' },
+    { name: 'STEP', type: 'constant', value: '2m' },
+  ];
+  const prefix = { name: 'prefix', type: 'constant', query: `\${VAR_PREFIX}`, current: { value: `\${VAR_PREFIX}` } };
+  const target = { expr: `\${prefix}shop_ratio{site=~"\${SITE}"}`, interval: `\${STEP}` };
+  const json = { __inputs, templating: { list: [prefix] }, ...chart({}, target) };
+  assert.equal(asked(json), ['shop_ratio{site=~"a\\\\.b"} every 120']);
+  assert.equal(notesOf(json), []);
+});
+
+test('an input without a value becomes a field to fill in', () => {
+  const __inputs = ['SITE', 'UNUSED'].map((name) => ({ name, type: 'constant', label: 'Site' }));
+  const json = { __inputs, ...chart({}, { expr: `x{site="\${SITE}"}` }) };
+  assert.equal(translate(json).dashboard.variables, [{ name: 'SITE', kind: 'text', label: 'Site' }]);
+  assert.equal(notesOf(json), ['The input SITE has no value. Fill in its field on the page.']);
+});
+
+test('a format of a variable is that of Grafana, or its panel is not drawn', () => {
+  assert.equal(asked(withVariables(`x{site=~"\${site:join:|}"}`, SITES)), ['x{site=~"a|b"} every 15']);
+  for (const reference of ['site:lucene', 'site:pip', 'site.0', 'site["name"]'])
+    assert.match(notesOf(withVariables(`x{site=~'\${${reference}}'}`, SITES)).join(), /Not drawn: .*\$\{site/);
+  const one = { ...SITES, multi: false, current: { value: 'a' } };
+  assert.equal(asked(withVariables(`x{site="\${site:value}"}`, one)), ['x{site="a"} every 15']);
+  assert.match(notesOf(withVariables(`x{site="\${site:sqlstring}"}`, one)).join(), 'Not drawn');
+});
+
+test('a variable has the choices of Grafana, in its order', () => {
+  const variableOf = (json: object) => translate(withVariables('x', { name: 'v', ...json })).dashboard.variables?.[0];
+  const sorted = (sort: number) =>
+    optionsOf(['n10', 'N9', 'a'], '', variableOf({ query: 'x', sort })?.sort)
+      .map(({ value }) => value)
+      .join();
+  assert.equal([1, 5, 6, 7, 8].map(sorted), ['N9,a,n10', 'a,n10,N9', 'N9,n10,a', 'a,N9,n10', 'n10,N9,a']);
+  const query = '[{"value": "a,b", "text": "Both"}, {"value": 1}]';
+  assert.equal(variableOf({ type: 'custom', valuesFormat: 'json', query })?.options, [
+    { value: 'a,b', text: 'Both' },
+    { value: '1' },
+  ]);
+  const step = variableOf({ type: 'interval', query: '1m', current: { value: '7m' } });
+  assert.equal(step?.options, [{ value: '1m' }, { value: '7m' }]);
+  const ofUser = { name: 'v', query: `label_values(x{owner="\${__user.login}"}, site)` };
+  assert.match(notesOf(withVariables('x', ofUser)).join(), 'is left out: it uses the variable $__user');
+});
+
+test('several data sources become one, with a note', () => {
+  const panelsOf = (...uids: string[]) =>
+    uids.flatMap((uid) => chart({ datasource: { type: 'prometheus', uid } }, { expr: 'x' }).panels);
+  assert.equal(notesOf({ panels: panelsOf('prod', 'prod') }), []);
+  assert.match(notesOf({ panels: panelsOf('prod', 'staging') }).join(), 'data sources prod, staging become one');
+  const withDefault = [...panelsOf('staging'), ...chart({}, { expr: 'x' }).panels];
+  assert.match(notesOf({ panels: withDefault }).join(), 'data sources staging, the default become one');
+  const list = [{ name: 'ds', type: 'datasource', query: 'prometheus', multi: true, current: { text: 'prod' } }];
+  assert.match(notesOf({ templating: { list }, ...chart({ repeat: 'ds' }, { expr: 'x' }) }).join(), '$ds');
+  assert.match(notesOf({ templating: { list }, ...chart({}, { expr: 'x{cluster="$ds"}' }) }).join(), '"prod"');
+});
+
+test("a selector that also finds vedette's own series gets a note", () => {
+  const job = { name: 'job', query: 'label_values(x, job)', includeAll: true };
+  const isNoted = (expr: string, own = {}) => /vedette's/.test(notesOf(withVariables(expr, { ...job, ...own })).join());
+  for (const expr of [
+    'sum(up)',
+    'count(up{instance=~".+", job!="a"} == 0)',
+    'sum(ALERTS{alertstate="firing"})',
+    'sum(rate(process_cpu_seconds_total[$__rate_interval]))',
+    '{__name__="process_resident_memory_bytes"}',
+  ])
+    assert.ok(isNoted(expr), expr);
+  for (const expr of ['up{job=~"$job"}', 'up{job!=""}', 'up{instance="a:9100"}', 'ALERTS{alertname="A"}', 'x{a="up"}'])
+    assert.not.ok(isNoted(expr), expr);
+  assert.ok(isNoted('up{job=~"$job"}', { allValue: '.*' }));
+  assert.ok(isNoted('x', { query: 'label_values(up, instance)' }));
+});
+
+test('a field that is unknown, or not translated, gets one note', () => {
+  const panel = (title: string) =>
+    chart({ title, ofTomorrow: 1, timeCompare: '1d', off: false }, { expr: 'x', boost: 2, editorMode: 'code' }).panels;
+  const notes = notesOf({
+    __inputs: [{ name: 'A', type: 'constant', value: 'a', secret: true }],
+    templating: { list: [{ name: 'v', query: 'x', staticOptions: [{ value: 'a' }], flavour: 'b' }] },
+    timepicker: { nowDelay: '1m' },
+    timezone: 'utc',
+    weather: 'fine',
+    panels: [...['A', 'B', 'C', 'D'].flatMap(panel), { type: 'geomap', title: 'Map', layers: [1] }],
+  });
+  assert.equal(notes.slice(1), [
+    'vedette does not know the field "weather" of the dashboard, and ignores it.',
+    'The field "nowDelay" of the time picker is ignored: the range ends now.',
+    'vedette does not know the field "secret" of an input, and ignores it (A).',
+    'The field "staticOptions" of a variable is ignored: it has only the choices of its query ($v).',
+    'vedette does not know the field "flavour" of a variable, and ignores it ($v).',
+    'vedette does not know the field "ofTomorrow" of a panel, and ignores it (A, B, C and 1 more).',
+    'The field "timeCompare" of a panel is ignored: it shows no earlier range (A, B, C and 1 more).',
+    'vedette does not know the field "boost" of a query, and ignores it (A, B, C and 1 more).',
+  ]);
+  assert.match(notesOf({ timezone: 'utc', ...chart({ interval: '1d' }, { expr: STEP }) }).join(), '"timezone"');
 });
 
 test.run();

@@ -10,7 +10,7 @@ import { needsBacktracking } from './backtracking.ts';
 import type { Panel, Variable } from './model.ts';
 import { limitedPattern, patternsIn, readPattern } from './patterns.ts';
 import { mistakeAt, wrong } from './readers.ts';
-import { ALL, fillMacros, fillVariables, type Values } from './variables.ts';
+import { ALL, fillMacros, fillVariables, unfitReference, type Values } from './variables.ts';
 
 /** A comment, or a string with the operator before it. */
 const STRINGS = /#[^\r\n]*|(?:(=~|!~|!=|=)\s*)?("(?:\\[^]|[^"\\])*"?|'(?:\\[^]|[^'\\])*'?|`[^`]*`?)/g;
@@ -41,11 +41,14 @@ function standIns(variables: readonly Variable[], standIn: string): Values {
 /** Returns a function that throws a VedetteError for a query that cannot be right. */
 export function queryCheck(variables: readonly Variable[] = []): QueryCheck {
   const attempts = STAND_INS.map((standIn) => standIns(variables, standIn));
+  const byName = new Map(variables.map((variable) => [variable.name, variable]));
   const known = variables.map(({ name }) => `$${name}`).join(', ');
   const advice = known === '' ? `add it to variables, or ${RIGHT_USE}` : `the dashboard has ${known}`;
   return function* (promql) {
     if (promql.length > lengthMax)
       throw invalidArgument('query', `the query has ${promql.length} characters; the limit is ${lengthMax}`);
+    const unfit = unfitReference(promql, byName);
+    if (unfit !== undefined) throw invalidArgument('query', unfit);
     const errors = new Map<string, unknown>();
     for (const values of attempts) {
       const filled = fillMacros(fillVariables(promql, values, 'query'), TIMES);

@@ -28,7 +28,16 @@ export function inWholeUnit(seconds: number): number {
   return unit === undefined ? seconds : Math.floor(seconds / unit) * unit;
 }
 
-const UNITS: Readonly<Record<string, number>> = { ms: 0.001, s: 1, m: MINUTE, h: HOUR, d: DAY, w: 7 * DAY, M: 30 * DAY, y: YEAR };
+const UNITS: Readonly<Record<string, number>> = {
+  ms: 0.001,
+  s: 1,
+  m: MINUTE,
+  h: HOUR,
+  d: DAY,
+  w: 7 * DAY,
+  M: 30 * DAY,
+  y: YEAR,
+};
 
 /** Reads a duration, which may also be `>10s`, a number of seconds, `1M` or `1y`. Returns null for any other text. */
 export function stepSecondsOf(written: string): number | null {

@@ -23,7 +23,7 @@ export interface Chosen {
 export type Values = ReadonlyMap<string, Chosen>;
 
 /** `$x`, `[[x]]`, `[[x:format]]`, `${x}` or `${x:format}`. */
-const REFERENCE = /\$(\w+)|\[\[(\w+)(?::(\w+))?\]\]|\$\{(\w+)(?:\.[\w.]+)?(?::([^}]{1,50}))?\}/g;
+const REFERENCE = /\$(\w+)|\[\[(\w+)(?::(\w+))?\]\]|\$\{(\w+)(?:[.[][^:{}$]{1,100})?(?::([^}]{1,50}))?\}/g;
 
 /** @param options all choices of the variable, for which "All" stands. For one copy of a repeated panel, `selected` has one value. */
 export function chosenOf(
@@ -60,7 +60,9 @@ const quoted = (quote: string) => (values: readonly string[]) =>
   values.map((value) => quote + value.replaceAll(quote, `\\${quote}`) + quote).join(',');
 const glob = (values: readonly string[]): string => (values.length > 1 ? `{${values.join(',')}}` : values.join(''));
 
-const FORMATS = new Map<string, (values: readonly string[]) => string>([
+const FORMATS = new Map<string, (values: readonly string[], argument?: string) => string>([
+  ['glob', glob],
+  ['join', (values, separator) => values.join(separator)],
   ['raw', (values) => values.join(',')],
   ['csv', (values) => values.join(',')],
   ['pipe', (values) => values.join('|')],
@@ -69,6 +71,23 @@ const FORMATS = new Map<string, (values: readonly string[]) => string>([
   ['doublequote', quoted('"')],
   ['percentencode', (values) => encodeURIComponent(glob(values).replace(/\p{Cs}/gu, '\uFFFD'))],
 ]);
+
+/** Grafana's formats for other data sources and for links. It writes a single value as it is in any other, even in an unknown one. */
+const FOREIGN_FORMAT = /^(?:lucene|html|sqlstring|date|(?:custom)?queryparam|uriencode)$/;
+
+/** Returns what is wrong with the first reference to one of these variables that cannot be filled as it asks. */
+export function unfitReference(text: string, variables: ReadonlyMap<string, Variable>): string | undefined {
+  for (const found of text.matchAll(REFERENCE)) {
+    const variable = variables.get(found[2] ?? found[4] ?? '');
+    const [format = 'raw'] = (found[3] ?? found[5])?.split(':') ?? [];
+    if (variable === undefined) continue;
+    if (/^\$\{\w+[.[]/.test(found[0])) return `${found[0]} names a part of a variable, which has none`;
+    if (format === 'text' || FORMATS.has(format)) continue;
+    if (variable.multiple || variable.all || FOREIGN_FORMAT.test(format))
+      return `${found[0]} has the format ${format}; it must be one of ${[...FORMATS.keys()].join(', ')} or text`;
+  }
+  return undefined;
+}
 
 function inQuery({ values, isPattern }: Chosen): string {
   if (isPattern) return anyOf(values.map(inPattern));
@@ -80,13 +99,15 @@ function inQuery({ values, isPattern }: Chosen): string {
 /** A text may repeat a variable whose value repeats another. Beyond this, the rest stays unfilled; brokers refuse such a query anyway. */
 const FILLED_LENGTH_MAX = 4_000_000;
 
-/** @param as `text` is for titles, names and Markdown. */
-export function fillVariables(text: string, values: Values, as: 'query' | 'text'): string {
+/** @param as `text` is for titles, names and Markdown, and `value` for the values of other variables. */
+export function fillVariables(text: string, values: Values, as: 'query' | 'text' | 'value'): string {
   let length = 0;
   function valueOf(chosen: Chosen, format: string | undefined, isNested: boolean): string {
     if (format === 'text' || (format === undefined && as === 'text')) return chosen.text;
     if (chosen.allValue !== undefined) return isNested ? chosen.allValue : fill(chosen.allValue, true);
-    return format === undefined ? inQuery(chosen) : (FORMATS.get(format) ?? glob)(chosen.values);
+    if (format === undefined && as === 'query') return inQuery(chosen);
+    const [name = '', argument] = format?.split(':') ?? [];
+    return (FORMATS.get(name) ?? glob)(chosen.values, argument);
   }
   const fill = (written: string, isNested: boolean): string =>
     replaceReferences(written, (name, format) => {

@@ -1,4 +1,7 @@
 // Finds out which data source a panel or a variable asks. vedette stands in for every Prometheus, and for nothing else.
+import { cached } from '../../cached.ts';
+import { shortList } from '../../units.ts';
+import type { Dashboard } from '../model.ts';
 import { variablesIn } from '../variables.ts';
 import { type Json, objectAt, objectsIn, refuse, shortened, textIn } from './json.ts';
 
@@ -47,4 +50,47 @@ export function checkSource({ id, type }: Source): void {
   const name = NAMES.find((known) => (type || id).toLowerCase().includes(known.toLowerCase()));
   if (type === 'grafana') refuse('asks Grafana itself');
   if (name !== undefined || type !== '') refuse(`asks ${name ?? `the data source ${shortened(type, 100)}`}`);
+}
+
+/** The sources that these panels ask. The default source may be any of the others, so it counts only if it gets the same query as one. */
+function askedSources(panels: readonly Json[], sourceOf: SourceOf): string[] {
+  const byQuery = new Map<string, Set<string>>();
+  for (const panel of panels) {
+    const source = sourceOf(panel['datasource']);
+    for (const { expr, datasource, hide } of source.type === 'dashboard' ? [] : objectsIn(panel['targets'])) {
+      const { id } = source.type === 'mixed' || source.id === '' ? sourceOf(datasource) : source;
+      if (hide !== true) cached(byQuery, textIn(expr), () => new Set()).add(id === 'default' ? '' : id);
+    }
+  }
+  const ids = [...byQuery.values()].flatMap((same) => [...same].filter((id) => id !== '' || same.size > 1));
+  return [...new Set(ids)].map((id) => shortened(id, 50) || 'the default');
+}
+
+/** Says where it matters that vedette is only one source. @param repeats the variables for which panels and rows are repeated. */
+export function sourceNotes(
+  json: Json,
+  drawn: readonly Json[],
+  repeats: readonly string[],
+  { panels, variables = [] }: Dashboard,
+  sourceOf: SourceOf,
+): string[] {
+  const asked = askedSources(drawn, sourceOf);
+  const notes =
+    asked.length > 1
+      ? [`The data sources ${shortList(asked, 5)} become one: the same query gives the same figure.`]
+      : [];
+  const queries = [
+    ...panels.flatMap((panel) => panel.queries.map(({ promql }) => promql)),
+    ...variables.map(({ query }) => query),
+  ];
+  const inQueries = variablesIn(queries.join(' '));
+  for (const { name, type } of objectsIn(objectAt(json, 'templating')['list'])) {
+    if (type !== 'datasource' || typeof name !== 'string' || name === '') continue;
+    const [value = ''] = variables.find((one) => one.name === name)?.selected ?? [];
+    if (repeats.includes(name))
+      notes.push(`Nothing is repeated for the data sources of $${shortName(name)}: vedette is only one.`);
+    if (inQueries.includes(name))
+      notes.push(`In queries, the data source $${shortName(name)} is always "${shortName(value)}".`);
+  }
+  return notes;
 }

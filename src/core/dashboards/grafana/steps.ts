@@ -48,6 +48,11 @@ export function stepsOfPanel(panel: Json, targets: readonly Json[], names: Names
   const counts = isCoarse || targets.some((one) => uses(one, /^__(?:rate_)?interval/) || readsAllPoints(panel, one));
   if (points < 1 && targets.some((target) => addsUp(panel, target) && !uses(target, /^__interval$/)))
     note('Its figure adds up the points, so it depends on their distance, as in Grafana.');
+  if (
+    objectAt(panel, 'options')['reduceOptions'] &&
+    targets.some(({ instant, range }) => instant === true && range === true)
+  )
+    note('It asks only for the range. Grafana shows each series once more, with its current value.');
   return {
     stepMin: stepMinOf(panel['interval'], names),
     pointsMax: points >= 1 && counts ? clamp(points, 1, 10_000) : undefined,

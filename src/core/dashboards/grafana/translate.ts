@@ -15,6 +15,7 @@ import type { Dashboard, Panel } from '../model.ts';
 import { parseDashboard } from '../parse.ts';
 import { variablesIn } from '../variables.ts';
 import { copyCounter, TooManyCopies } from './copies.ts';
+import { withInputs } from './inputs.ts';
 import {
   clamp,
   isSet,
@@ -29,6 +30,7 @@ import {
 } from './json.ts';
 import { panelsOf } from './layout.ts';
 import { panelTranslator, type Surroundings } from './panel.ts';
+import { remarksOn } from './remarks.ts';
 import { sourcesOf } from './sources.ts';
 import { toClassic } from './v2.ts';
 import { translateVariables } from './variables.ts';
@@ -90,7 +92,8 @@ export function* translateDashboard(content: unknown, fileName = ''): Work<Trans
 }
 
 function* translate(content: unknown, fileName: string): Work<Translation> {
-  const { json, notes, obstacles } = toClassic(unwrapped(content));
+  const countCopies = copyCounter();
+  const { json, notes, obstacles } = toClassic(withInputs(unwrapped(content), countCopies));
   if (!Array.isArray(json['panels'] ?? json['rows']))
     throw invalidArgument(
       'panels',
@@ -100,7 +103,7 @@ function* translate(content: unknown, fileName: string): Work<Translation> {
   const [written, templates] = [panelsOf(json), objectsIn(objectAt(json, 'templating')['list'])];
   checkCount(written, 'panels', panelsMax);
   checkCount([...templates, ...objectsIn(json['__inputs'])], 'variables', variablesMax);
-  const shared = { sourceOf: sourcesOf(json), checkRegex: regexCheck(), countCopies: copyCounter() };
+  const shared = { sourceOf: sourcesOf(json), checkRegex: regexCheck(), countCopies };
   const { variables, unusable, constants } = yield* translateVariables(json, templates, shared, note);
   const elements = Object.values(json['__elements'] ?? {});
   const filter = templates.find(
@@ -146,5 +149,6 @@ function* translate(content: unknown, fileName: string): Work<Translation> {
     variables: [...constants.filter((one) => used.has(one.name)), ...variables],
   });
   checkSize(dashboard);
+  notes.push(...(yield* remarksOn(json, written, dashboard, shared.sourceOf)));
   return { name, dashboard, ...countsOf(dashboard), notes };
 }

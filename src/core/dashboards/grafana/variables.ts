@@ -1,16 +1,17 @@
 // Translates Grafana's `templating`.
 import { VedetteError } from '../../errors.ts';
-import { durationOf } from '../../units.ts';
 import type { Work } from '../../work.ts';
 import { queryCheck, type RegexCheck } from '../check-panel.ts';
-import type { Variable } from '../model.ts';
+import { stepSecondsOf } from '../intervals.ts';
+import { SORTS, type Variable } from '../model.ts';
 import { parseVariable } from '../parse.ts';
-import { promqlIn, readList } from '../variable-syntax.ts';
-import { ALL, variablesIn } from '../variables.ts';
-import type { CountCopies } from './copies.ts';
+import { type Option, promqlIn, readList } from '../variable-syntax.ts';
+import { ALL, fillMacros, variablesIn } from '../variables.ts';
+import { openInputs } from './inputs.ts';
 import {
   isSet,
   type Json,
+  lacks,
   type Note,
   numberIn,
   objectAt,
@@ -30,15 +31,28 @@ export interface Variables {
   readonly constants: readonly Variable[];
 }
 
-/** By Grafana's number. It also sorts without regard to case, and naturally; these are the nearest. */
-const SORTS = [undefined, ...'text text-desc number number-desc text text-desc text text-desc'.split(' ')];
-
 const isName = (name: string): boolean => /^(?!__)\w{1,100}$/.test(name);
 
-function fieldsOf(json: Json, sourceOf: SourceOf, filled: (text: string) => string): object {
-  const { type, multi, includeAll, allValue, auto, auto_count, auto_min } = json;
-  const query = filled(textIn(objectAt(json, 'query')['query'] ?? json['query']));
-  const selected = textsIn(objectAt(json, 'current')['value']).map(filled);
+/** Reads `[{"value": "a", "text": "A"}]`. */
+function jsonOptions(query: string): Option[] {
+  try {
+    return objectsIn(JSON.parse(query)).map(({ value, text }) => ({
+      value: textIn(value).trim(),
+      ...(textIn(text) !== '' && { text: textIn(text).trim() }),
+    }));
+  } catch {
+    return refuse('has choices that are no JSON');
+  }
+}
+
+function fieldsOf(json: Json, sourceOf: SourceOf): object {
+  const { type, multi, includeAll, allValue, auto, auto_count, auto_min, valuesFormat } = json;
+  const query = textIn(objectAt(json, 'query')['query'] ?? json['query']);
+  const selected = textsIn(objectAt(json, 'current')['value']);
+  const unfilled = variablesIn(
+    fillMacros(`${query} ${textIn(json['regex'])}`, { stepSeconds: 1, rangeSeconds: 1, endMs: 0 }),
+  );
+  for (const name of unfilled) if (name.startsWith('__')) lacks(`the variable $${name}`);
   const choice = {
     selected,
     multiple: multi === true,
@@ -48,7 +62,7 @@ function fieldsOf(json: Json, sourceOf: SourceOf, filled: (text: string) => stri
   const saved = objectsIn(json['options']).flatMap(({ value }) =>
     textIn(value).startsWith('$__') ? [] : { value: textIn(value) },
   );
-  const options = query === '' ? saved : readList(query);
+  const options = query === '' ? saved : valuesFormat === 'json' ? jsonOptions(query) : readList(query);
   switch (type ?? 'query') {
     case 'query':
       checkSource(sourceOf(json['datasource']));
@@ -56,7 +70,7 @@ function fieldsOf(json: Json, sourceOf: SourceOf, filled: (text: string) => stri
         kind: 'query',
         query: query || textIn(json['definition']),
         regex: textIn(json['regex']) || undefined,
-        sort: SORTS[numberIn(json['sort']) ?? 0],
+        sort: SORTS[(numberIn(json['sort']) ?? 0) - 1],
         ...choice,
       };
     case 'custom':
@@ -64,9 +78,12 @@ function fieldsOf(json: Json, sourceOf: SourceOf, filled: (text: string) => stri
     case 'switch':
       return { kind: 'list', options, selected };
     case 'interval': {
-      const value = `\${__auto:${numberIn(auto_count) ?? 30}:${(durationOf(textIn(auto_min)) ?? 10_000) / 1000}}`;
+      const value = `\${__auto:${numberIn(auto_count) ?? 30}:${stepSecondsOf(textIn(auto_min)) || 10}}`;
       const chosen = selected.map((one) => (one.startsWith('$__auto') ? value : one));
-      return { kind: 'interval', options: auto ? [{ value, text: 'auto' }, ...options] : options, selected: chosen };
+      // Grafana keeps a saved duration that is not in the list.
+      const isNew = (one: string) => stepSecondsOf(one) && !options.some((option) => option.value === one);
+      const all = [...options, ...selected.slice(0, 1).flatMap((one) => (isNew(one) ? { value: one } : []))];
+      return { kind: 'interval', options: auto ? [{ value, text: 'auto' }, ...all] : all, selected: chosen };
     }
     case 'constant':
       return { kind: 'constant', hidden: true, selected: [query || (selected[0] ?? '')] };
@@ -80,19 +97,18 @@ function fieldsOf(json: Json, sourceOf: SourceOf, filled: (text: string) => stri
 export function* translateVariables(
   dashboard: Json,
   list: readonly Json[],
-  { sourceOf, checkRegex, countCopies }: { sourceOf: SourceOf; checkRegex: RegexCheck; countCopies: CountCopies },
+  { sourceOf, checkRegex }: { sourceOf: SourceOf; checkRegex: RegexCheck },
   note: Note,
 ): Work<Variables> {
   const constant = (name: unknown, value: unknown): Variable => ({
     ...{ name: textIn(name), kind: 'constant', hidden: true, selected: [textIn(value) || 'vedette'] },
   });
-  const inputs = objectsIn(dashboard['__inputs']).map(({ name, value }) => constant(name, value));
-  const values = new Map(inputs.map(({ name, selected }) => [`\${${name}}`, selected?.[0]]));
-  function filled(text: string): string {
-    countCopies(values.get(text));
-    return values.get(text) ?? text;
-  }
-  const [found, unusable, constants] = [new Map<string, Variable>(), new Map<string, string>(), [...inputs]];
+  const constants = objectsIn(dashboard['__inputs']).map(({ name, value }) => constant(name, value));
+  const mentioned = new Set(constants.length > 0 ? variablesIn(JSON.stringify(dashboard)) : []);
+  const isOpen = (name: string) => isName(name) && mentioned.has(name) && !list.some((one) => one['name'] === name);
+  const inputs = openInputs(dashboard, isOpen, note);
+  const found = new Map(inputs.map((input) => [input.name, input]));
+  const unusable = new Map<string, string>();
 
   function giveUp(name: string, error: unknown, prefix = ''): void {
     if (!(error instanceof VedetteError)) throw error;
@@ -107,7 +123,7 @@ export function* translateVariables(
     else if (name !== '' && !found.has(name))
       try {
         const shown = { name, label: shortened(textIn(label), 100), hidden: numberIn(hide) === 2 };
-        const variable = parseVariable({ ...shown, ...fieldsOf(json, sourceOf, filled) }, 'variable');
+        const variable = parseVariable({ ...shown, ...fieldsOf(json, sourceOf) }, 'variable');
         yield* checkRegex(variable.regex, 'variable.regex');
         found.set(name, variable);
       } catch (error) {
@@ -142,7 +158,7 @@ export function* translateVariables(
   for (const [name, reason] of unusable) note(`The variable $${shortened(name, 50)} is left out: it ${reason}.`);
   const own = constants.filter(({ name }) => isName(name) && !found.has(name) && !unusable.has(name));
   return {
-    variables: [...new Set(list.flatMap(({ name }) => found.get(textIn(name)) ?? []))],
+    variables: [...new Set([...inputs, ...list].flatMap(({ name }) => found.get(textIn(name)) ?? []))],
     unusable,
     constants: [...new Map(own.map((one) => [one.name, one])).values()],
   };

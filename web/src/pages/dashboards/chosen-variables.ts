@@ -54,7 +54,7 @@ function createOptions(variable: Variable, used: readonly VariableState[], view:
     return createMemo((): List | null => {
       const known = values();
       const written = kind === 'constant' ? [{ value: selected[0] ?? '' }] : (variable.options ?? []);
-      const options = known && written.map((one) => ({ ...one, value: fillVariables(one.value, known, 'text') }));
+      const options = known && written.map((one) => ({ ...one, value: fillVariables(one.value, known, 'value') }));
       return options && { options, problem: '' };
     });
   const filled = createMemo(() => {

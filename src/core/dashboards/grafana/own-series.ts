@@ -1,0 +1,73 @@
+// Finds the selectors that also match series which vedette has and a Prometheus has not. A sum of them is higher than in Grafana.
+import { VedetteError } from '../../errors.ts';
+import { isObject } from '../../is-object.ts';
+import { parseQuery } from '../../promql/parse.ts';
+import type { Matcher, Selector } from '../../promql/syntax.ts';
+import { HOUR_MS, MINUTE_MS } from '../../units.ts';
+import type { Work } from '../../work.ts';
+import type { Variable } from '../model.ts';
+import { ALL, chosenOf, fillMacros, fillVariables, type Values } from '../variables.ts';
+
+const OF_BROKERS = { what: "vedette's brokers", remedy: 'job!=""', labels: ['instance'] };
+
+/** `labels` are those for which the series have a value. */
+const OWN = new Map([
+  ['up', { what: "vedette's agents and brokers", remedy: 'job!=""', labels: ['instance'] }],
+  ['process_cpu_seconds_total', OF_BROKERS],
+  ['process_resident_memory_bytes', OF_BROKERS],
+  ['target_info', { what: "all of vedette's hosts", remedy: 'a label of your services', labels: ['instance', 'job'] }],
+  ['ALERTS', { what: "vedette's built-in alerts", remedy: 'alertname', labels: ['instance', 'alertname', 'job'] }],
+]);
+const MENTIONS = new RegExp(`\\b(?:${[...OWN.keys()].join('|')})\\b`);
+/** The built-in alerts have the usual values of these labels. */
+const USUAL = ['__name__', 'alertstate', 'severity'];
+
+function mayMatch({ label, op, value }: Matcher, labels: readonly string[]): boolean {
+  if (USUAL.includes(label)) return true;
+  const choices = op.endsWith('~') ? value.replace(/[()]/g, '').split('|') : [value];
+  const matches = choices.includes('.*') || choices.includes(labels.includes(label) ? '.+' : '');
+  return matches !== op.startsWith('!');
+}
+
+function selectorsIn(expr: unknown): Selector[] {
+  const found: Selector[] = [];
+  // This loop also visits the nodes that it adds.
+  const nodes = [expr];
+  for (const node of nodes)
+    if (isObject(node) && node['type'] === 'selector') found.push(node as unknown as Selector);
+    else if (typeof node === 'object' && node !== null) for (const part of Object.values(node)) nodes.push(part);
+  return found;
+}
+
+/** Returns a function that gives the notes for some queries. It assumes the widest choice of each variable. */
+export function ownSeriesNotes(variables: readonly Variable[]): (queries: readonly string[]) => Work<string[]> {
+  const widest = (one: Variable): string =>
+    one.all && one.allValue
+      ? ALL
+      : one.kind === 'query' || one.selected?.[0] === ALL
+        ? '1'
+        : (one.selected?.[0] ?? '1');
+  const values: Values = new Map(variables.map((one) => [one.name, chosenOf(one, [widest(one).slice(0, 200)])]));
+  return function* (queries) {
+    const notes = new Set<string>();
+    for (const promql of queries.filter((one) => MENTIONS.test(one)))
+      try {
+        const filled = fillMacros(fillVariables(promql, values, 'query'), {
+          stepSeconds: 60,
+          rangeSeconds: 60,
+          endMs: 0,
+        });
+        yield filled.length;
+        for (const { matchers } of selectorsIn(yield* parseQuery(filled, { stepMs: MINUTE_MS, rangeMs: HOUR_MS }))) {
+          const name = matchers.find(({ label, op }) => label === '__name__' && op === '=')?.value ?? '';
+          const own = OWN.get(name);
+          if (own !== undefined && matchers.every((matcher) => mayMatch(matcher, own.labels)))
+            notes.add(`selector of ${name} also finds ${own.what}. To leave them out, add ${own.remedy}.`);
+        }
+      } catch (error) {
+        // The query needs another kind of value for a variable, such as the name of a label.
+        if (!(error instanceof VedetteError)) throw error;
+      }
+    return [...notes];
+  };
+}
