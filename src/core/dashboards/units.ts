@@ -102,10 +102,21 @@ export function unitOf(id: string): Unit | undefined {
 
 export const isKnownUnit = (unit: string): boolean => unitOf(unit) !== undefined;
 
+/** Grafana's rare units become a suffix, which every release reads. */
+const SUFFIXES = new Map(
+  `candela=cd accFS2=f/sec² accG=g areaF2=ft² areaMI2=mi² acres=ac hectares=ha eflops=EFLOPS zflops=ZFLOPS yflops=YFLOPS conngm3=ng/m³
+    conngNm3=ng/Nm³ conμgNm3=μg/Nm³ conmgNm3=mg/Nm³ congNm3=g/Nm³ conmgdL=mg/dL conmmolL=mmol/L currencymBTC=mBTC currencyμBTC=μBTC
+    watthperkg=Wh/kg kwattm=kW-Min ev=eV farad=F µfarad=µF nfarad=nF pfarad=pF ffarad=fF henry=H mhenry=mH µhenry=µH flowcfs=cfs
+    flowmlpm=mL/min forceNm=Nm forcekNm=kNm forceN=N forcekN=kN EHs=EH/s lengthcm=cm radbq=Bq radci=Ci radgy=Gy radrad=rad radsv=Sv
+    radmsv=mSv radusv=µSv radrem=rem radexpckg=C/kg radr=R radsvh=Sv/h radmsvh=mSv/h radusvh=µSv/h rotrads=rad/s rotdegs=°/s Nm3=Nm³ dm3=dm³`
+    .split(/\s+/)
+    .map((pair) => pair.split('=') as [string, string]),
+);
+
 /** The unit that shows values as this one of Grafana does. There, `none` keeps all digits, and an unknown id follows the number as text. */
 export function unitFromGrafana(id = ''): string {
   if (id === '' || id === 'none') return 'plain';
-  return isKnownUnit(id) && !['1', 'By', 'By/s', 'date', 'plain'].includes(id) ? id : `suffix:${id}`;
+  return isKnownUnit(id) && !['1', 'By', 'By/s', 'date', 'plain'].includes(id) ? id : `suffix:${SUFFIXES.get(id) ?? id}`;
 }
 
 /** The ways to turn the values of a series or a column into one figure. They have the names and the meaning that they have in Grafana. */

@@ -92,7 +92,7 @@ export interface Digits {
 
 function textOf(id: string, unit: Unit, given: number, { decimals, digits, marks = [] }: Digits): string {
   const value = given * unit.factor;
-  const words = inWords(unit, value);
+  const words = id === 'string' && digits === undefined ? String(value) : inWords(unit, value);
   if (words !== undefined) return words;
   const [times, name] = multipleOf(unit, Math.abs(value));
   const size = Math.abs(value) / times;

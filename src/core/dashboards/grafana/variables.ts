@@ -49,10 +49,6 @@ function fieldsOf(json: Json, sourceOf: SourceOf): object {
   const { type, multi, includeAll, allValue, auto, auto_count, auto_min, valuesFormat } = json;
   const query = textIn(objectAt(json, 'query')['query'] ?? json['query']);
   const selected = textsIn(objectAt(json, 'current')['value']);
-  const unfilled = variablesIn(
-    fillMacros(`${query} ${textIn(json['regex'])}`, { stepSeconds: 1, rangeSeconds: 1, endMs: 0 }),
-  );
-  for (const name of unfilled) if (name.startsWith('__')) lacks(`the variable $${name}`);
   const choice = {
     selected,
     multiple: multi === true,
@@ -94,6 +90,12 @@ function fieldsOf(json: Json, sourceOf: SourceOf): object {
   }
 }
 
+/** Names such as `$__user` would stay in the text, and match nothing. */
+function checkMacros({ kind, query, regex, allValue, selected }: Variable): void {
+  const filled = fillMacros(JSON.stringify([query, regex, allValue, kind === 'constant' && selected]), { stepSeconds: 1, rangeSeconds: 1, endMs: 0 });
+  for (const name of variablesIn(filled)) if (name.startsWith('__')) lacks(`the variable $${name}`);
+}
+
 export function* translateVariables(
   dashboard: Json,
   list: readonly Json[],
@@ -124,6 +126,7 @@ export function* translateVariables(
       try {
         const shown = { name, label: shortened(textIn(label), 100), hidden: numberIn(hide) === 2 };
         const variable = parseVariable({ ...shown, ...fieldsOf(json, sourceOf) }, 'variable');
+        checkMacros(variable);
         yield* checkRegex(variable.regex, 'variable.regex');
         found.set(name, variable);
       } catch (error) {
