@@ -20,7 +20,9 @@ function run(folder, program, words) {
   const result = spawnSync(program, words, { cwd: folder, encoding: 'utf8', maxBuffer: 64 * 1024 * 1024 });
   if (result.status === 0) return result.stdout;
   process.stderr.write((result.stderr || String(result.error)) + '\n');
-  process.stderr.write("✘ The tests need Grafana's libraries, but this has failed: " + [program].concat(words).join(' ') + '\n');
+  process.stderr.write(
+    "✘ The tests need Grafana's libraries, but this has failed: " + [program].concat(words).join(' ') + '\n',
+  );
   return process.exit(1);
 }
 

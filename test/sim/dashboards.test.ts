@@ -254,6 +254,14 @@ test('while 0.3.0 is among the brokers, new panels are refused, and those from G
     saved.panels.map(({ undrawn }) => undrawn?.split(',')[0]),
     [undefined, 'has the field shift', 'has the kind states'],
   );
+  const variables = [{ name: 'a', kind: 'query', query: 'up', sort: 'natural-desc' }];
+  const steps = [{ ...UP, stepMin: '1m' }, { ...UP, pointsMax: 100 }, { queries: [{ promql: 'up', stepFactor: 2 }] }];
+  for (const body of [{ variables }, ...steps.map((panel) => ({ panels: [panel] }))])
+    await rejects(save('own', body), /"release-0.4" is off/);
+  await save('steps', { variables, panels: steps.map((panel) => ({ ...panel, likeGrafana: true })) });
+  assert.not.match(state.documents.get('dashboard', 'steps')?.body ?? '', /natural|pointsMax|stepFactor/);
+  const [first] = (await read('steps')).panels;
+  assert.equal([first?.stepMin, first?.queries[0]?.stepMin], [undefined, '1m']);
 
   cluster.crash(THIRD);
   cluster.start(THIRD);

@@ -55,6 +55,11 @@ export async function loadGrafana(): Promise<Untyped> {
   const require = (id: string): unknown =>
     STAND_INS[id] ?? (/^(?!@)/.test(id) && existsSync(MODULES + id.split('/')[0]) ? load(id) : anyModule);
   const exports = {};
-  compileFunction(output[0].code, ['exports', 'require', 'window', 'navigator'])(exports, require, {}, { languages: ['en'] });
+  compileFunction(output[0].code, ['exports', 'require', 'window', 'navigator'])(
+    exports,
+    require,
+    {},
+    { languages: ['en'] },
+  );
   return exports;
 }

@@ -7,7 +7,7 @@ export const dataQuery = (spec: object, group = 'prometheus', name = 'main') => 
   datasource: { name },
 });
 
-export function element(title: string, queries = [dataQuery({ expr: 'up' })], data: object = {}, looks: object = {}) {
+export function element(title: string, queries = [dataQuery({ expr: 'open' })], data: object = {}, looks: object = {}) {
   return kind('Panel', {
     title,
     data: kind('QueryGroup', {

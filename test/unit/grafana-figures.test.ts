@@ -55,6 +55,7 @@ test('a series with long steps is a line beside one with short steps', () => {
   } as unknown as Result;
   const [series] = seriesOf(framesOf([result], true), { queries: [] }, { start: 0, end: 180, step: 30 });
   assert.equal(series?.points, [0, 60, 60, null, null, 180, 180]);
+  assert.equal(series?.values, [0, 60, null, 180]);
 });
 
 test("only a query's own least step is its scrape interval", () => {
@@ -187,6 +188,9 @@ test("a selector that also finds vedette's own series gets a note", () => {
   for (const expr of ['up{job=~"$job"}', 'up{job!=""}', 'up{instance="a:9100"}', 'ALERTS{alertname="A"}', 'x{a="up"}'])
     assert.not.ok(isNoted(expr), expr);
   assert.ok(isNoted('up{job=~"$job"}', { allValue: '.*' }));
+  assert.equal(notesOf(chart({ title: 'Up' }, { expr: 'sum(up)' })), [
+    'A selector of up also finds vedette\'s agents and brokers (Up). To leave them out, add job!="".',
+  ]);
   assert.ok(isNoted('x', { query: 'label_values(up, instance)' }));
 });
 

@@ -60,11 +60,11 @@ test('each version of the schema gives the panel of the classic model', () => {
     type: 'stat',
     ...looks,
     interval: '2m',
-    targets: [{ expr: 'up', legendFormat: '{{job}}', refId: 'X' }],
+    targets: [{ expr: 'open', legendFormat: '{{job}}', refId: 'X' }],
     transformations: [{ id: 'renameByRegex', options }],
   });
   assert.is(expected.drawn, 1);
-  const asked = { expr: 'up', legendFormat: '{{job}}' };
+  const asked = { expr: 'open', legendFormat: '{{job}}' };
   const panel = (query: (spec: object) => object, transformation: object, vizConfig: object) =>
     kind('Panel', {
       title: 'A',
@@ -95,7 +95,7 @@ test('a panel that Grafana has not yet migrated keeps its old settings', () => {
   const spec = { options: { __angularMigration: { autoMigrateFrom: 'singlestat', originalOptions } } };
   assert.equal(
     alone(element('A', undefined, {}, { group: 'stat', spec })),
-    classic({ type: 'singlestat', ...originalOptions, targets: [{ expr: 'up' }] }),
+    classic({ type: 'singlestat', ...originalOptions, targets: [{ expr: 'open' }] }),
   );
 });
 
@@ -112,7 +112,7 @@ test('variables keep their values, their order of values and their source', () =
       kind('DatasourceVariable', { name: 'f', pluginId: 'prometheus', current }),
       kind('IntervalVariable', { name: 'g', query: '1m,1h' }),
     ]),
-    classic({ type: 'timeseries', targets: [{ expr: 'up' }] }, [
+    classic({ type: 'timeseries', targets: [{ expr: 'open' }] }, [
       { name: 'a', type: 'query', query, sort: 4, hide: 2 },
       { name: 'b', type: 'query', query },
       { name: 'c', type: 'query', query, datasource: { type: 'loki' } },
@@ -130,7 +130,7 @@ test('variables keep their values, their order of values and their source', () =
 });
 
 test('a panel with two servers or with a filter is not drawn', () => {
-  const two = ['eu', 'us'].map((name) => dataQuery({ expr: 'up' }, 'prometheus', name));
+  const two = ['eu', 'us'].map((name) => dataQuery({ expr: 'open' }, 'prometheus', name));
   assert.match(alone(element('A', two)).notes[0]?.text ?? '', 'compares several data sources');
   const filter = kind('AdhocVariable', { name: 'f', filters: [{ key: 'job', operator: '=', value: 'a' }] });
   assert.is(alone(element('A'), [filter]).drawn, 0);

@@ -134,7 +134,7 @@ test('reducers skip NaN, except those that count or take an end', () => {
   const cells = [Number.NaN, 4, 7, null, 1, Number.NaN];
   assert.is(
     REDUCERS.map((name) => `${name}=${reduce(cells, name)}`).join(' '),
-    'lastNotNull=1 last=NaN firstNotNull=4 first=NaN min=1 max=7 mean=4 median=4 sum=12 count=6 range=6 diff=-3 delta=4 changeCount=5 distinctCount=5',
+    'lastNotNull=1 last=NaN firstNotNull=4 first=NaN min=1 max=7 mean=4 median=4 sum=12 count=5 range=6 diff=-3 delta=4 changeCount=4 distinctCount=4',
   );
   assert.equal([reduce([], 'sum'), reduce([], 'mean'), reduce([1], 'constructor')], [0, null, null]);
 });

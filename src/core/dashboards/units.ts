@@ -116,7 +116,9 @@ const SUFFIXES = new Map(
 /** The unit that shows values as this one of Grafana does. There, `none` keeps all digits, and an unknown id follows the number as text. */
 export function unitFromGrafana(id = ''): string {
   if (id === '' || id === 'none') return 'plain';
-  return isKnownUnit(id) && !['1', 'By', 'By/s', 'date', 'plain'].includes(id) ? id : `suffix:${SUFFIXES.get(id) ?? id}`;
+  return isKnownUnit(id) && !['1', 'By', 'By/s', 'date', 'plain'].includes(id)
+    ? id
+    : `suffix:${SUFFIXES.get(id) ?? id}`;
 }
 
 /** The ways to turn the values of a series or a column into one figure. They have the names and the meaning that they have in Grafana. */

@@ -60,7 +60,13 @@ const quoted = (quote: string) => (values: readonly string[]) =>
   values.map((value) => quote + value.replaceAll(quote, `\\${quote}`) + quote).join(',');
 const glob = (values: readonly string[]): string => (values.length > 1 ? `{${values.join(',')}}` : values.join(''));
 
-const FORMATS = new Map<string, (values: readonly string[], argument?: string) => string>([
+const percentEncoded = (text: string): string =>
+  encodeURIComponent(text.replace(/\p{Cs}/gu, '\uFFFD')).replace(
+    /[!'()*]/g,
+    (sign) => `%${sign.charCodeAt(0).toString(16).toUpperCase()}`,
+  );
+
+const FORMATS = new Map<string, (values: readonly string[], argument: string | undefined, isList: boolean) => string>([
   ['glob', glob],
   ['join', (values, separator) => values.join(separator)],
   ['raw', (values) => values.join(',')],
@@ -69,7 +75,7 @@ const FORMATS = new Map<string, (values: readonly string[], argument?: string) =
   ['regex', (values) => anyOf(values.map((value) => value.replace(/[\\^$*+?.()|[\]{}/]/g, '\\$&')))],
   ['singlequote', quoted("'")],
   ['doublequote', quoted('"')],
-  ['percentencode', (values) => encodeURIComponent(glob(values).replace(/\p{Cs}/gu, '\uFFFD'))],
+  ['percentencode', (values, _, isList) => percentEncoded(isList ? `{${values.join(',')}}` : glob(values))],
 ]);
 
 /** Grafana's formats for other data sources and for links. It writes a single value as it is in any other, even in an unknown one. */
@@ -107,7 +113,7 @@ export function fillVariables(text: string, values: Values, as: 'query' | 'text'
     if (chosen.allValue !== undefined) return isNested ? chosen.allValue : fill(chosen.allValue, true);
     if (format === undefined && as === 'query') return inQuery(chosen);
     const [name = '', argument] = format?.split(':') ?? [];
-    return (FORMATS.get(name) ?? glob)(chosen.values, argument);
+    return (FORMATS.get(name) ?? glob)(chosen.values, argument, chosen.isPattern);
   }
   const fill = (written: string, isNested: boolean): string =>
     replaceReferences(written, (name, format) => {

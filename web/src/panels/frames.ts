@@ -155,10 +155,10 @@ export function joinedFrame(results: readonly Result[]): Frame {
 }
 
 /** The numbers of the rows, sorted by these cells. Rows without a value come last in both directions. */
-export function sortedRows(cells: readonly Cell[], isDescending = false): number[] {
+export function sortedRows(cells: readonly Cell[], isDescending = false, ofTexts = inOrder): number[] {
   const isMissing = (cell: Cell | undefined) => Number(cell === null || Number.isNaN(cell));
   const compare = (a: Cell | undefined, b: Cell | undefined) =>
-    typeof a === 'number' && typeof b === 'number' ? a - b || 0 : inOrder(String(a), String(b));
+    typeof a === 'number' && typeof b === 'number' ? a - b || 0 : ofTexts(String(a), String(b));
   return [...cells.keys()].sort(
     (a, b) => isMissing(cells[a]) - isMissing(cells[b]) || (isDescending ? -1 : 1) * compare(cells[a], cells[b]),
   );

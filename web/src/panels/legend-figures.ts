@@ -13,7 +13,7 @@ export const reducerText = (reducer: string): string =>
 export function legendFigures(series: readonly Series[], panel: PanelSettings): LegendFigures | undefined {
   const { legend, gapsAsZero, sortBy } = panel;
   if (legend === undefined) return undefined;
-  const rows = series.map(({ name, field, points }) => {
+  const rows = series.map(({ name, field, values: points }) => {
     const cells = gapsAsZero ? points.map((value) => value ?? 0) : points;
     // A gap at the end is no reason to show zero as the last value.
     const values = legend.map((reducer) => reduce(reducer.endsWith('NotNull') ? points : cells, reducer));

@@ -88,6 +88,10 @@ export interface Field extends Column {
 
 const NAME_PARTS = /\$\{__field\.labels\.([^}]+)\}|\$\{__(?:field|series)\.(name|displayName)\}/g;
 
+/** Grafana compares a number with the text of a mapping, so 2 is not `2.0`, and it gives no number to a pattern. */
+const isForNumbers = ({ value, regex }: Mapping): boolean =>
+  regex === undefined && (value === undefined || value === String(Number(value)));
+
 function fieldOf(column: Column, panel: PanelSettings): Field {
   const { decimals, min, max, thresholds, mappings, displayName } = panel;
   // The settings of a panel are for its values, which may be a label. Grafana also applies the mappings to all labels.
@@ -105,6 +109,8 @@ function fieldOf(column: Column, panel: PanelSettings): Field {
     const { min: _min, max: _max, ...withoutEnds } = look;
     look = { ...(override.ownAxis ? withoutEnds : look), ...override };
   }
+  if (panel.likeGrafana && column.type === 'number' && look.mappings)
+    look = { ...look, mappings: look.mappings.filter(isForNumbers) };
   const title = look.displayName?.replace(NAME_PARTS, (_, label?: string) =>
     label === undefined ? column.title : labelOf(column.labels ?? {}, label),
   );

@@ -1,4 +1,4 @@
-// Turns the cells of a column into one. As in Grafana, only `first`, `last` and the counts see NaN and empty cells.
+// Turns the cells of a column into one. As in Grafana, only `first` and `last` see empty cells, and only they and the counts see NaN.
 import type { Reducer } from '../../../src/core/dashboards/units.ts';
 import type { Cell } from './frames.ts';
 
@@ -24,6 +24,9 @@ function median(numbers: number[]): number {
 const growth = (numbers: number[]) =>
   sum(numbers.slice(1).map((value, at) => (value < (numbers[at] ?? 0) ? value : value - (numbers[at] ?? 0))));
 
+const ofFilled = (count: (cells: Cell[]) => number) => (cells: readonly Cell[]) =>
+  count(cells.filter((cell) => cell !== null));
+
 const REDUCE: Readonly<Record<Reducer, (cells: readonly Cell[]) => Cell | undefined>> = {
   lastNotNull: (cells) => cells.findLast(isGiven),
   last: (cells) => cells.at(-1),
@@ -34,12 +37,12 @@ const REDUCE: Readonly<Record<Reducer, (cells: readonly Cell[]) => Cell | undefi
   mean: ofNumbers((numbers) => sum(numbers) / numbers.length),
   median: ofNumbers(median),
   sum: ofNumbers(sum, 0),
-  count: (cells) => cells.length,
+  count: ofFilled((cells) => cells.length),
   range: ofNumbers((numbers) => max(numbers) - min(numbers)),
   diff: ofNumbers((_, first, last) => last - first),
-  delta: ofNumbers(growth),
-  changeCount: (cells) => cells.filter((cell, at) => at > 0 && !Object.is(cell, cells[at - 1])).length,
-  distinctCount: (cells) => new Set(cells).size,
+  delta: ofNumbers(growth, 0),
+  changeCount: ofFilled((cells) => cells.filter((cell, at) => at > 0 && cell !== cells[at - 1]).length),
+  distinctCount: ofFilled((cells) => new Set(cells).size),
 };
 
 /** A reducer of a later release gives no value. */

@@ -11,6 +11,8 @@ export interface Series {
   readonly name: string;
   readonly field: Field;
   readonly points: Points;
+  /** One for each step of its query, which may be longer than that of the points. */
+  readonly values: Points;
 }
 
 export const timesOf = ({ start, end, step }: Grid): number[] =>
@@ -41,9 +43,12 @@ export function seriesOf(frames: readonly Frame[], panel: PanelSettings, grid: G
           const time = Number(times[row]);
           if (isFinite(cell)) points.fill(cell, placeOf(time - step) + 1, placeOf(time) + 1);
         });
+        const last = Number(times.at(-1)) + Math.floor((grid.end - Number(times.at(-1))) / step) * step;
+        const own = timesOf({ start: last - Math.floor((last - grid.start) / step) * step, end: last, step });
+        const values = step > (grid.step || 1) ? own.map((time) => points[placeOf(time)] ?? null) : points;
         const count = (taken.get(field.title) ?? 0) + 1;
         taken.set(field.title, count);
-        return { name: count === 1 ? field.title : `${field.title} (${count})`, field, points };
+        return { name: count === 1 ? field.title : `${field.title} (${count})`, field, points, values };
       });
   });
 }

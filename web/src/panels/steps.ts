@@ -49,9 +49,10 @@ const stepMacrosIn = (text = ''): string[] =>
   variablesIn(text).flatMap((name) => /^__(?:rate_)?interval(?=$|_ms$)/.exec(name) ?? []);
 
 function steppingOf(panel: PanelSettings, range: Range): Stepping {
-  const { kind = 'chart', queries, likeGrafana = false, pointsMax = 0, reduce, stepMin } = panel;
+  const { kind = 'chart', queries, likeGrafana = false, pointsMax = 0, reduce, legend = [], stepMin } = panel;
   const seconds = range[1] - range[0];
-  const countsPoints = likeGrafana && (reduce === 'sum' || reduce === 'count' || pointsMax > 0);
+  const countsPoints =
+    likeGrafana && (pointsMax > 0 || [reduce, ...legend].some((id) => id === 'sum' || id === 'count'));
   const showsStep = countsPoints || queries.some(({ promql }) => stepMacrosIn(promql).length > 0);
   // Shorter steps would only repeat the samples of an exporter.
   const usual = showsStep ? FAST_SCRAPE : roundUp(likeGrafana ? Math.min(FAST_SCRAPE, seconds / 60) : 1);

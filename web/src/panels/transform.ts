@@ -140,6 +140,9 @@ function withLabels(one: Column, names?: readonly string[]): Column[] {
   return [{ ...one, title: one.name, labels: undefined }, ...labels];
 }
 
+/** Unlike the head of a table, the transformation puts `a10` before `a9`. */
+const LETTERS = new Intl.Collator('en', { sensitivity: 'base' });
+
 function changed(frame: Frame, step: Exclude<Transformation, Step<'merge' | 'join' | 'reduce'>>): Frame {
   if (step.kind === 'organize') return organize(frame, step);
   if (step.kind === 'group') return group(frame, step);
@@ -148,7 +151,7 @@ function changed(frame: Frame, step: Exclude<Transformation, Step<'merge' | 'joi
   if (step.kind === 'calculate') return calculated(frame, step);
   if (step.kind === 'sort') {
     const by = frame.find(isCalled(step.by));
-    const rows = by === undefined ? rowsOf(frame) : sortedRows(by.cells, step.descending);
+    const rows = by === undefined ? rowsOf(frame) : sortedRows(by.cells, step.descending, LETTERS.compare);
     return frame.map((one) => withRows(one, rows));
   }
   const pattern = patternOf(step.regex);

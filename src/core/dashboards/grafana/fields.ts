@@ -54,12 +54,15 @@ function mappingsOf(mapping: Json): object[] {
       ? []
       : [{ from: numberIn(low), to: numberIn(high), ...resultOf(result) }];
   if (type === 'value') return Object.entries(options).map(([key, result]) => ({ value: key, ...resultOf(result) }));
-  if (type === 'range') return range(options['from'], options['to'], options['result']);
+  // A range without ends has all numbers.
+  const lowest = numberIn(options['from']) ?? (numberIn(options['to']) === undefined ? -Number.MAX_VALUE : undefined);
+  if (type === 'range') return range(lowest, options['to'], options['result']);
   if (type === 'regex') return [{ regex: regexOf(options['pattern']), ...resultOf(options['result']) }];
   if (type === 'special') {
     const match = textIn(options['match']);
     if (['null', 'nan', 'null+nan'].includes(match)) return [{ special: match, ...resultOf(options['result']) }];
-    // Prometheus has no true or false, and Grafana ignores a mapping without a match.
+    if (match === 'true' || match === 'false') return [{ value: match, ...resultOf(options['result']) }];
+    // Grafana ignores a mapping without a match.
     return match === 'empty' ? [{ value: '', ...resultOf(options['result']) }] : [];
   }
   if (type === 2) return from === 'null' ? [{ special: 'null', ...resultOf(mapping) }] : range(from, to, mapping);

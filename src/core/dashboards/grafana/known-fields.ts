@@ -101,6 +101,12 @@ function withCalendar({ timezone, weekStart, ...rest }: Json, { panels }: Dashbo
   };
 }
 
+/** Ends a sentence with the panels and variables that it is about. */
+export function withPlaces(text: string, places: ReadonlySet<string>, most: number): string {
+  const names = [...places].map((place) => shortened(place, 50)).filter(Boolean);
+  return names.length === 0 ? `${text}.` : `${text} (${shortList(names, most)}).`;
+}
+
 /** Returns one note for each field, which names where it is. @param panels those that are drawn. */
 export function fieldNotes(json: Json, panels: readonly Json[], dashboard: Dashboard): string[] {
   const found = new Map<string, Set<string>>();
@@ -112,7 +118,7 @@ export function fieldNotes(json: Json, panels: readonly Json[], dashboard: Dashb
       const text = Object.hasOwn(noted, field)
         ? `The field "${field}" of ${part} is ignored: ${noted[field]}`
         : `vedette does not know the field "${shortened(field, 50)}" of ${part}, and ignores it`;
-      cached(found, text, () => new Set()).add(shortened(place, 50));
+      cached(found, text, () => new Set()).add(place);
     }
   }
   check('the dashboard', withCalendar(json, dashboard));
@@ -127,10 +133,7 @@ export function fieldNotes(json: Json, panels: readonly Json[], dashboard: Dashb
     for (const target of objectsIn(panel['targets'])) if (target['hide'] !== true) check('a query', target, title);
     for (const step of objectsIn(panel['transformations'])) check('a transformation', step, title);
   }
-  const notes = [...found].map(([text, places]) => {
-    const named = shortList([...places].filter(Boolean), 3);
-    return named === '' ? `${text}.` : `${text} (${named}).`;
-  });
+  const notes = [...found].map(([text, places]) => withPlaces(text, places, 3));
   const more = notes.length - NOTES_MAX;
   return more > 0 ? [...notes.slice(0, NOTES_MAX), `${more} more fields are ignored.`] : notes;
 }

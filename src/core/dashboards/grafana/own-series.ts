@@ -1,12 +1,15 @@
 // Finds the selectors that also match series which vedette has and a Prometheus has not. A sum of them is higher than in Grafana.
+import { cached } from '../../cached.ts';
 import { VedetteError } from '../../errors.ts';
 import { isObject } from '../../is-object.ts';
 import { parseQuery } from '../../promql/parse.ts';
 import type { Matcher, Selector } from '../../promql/syntax.ts';
 import { HOUR_MS, MINUTE_MS } from '../../units.ts';
 import type { Work } from '../../work.ts';
-import type { Variable } from '../model.ts';
+import type { Dashboard, Variable } from '../model.ts';
+import { promqlIn } from '../variable-syntax.ts';
 import { ALL, chosenOf, fillMacros, fillVariables, type Values } from '../variables.ts';
+import { withPlaces } from './known-fields.ts';
 
 const OF_BROKERS = { what: "vedette's brokers", remedy: 'job!=""', labels: ['instance'] };
 
@@ -39,35 +42,41 @@ function selectorsIn(expr: unknown): Selector[] {
   return found;
 }
 
-/** Returns a function that gives the notes for some queries. It assumes the widest choice of each variable. */
-export function ownSeriesNotes(variables: readonly Variable[]): (queries: readonly string[]) => Work<string[]> {
-  const widest = (one: Variable): string =>
-    one.all && one.allValue
-      ? ALL
-      : one.kind === 'query' || one.selected?.[0] === ALL
-        ? '1'
-        : (one.selected?.[0] ?? '1');
-  const values: Values = new Map(variables.map((one) => [one.name, chosenOf(one, [widest(one).slice(0, 200)])]));
-  return function* (queries) {
-    const notes = new Set<string>();
-    for (const promql of queries.filter((one) => MENTIONS.test(one)))
-      try {
-        const filled = fillMacros(fillVariables(promql, values, 'query'), {
-          stepSeconds: 60,
-          rangeSeconds: 60,
-          endMs: 0,
-        });
-        yield filled.length;
-        for (const { matchers } of selectorsIn(yield* parseQuery(filled, { stepMs: MINUTE_MS, rangeMs: HOUR_MS }))) {
-          const name = matchers.find(({ label, op }) => label === '__name__' && op === '=')?.value ?? '';
-          const own = OWN.get(name);
-          if (own !== undefined && matchers.every((matcher) => mayMatch(matcher, own.labels)))
-            notes.add(`selector of ${name} also finds ${own.what}. To leave them out, add ${own.remedy}.`);
-        }
-      } catch (error) {
-        // The query needs another kind of value for a variable, such as the name of a label.
-        if (!(error instanceof VedetteError)) throw error;
-      }
-    return [...notes];
-  };
+function widestValues(variables: readonly Variable[]): Values {
+  const widest = ({ kind, all, allValue, selected: [first = '1'] = [] }: Variable): string =>
+    all && allValue ? ALL : kind === 'query' || first === ALL ? '1' : first.slice(0, 200);
+  return new Map(variables.map((one) => [one.name, chosenOf(one, [widest(one)])]));
+}
+
+function* ownNamesIn(promql: string, values: Values): Work<string[]> {
+  if (!MENTIONS.test(promql)) return [];
+  const filled = fillMacros(fillVariables(promql, values, 'query'), { stepSeconds: 60, rangeSeconds: 60, endMs: 0 });
+  yield filled.length;
+  try {
+    return selectorsIn(yield* parseQuery(filled, { stepMs: MINUTE_MS, rangeMs: HOUR_MS })).flatMap(({ matchers }) => {
+      const name = matchers.find(({ label, op }) => label === '__name__' && op === '=')?.value ?? '';
+      const own = OWN.get(name);
+      return own !== undefined && matchers.every((matcher) => mayMatch(matcher, own.labels)) ? name : [];
+    });
+  } catch (error) {
+    // The query needs another kind of value for a variable, such as the name of a label.
+    if (error instanceof VedetteError) return [];
+    throw error;
+  }
+}
+
+/** Returns a note for each metric, which names its panels and variables. It assumes the widest choice of each variable. */
+export function* ownSeriesNotes({ panels, variables = [] }: Dashboard): Work<string[]> {
+  const values = widestValues(variables);
+  const drawn = panels.filter(({ undrawn }) => undrawn === undefined);
+  const places = new Map<string, Set<string>>();
+  for (const { place, promql } of [
+    ...variables.map(({ name, query }) => ({ place: `$${name}`, promql: promqlIn(query) })),
+    ...drawn.flatMap(({ title, queries }) => queries.map((query) => ({ place: title, promql: query.promql }))),
+  ])
+    for (const name of yield* ownNamesIn(promql, values)) cached(places, name, () => new Set()).add(place);
+  return [...places].map(([name, where]) => {
+    const { what, remedy } = OWN.get(name) ?? OF_BROKERS;
+    return `${withPlaces(`A selector of ${name} also finds ${what}`, where, 10)} To leave them out, add ${remedy}.`;
+  });
 }

@@ -218,11 +218,13 @@ function checkLines({ kind, queries, transformations = [] }: Panel): void {
 /** Our reducers skip missing values. These give the same, or nearly always do, if such values count as zero. */
 const IGNORE_ZEROS = words('sum max last lastNotNull first firstNotNull + - * /');
 
-function checkMissingValues({ reduce, transformations = [] }: Panel, config: unknown): void {
+function checkCalculations({ reduce, legend = [], transformations = [] }: Panel, config: unknown, note: Note): void {
   const reducers = transformations.flatMap((step) => {
     if (step.kind === 'calculate') return step.by;
     return (step.kind === 'reduce' ? step.columns : step.kind === 'group' ? step.aggregate : []).map(([, by]) => by);
   });
+  if ([reduce, ...legend, ...reducers].includes('delta'))
+    note('Its delta also counts the two steps after a reset of the counter, which Grafana leaves out.');
   const differs = [reduce ?? 'last', ...reducers].some((reducer) => !IGNORE_ZEROS.has(reducer));
   if (differs && JSON.stringify(config ?? {}).includes('"null as zero"'))
     lacks('a calculation that counts missing values as zero');
@@ -253,7 +255,7 @@ function translated(written: Json, placed: object, around: Surroundings, note: N
   };
   const parsed = parsePanel({ ...placed, ...content }, 'panel');
   checkLines(parsed);
-  checkMissingValues(parsed, panel['fieldConfig']);
+  checkCalculations(parsed, panel['fieldConfig'], note);
   return parsed;
 }
 

@@ -21,15 +21,19 @@ function stepMinOf(written: unknown, { usable, unusable }: Names): string {
 
 const uses = ({ expr }: Json, macro: RegExp): boolean => variablesIn(textIn(expr)).some((name) => macro.test(name));
 
+const ADDS_UP = /^(?:sum|total|count)$/;
+
 /** The calculations that turn the points of a query into a figure. */
 function calculationsOf(panel: Json, { instant, range }: Json): string[] {
-  if ((instant === true && range !== true) || panel['type'] === 'timeseries') return [];
+  if (instant === true && range !== true) return [];
   const ofSteps = objectsIn(panel['transformations']).flatMap(({ options }) => textsIn(objectAt(options)['reducers']));
-  return [...ofSteps, ...textsIn(objectAt(panel, 'options', 'reduceOptions')['calcs'])];
+  const { calcs } = objectAt(panel, 'options', panel['type'] === 'timeseries' ? 'legend' : 'reduceOptions');
+  // The other figures of a legend hardly depend on the step, and its chart would get coarse.
+  const own = textsIn(calcs).filter((id) => panel['type'] !== 'timeseries' || ADDS_UP.test(id));
+  return [...ofSteps, ...own];
 }
 
-const addsUp = (panel: Json, target: Json): boolean =>
-  calculationsOf(panel, target).some((id) => /^(?:sum|total|count)$/.test(id));
+const addsUp = (panel: Json, target: Json): boolean => calculationsOf(panel, target).some((id) => ADDS_UP.test(id));
 
 const readsAllPoints = (panel: Json, target: Json): boolean =>
   calculationsOf(panel, target).some((id) => !/^(?:last|current)/.test(id));
@@ -46,7 +50,11 @@ export function stepsOfPanel(panel: Json, targets: readonly Json[], names: Names
   // Without a limit, Grafana asks for a point for each pixel. Far fewer are meant to be seen, as bars or rows.
   const isCoarse = points < 100 && objectAt(panel, 'options')['reduceOptions'] === undefined;
   const counts = isCoarse || targets.some((one) => uses(one, /^__(?:rate_)?interval/) || readsAllPoints(panel, one));
-  if (points < 1 && targets.some((target) => addsUp(panel, target) && !uses(target, /^__interval$/)))
+  if (
+    points < 1 &&
+    panel['type'] !== 'timeseries' &&
+    targets.some((target) => addsUp(panel, target) && !uses(target, /^__interval$/))
+  )
     note('Its figure adds up the points, so it depends on their distance, as in Grafana.');
   if (
     objectAt(panel, 'options')['reduceOptions'] &&

@@ -78,7 +78,7 @@ function rename({ regex = '(.*)', renamePattern = '$1' }: Json): object[] {
 /** Grafana names a column after its reducer. */
 const TITLES = new Map([
   ...Object.entries({ lastNotNull: 'Last *', firstNotNull: 'First *', sum: 'Total', diff: 'Difference' }),
-  ...Object.entries({ changeCount: 'Change count', distinctCount: 'Distinct count' }),
+  ...Object.entries({ changeCount: 'Change Count', distinctCount: 'Distinct Count' }),
 ]);
 export const titleOf = (reducer: string): string =>
   TITLES.get(reducer) ?? reducer.charAt(0).toUpperCase() + reducer.slice(1);

@@ -149,6 +149,6 @@ function* translate(content: unknown, fileName: string): Work<Translation> {
     variables: [...constants.filter((one) => used.has(one.name)), ...variables],
   });
   checkSize(dashboard);
-  notes.push(...(yield* remarksOn(json, written, dashboard, shared.sourceOf)));
+  for (const text of yield* remarksOn(json, written, dashboard, shared.sourceOf)) note(text);
   return { name, dashboard, ...countsOf(dashboard), notes };
 }

@@ -92,7 +92,11 @@ function fieldsOf(json: Json, sourceOf: SourceOf): object {
 
 /** Names such as `$__user` would stay in the text, and match nothing. */
 function checkMacros({ kind, query, regex, allValue, selected }: Variable): void {
-  const filled = fillMacros(JSON.stringify([query, regex, allValue, kind === 'constant' && selected]), { stepSeconds: 1, rangeSeconds: 1, endMs: 0 });
+  const filled = fillMacros(JSON.stringify([query, regex, allValue, kind === 'constant' && selected]), {
+    stepSeconds: 1,
+    rangeSeconds: 1,
+    endMs: 0,
+  });
   for (const name of variablesIn(filled)) if (name.startsWith('__')) lacks(`the variable $${name}`);
 }
 
