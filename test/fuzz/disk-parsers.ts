@@ -43,6 +43,8 @@ import { groupsIn, targetsOfDocker, targetsOfGroups } from '../../src/core/scrap
 import { withinSize } from '../../src/core/scrape-targets/target-size.ts';
 import type { DockerSettings } from '../../src/core/scrape-targets/source-settings.ts';
 import { serverOfKubeconfig } from '../../src/core/kubernetes/kubeconfig.ts';
+import { jobsOfMonitor } from '../../src/core/kubernetes/monitors/jobs.ts';
+import { withTexts } from '../../src/core/kubernetes/monitors/spec.ts';
 import { readObject } from '../../src/core/kubernetes/objects.ts';
 import { objectOf } from '../../src/core/loose-json.ts';
 import type { HttpSettings } from '../../src/core/scrape-targets/http-settings.ts';
@@ -411,6 +413,38 @@ export const diskParsers: readonly Parser[] = [
     (content) => {
       for (const kind of ['node', 'pod', 'service', 'endpoints', 'endpointslice', 'ingress'] as const)
         readObject(kind, objectOf(content));
+    },
+  ),
+  ofValues(
+    'monitors of Kubernetes',
+    [
+      {
+        selector: { matchLabels: { a: 'b' }, matchExpressions: [{ key: 'a', operator: 'In', values: ['b'] }] },
+        targetLabels: ['a.b'],
+        endpoints: [
+          { port: 'a', params: { a: ['b'] }, relabelings: [{ sourceLabels: ['a'], targetLabel: 'b', modulus: 2 }] },
+          {
+            targetPort: 1,
+            basicAuth: { password: { name: 'a', key: 'a' } },
+            proxyConnectHeader: { a: [{ name: 'a' }] },
+          },
+        ],
+      },
+    ],
+    (content) => {
+      const context = { version: 3, md5, environment: {}, findings: [], locate: String } as const;
+      const document = { content: { kubernetes: { secret_namespaces: ['a'] } }, lineOf: () => 1 };
+      const { cluster: settings, global } = readScrapeConfig('file', document, { ...context, findings: [] });
+      if (settings === null) throw new Error('the section is not read');
+      const monitor = { kind: 'ServiceMonitor', namespace: 'a', name: 'a', spec: withTexts(content) } as const;
+      const { jobs } = jobsOfMonitor(monitor, {
+        ...context,
+        settings,
+        global,
+        namespace: 'a',
+        lookUp: () => ({ a: 'b' }),
+      });
+      for (const job of jobs) targetOf(job, { __address__: 'a:1' }, context);
     },
   ),
   ofValues(

@@ -3,14 +3,19 @@
 // needs: kubernetes
 // Installs the chart on a real API server. It has no kubelet, so this test runs the chart's scripts itself, beside a real broker.
 import { strict as assert } from 'node:assert';
-import { execFile } from 'node:child_process';
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { test } from 'uvu';
 import { parse } from 'yaml';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
+import { createFetchJson } from '../../src/cli/common/fetch-json.ts';
+import { openCertificates } from '../../src/actors/transports/certificates.ts';
 import { startKubernetes } from '../support/kubernetes.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
@@ -39,6 +44,7 @@ const cluster = await startKubernetes({ controllers: true });
 const base = await freePortBase(2);
 const brokerAddress = `127.0.0.1:${base + 1}`;
 let broker: VedetteProcess | null = null;
+const children: ChildProcess[] = [];
 
 function writeFiles(files: Texts): string {
   const directory = tempDirectory('chart');
@@ -124,7 +130,7 @@ async function runWith(secret: Texts, ...words: string[]): Promise<string> {
 }
 
 test.after(async () => {
-  broker?.child.kill('SIGKILL');
+  for (const child of [broker?.child, ...children]) child?.kill('SIGKILL');
   await cluster.stop();
 });
 
@@ -287,6 +293,157 @@ test("the scrape config is valid, also with a user's jobs, and the agent gets th
     assert.ok(await main.may('vedette-agent', 'watch', resource, '-A'));
 });
 
+const OPERATOR = 'monitoring.coreos.com';
+const OPERATOR_VALUES = {
+  scrape: {
+    interval: '1s',
+    kubelet: false,
+    cadvisor: false,
+    annotatedPods: false,
+    monitors: true,
+    secretNamespaces: ['shop'],
+    tokenNamespaces: ['shop'],
+  },
+  prometheusRules: { namespaces: ['shop'] },
+};
+
+function definitionOf(kind: string) {
+  const plural = `${kind.toLowerCase()}s`;
+  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
+  const versions = [{ name: 'v1', served: true, storage: true, schema }];
+  return {
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata: { name: `${plural}.${OPERATOR}` },
+    spec: { group: OPERATOR, scope: 'Namespaced', names: { kind, plural }, versions },
+  };
+}
+
+const inShop = (kind: string, name: string, rest: object, apiVersion = `${OPERATOR}/v1`) => ({
+  apiVersion,
+  kind,
+  metadata: { name, namespace: 'shop', labels: { 'kubernetes.io/service-name': name } },
+  ...rest,
+});
+const ruleObject = (name: string, ...rules: object[]) =>
+  inShop('PrometheusRule', name, { spec: { groups: [{ name: 'shop', rules }] } });
+
+/** Writes a kubeconfig with the rights of an account of the release. */
+async function kubeconfigOf(account: string): Promise<string> {
+  const token = (await main.kubectl('create', 'token', account)).trim();
+  return join(writeFiles({ config: readFileSync(cluster.kubeconfig, 'utf8').replace(cluster.token, token) }), 'config');
+}
+
+/** Runs the program with the token and the authority of a secret of the release, until the test ends. */
+async function startWith(secret: string, words: readonly string[], more: Texts): Promise<void> {
+  const certs = writeFiles(await main.secret(secret));
+  const env = { ...process.env, VEDETTE_BROKERS: brokerAddress, VEDETTE_CERTS: certs, ...more };
+  const own = words.map((word) => word.replace('/certs/', `${certs}/`));
+  children.push(spawn(process.execPath, ['bin/vedette.mjs', ...own], { env, stdio: 'ignore' }));
+}
+
+async function callWith(secret: string) {
+  const files = await main.secret(secret);
+  const certificates = openCertificates({ directory: writeFiles(files), role: null, say() {}, warn() {} });
+  const fetchJson = createFetchJson({ token: files['token'] ?? '', certificates });
+  return async (path: string, change?: Parameters<typeof fetchJson>[2]) =>
+    JSON.stringify((await fetchJson(`127.0.0.1:${base + 2}`, path, change)).body);
+}
+
+test('monitors and rules give each account only the rights that it needs', async () => {
+  await cluster.kubectl('create', 'namespace', 'shop');
+  await main.deploy(OPERATOR_VALUES);
+  await main.runSetup();
+  const rights: [boolean, string, ...string[]][] = [
+    [true, 'vedette-agent', 'watch', 'secrets', '-n', 'shop'],
+    [false, 'vedette-agent', 'list', 'secrets', '-n', 'default'],
+    [false, 'vedette-follower', 'list', 'secrets', '-n', 'shop'],
+    [true, 'vedette-scraper', 'get', '/metrics'],
+    [false, 'vedette-scraper', 'list', 'pods', '-n', 'shop'],
+  ];
+  for (const [isAllowed, account, ...what] of rights)
+    assert.equal(await main.may(account, ...what), isAllowed, `${account} ${what.join(' ')}`);
+  await until('the scraper has a token', async () => 'token' in (await main.secret('vedette-scraper')), WAIT_MS);
+
+  const admin = await callWith('vedette-admin');
+  const follower = await callWith('vedette-follower');
+  const agent = await callWith('vedette-agent');
+  const own = { promql: 'up == 7' };
+  const fromCluster = { ...own, prometheus: { name: 'x', file: 'kubernetes#shop/x' } };
+  await admin('/api/v1/alerts/rules/Orders', { method: 'PUT', body: own });
+  await admin('/api/v1/recording-rules/mine', { method: 'PUT', body: own });
+  const refusals = [
+    agent('/api/v1/alerts/rules/x', { method: 'PUT', body: fromCluster }),
+    follower('/api/v1/alerts/rules/x', { method: 'PUT', body: own }),
+    follower('/api/v1/alerts/rules/Orders', { method: 'PUT', body: fromCluster }),
+    follower('/api/v1/alerts/rules/host-offline', { method: 'PUT', body: fromCluster }),
+    follower('/api/v1/alerts/rules/Orders', { method: 'DELETE', body: undefined }),
+    follower('/api/v1/recording-rules/mine', { method: 'DELETE', body: undefined }),
+  ];
+  for (const answer of await Promise.all(refusals)) assert.match(answer, /PERMISSION_DENIED/);
+});
+
+test("a ServiceMonitor's target is scraped, a PrometheusRule fires, and bad objects are named", async () => {
+  const exporter = createServer(({ headers }, response) =>
+    response.end(`orders ${headers.authorization === 'Bearer word' ? 7 : 0}\n`),
+  ).unref();
+  await once(exporter.listen(0, '127.0.0.1'), 'listening');
+  await cluster.apply(...['ServiceMonitor', 'PrometheusRule'].map(definitionOf));
+  await cluster.kubectl('wait', 'crd', '--all', '--for=condition=Established');
+  // An endpoint must not be a loopback address.
+  const relabelings = [
+    { targetLabel: '__address__', replacement: `127.0.0.1:${(exporter.address() as AddressInfo).port}` },
+  ];
+  const monitor = (name: string, endpoint: object) =>
+    inShop('ServiceMonitor', name, { spec: { selector: {}, endpoints: [{ port: 'http', relabelings, ...endpoint }] } });
+  const ports = [{ name: 'http', port: 80 }];
+  const slice = { addressType: 'IPv4', ports, endpoints: [{ addresses: ['192.0.2.1'] }] };
+  const firing = { alert: 'Orders', expr: 'orders{job="web", namespace="shop", service="web", endpoint="http"} == 7' };
+  await cluster.apply(
+    inShop('Secret', 'login', { stringData: { token: 'word' } }, 'v1'),
+    inShop('Service', 'web', { spec: { ports } }, 'v1'),
+    inShop('EndpointSlice', 'web', slice, 'discovery.k8s.io/v1'),
+    monitor('web', { authorization: { credentials: { name: 'login', key: 'token' } } }),
+    monitor('bad', { bearerTokenFile: '/certs/token' }),
+    ruleObject('good', firing, { record: 'one', expr: 1 }),
+    ruleObject('kept', { alert: 'Kept', expr: 'up == 2' }),
+  );
+  const { 'prometheus.yml': text = '' } = (await main.get('configmap/vedette-agent')).data ?? {};
+  const config = text.replace('kubernetes:', `kubernetes:\n  kubeconfig_file: ${await kubeconfigOf('vedette-agent')}`);
+  const flags = [`--scrape-config=${writeFiles({ config })}/config`, `--data=${tempDirectory('agent')}`];
+  const agent = ['agent', '--host-id=n1', '--token-file=/certs/token', '--services=off', '--containers=off'];
+  await startWith('vedette-agent', [...agent, ...flags], { NODE_NAME: 'n1' });
+  const [{ args }] = (await main.podOf('deployment/vedette-follower')).containers;
+  await startWith('vedette-follower', args, { KUBECONFIG: await kubeconfigOf('vedette-follower') });
+
+  const admin = await callWith('vedette-admin');
+  const shows = (path: string, part: RegExp) =>
+    until(`${path} has ${part}`, async () => part.test(await admin(path)), WAIT_MS);
+  await shows('/prometheus/api/v1/alerts', /"alertname":"Orders".*"state":"firing"/);
+  await shows('/api/v1/alerts/rules/Kept', /up == 2/);
+  await shows('/api/v1/recording-rules/one', /"promql":"1"/);
+  await cluster.apply(ruleObject('kept', { alert: 'Kept', expr: 'up ==' }));
+  await shows('/prometheus/api/v1/targets', /ServiceMonitor shop\/bad is not scraped/);
+  await shows('/prometheus/api/v1/targets', /PrometheusRule shop\/kept is not applied: spec.groups\[0\].rules\[0\]/);
+
+  const rules = async () =>
+    (await runWith(await main.secret('vedette-admin'), 'alerts', 'export')).match(/(?<=^ {2})\w.*(?=:$)/gm);
+  await cluster.kubectl('-n', 'shop', 'delete', 'prometheusrule', 'good');
+  await shows('/api/v1/alerts/rules/Orders-shop', /NOT_FOUND/);
+  assert.deepEqual((await rules())?.sort(), ['Kept', 'Orders', 'mine']);
+  await cluster.kubectl('delete', 'crd', '--all');
+  await shows('/api/v1/alerts/rules/Kept', /NOT_FOUND/);
+  await shows('/prometheus/api/v1/targets', /"activeTargets":\[\].*"objectProblems":\[\]/);
+  assert.deepEqual((await rules())?.sort(), ['Orders', 'mine']);
+});
+
+test('the follower stays for one upgrade after its last namespace, to delete the rules', async () => {
+  await main.deploy({ broker: { replicas: 3 } });
+  assert.match(await main.field('deployment/vedette-follower', '{..args}'), /"--prune".*"--evaluation-interval=30s"\]/);
+  await main.deploy({ broker: { replicas: 3 } });
+  await assert.rejects(main.get('deployment/vedette-follower'), /not found/);
+});
+
 test('one broker, with a storage class, tolerations, an image and an Ingress with a path', async () => {
   const small = releaseIn('small');
   const notes = await small.deploy({
@@ -358,6 +515,8 @@ test('a wrong value is refused with its name', async () => {
     [{ existingSecrets: { broker: 'mine' } }, /give both, or none/],
     [{ agent: { flags: { intervall: '5s' } } }, /agent.flags.intervall is no flag.* interval,/],
     [{ broker: { flags: { retension: '5d' } } }, /broker.flags.retension is no flag/],
+    [{ scrape: { secretNamespaces: ['default'] } }, /scrape.secretNamespaces has default, where the release keeps/],
+    [{ prometheusRules: { namespaces: ['*'] } }, /prometheusRules.namespaces/],
     [{ scrape: { interval: '0s' } }, /scrape.interval/],
     [{ scrape: { configs: [{ job_name: 'kubernetes-pods' }] } }, /set scrape.annotatedPods to false/],
     [{ scrape: { configs: [{ job_name: 'a' }, { job_name: 'a' }] } }, /two jobs named a/],

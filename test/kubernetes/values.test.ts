@@ -1,20 +1,23 @@
 // level: slow
 // needs: kubernetes
-// Helm reads each number of a values file as a float. The chart must pass it on as it was written, or say that it cannot.
+// What the chart makes of its values, without a cluster. Helm reads each number as a float, and the chart must pass it on as it was written.
 import { strict as assert } from 'node:assert';
 import { execFile } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { test } from 'uvu';
+import { parse, parseAllDocuments, stringify } from 'yaml';
+import { loadConfig } from '../../src/actors/agent/scrape/load-config.ts';
+import { memoryConfigFiles } from '../support/config-files.ts';
 import { kubernetesProgram } from '../support/kubernetes.ts';
 import { tempDirectory } from '../support/temp.ts';
 
 /** Returns the manifests and the notes. It asks no cluster. */
-async function rendered(values: string): Promise<string> {
+async function rendered(values: string, chart = 'deploy/helm/vedette'): Promise<string> {
   const file = join(tempDirectory('values'), 'values.yaml');
   writeFileSync(file, values);
-  const words = ['install', 'vedette', 'deploy/helm/vedette', '--dry-run=client', '-f', file];
+  const words = ['install', 'vedette', chart, '--dry-run=client', '-f', file];
   return (await promisify(execFile)(kubernetesProgram('helm'), words)).stdout;
 }
 
@@ -46,6 +49,61 @@ test('a value that Helm has changed is refused, and one that it may have changed
   assert.match(notes, /Helm reads agent.flags.label.version as 1.1\. /);
   assert.match(notes, /Helm reads agent.flags.label.country as false\. /);
   assert.doesNotMatch(notes, /Helm reads agent.flags.label.rack/);
+});
+
+test('with the values of release 0.3.0, as --reuse-values gives them, monitors, rules and Services stay off', async () => {
+  const chart = tempDirectory('chart');
+  cpSync('deploy/helm/vedette', chart, { recursive: true });
+  const { prometheusRules: _, scrape, ...rest } = parse(readFileSync(join(chart, 'values.yaml'), 'utf8'));
+  const released = ['interval', 'kubelet', 'cadvisor', 'annotatedPods', 'verifyKubelet', 'configs'];
+  const values = { ...rest, scrape: Object.fromEntries(released.map((name) => [name, scrape[name]])) };
+  writeFileSync(join(chart, 'values.yaml'), stringify(values));
+  for (const text of [await rendered('', chart), await rendered('')])
+    assert.doesNotMatch(text, /monitors|vedette-(?:follower|scraper)|endpointslices|scrape-group|replacement: kubelet/);
+  assert.match(await rendered('scrape: { monitors: true }', chart), /secret_namespaces: \[\]/);
+});
+
+test("the agent stays off Fargate and virtual nodes, in each term of the user's affinity", async () => {
+  const terms =
+    '[{ matchExpressions: [{ key: a, operator: Exists }] }, { matchExpressions: [{ key: b, operator: Exists }] }]';
+  const own = `agent: { affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: ${terms} } } } }`;
+  const keys = async (values: string) =>
+    /affinity: {"nodeAffinity.*/.exec(await rendered(values))?.[0].match(/(?<="key":")[^"]+/g);
+  const added = ['eks.amazonaws.com/compute-type', 'type'];
+  assert.deepEqual(await keys(''), added);
+  assert.deepEqual(await keys(own), ['a', ...added, 'b', ...added]);
+});
+
+test("kube-state-metrics keeps its labels, and the kubelet can get kube-prometheus's", async () => {
+  async function jobsOf(values: string) {
+    const [, manifests = ''] = /MANIFEST:\n([^]*)NOTES:/.exec(await rendered(values)) ?? [];
+    const text = parseAllDocuments(manifests)
+      .map((one) => one.getIn(['data', 'prometheus.yml']))
+      .find(Boolean);
+    const files = memoryConfigFiles({ '/p.yml': String(text) });
+    const { config, findings } = await loadConfig({
+      path: '/p.yml',
+      version: 2,
+      environment: { NODE_NAME: 'n1' },
+      files,
+    });
+    assert.deepEqual(findings, []);
+    return config?.jobs ?? [];
+  }
+  function after(change: ((labels: Map<string, string>) => unknown) | undefined, given: object) {
+    const labels = new Map(Object.entries(given));
+    change?.(labels);
+    return Object.fromEntries(labels);
+  }
+  const [nodes, , pods] = await jobsOf('');
+  const page = { __name__: 'kube_pod_info', namespace: 'kube-system', exported_namespace: 'shop' };
+  assert.deepEqual(after(pods?.rules.relabel, page), { __name__: 'kube_pod_info', namespace: 'shop' });
+  const other = { ...page, __name__: 'gpu_load' };
+  assert.deepEqual(after(pods?.rules.relabel, other), { ...other, namespace: 'shop' });
+  assert.deepEqual(after(nodes?.relabel, { job: 'kubernetes-nodes' }), { job: 'kubernetes-nodes' });
+  const [, cadvisor] = await jobsOf('scrape: { kubePrometheusLabels: true, monitors: true, annotatedServices: true }');
+  const { job, metrics_path: path } = after(cadvisor?.relabel, { __metrics_path__: cadvisor?.path });
+  assert.deepEqual([cadvisor?.name, job, path], ['kubernetes-nodes-cadvisor', 'kubelet', '/metrics/cadvisor']);
 });
 
 test.run();

@@ -33,6 +33,8 @@ export function createMockApiServer(clock: Clock) {
     token: 'first',
     /** Such as `watch pods`. */
     forbidden: new Set<string>(),
+    /** The plurals of kinds that are not installed. */
+    missing: new Set<string>(),
     isDown: false,
     /** Watches that began before this time get nothing more. */
     silentBefore: -1,
@@ -62,6 +64,7 @@ export function createMockApiServer(clock: Clock) {
     if (server.isDown) throw new Error('connection refused');
     if (headers['authorization'] !== `Bearer ${server.token}`) throw refusal(401, 'Unauthorized');
     if (server.forbidden.has(what)) throw refusal(403, `${plural} is forbidden`);
+    if (server.missing.has(plural)) throw refusal(404, 'page not found');
     if (what.startsWith('list')) {
       const [all, from] = [[...objects.values()].filter(isWanted), Number(parameter('continue'))];
       const to = from + Number(parameter('limit'));

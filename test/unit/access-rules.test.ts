@@ -49,11 +49,11 @@ test('a broker serves the gRPC methods of the proto files, and each has a rule',
   assert.equal(served.filter((path) => path.startsWith('/vedette.')).toSorted(), declared.toSorted());
 });
 
-const READERS = 'viewer admin dashboard operator';
+const READERS = 'viewer admin dashboard operator rules';
 const pings = (path: string) => ['GET', 'POST'].flatMap((verb) => [`${verb} ${path}`, `${verb} ${path}/{result}`]);
 /** The callers of each route that is neither a GET for `READERS` nor a change for admins. */
 const EXCEPTIONS: Record<string, string[]> = {
-  'nobody viewer agent admin dashboard operator': [
+  'nobody viewer agent admin dashboard operator rules': [
     ...pings('/ping/{name}/{secret}'),
     ...['', '/status.json', '/badge.svg'].map((end) => `GET /status/{name}${end}`),
     'GET /healthz',
@@ -65,7 +65,7 @@ const EXCEPTIONS: Record<string, string[]> = {
     'GET /login/start',
     'GET /login/done',
   ],
-  'viewer agent admin dashboard operator': [
+  'viewer agent admin dashboard operator rules': [
     'GET /api/v1/openapi.json',
     'GET /api/v1/version',
     'GET /download/{processor}',
@@ -98,6 +98,10 @@ const EXCEPTIONS: Record<string, string[]> = {
     'POST /api/v1/status-pages/{name}/notes/{id}/end',
     'DELETE /api/v1/status-pages/{name}/notes/{id}',
   ],
+  'admin rules': ['PUT', 'DELETE'].flatMap((verb) => [
+    `${verb} /api/v1/alerts/rules/{name}`,
+    `${verb} /api/v1/recording-rules/{name}`,
+  ]),
   'agent admin operator': ['POST /api/v1/annotations'],
   'agent admin': pings('/api/v1/checks/{name}/ping'),
   'agent admin dashboard': ['POST /otlp/v1/metrics', 'POST /prometheus/api/v1/write'],

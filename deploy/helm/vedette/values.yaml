@@ -55,6 +55,7 @@ agent:
     requests: { cpu: 20m, memory: 128Mi }
   nodeSelector: {}
   tolerations: [{ operator: Exists }]
+  # The chart adds that the agent stays off Fargate and virtual nodes.
   affinity: {}
   # Keeps the samples that wait for a broker, in a folder for each release.
   hostDataDirectory: /var/lib/vedette-kubernetes
@@ -72,6 +73,16 @@ scrape:
   cadvisor: true
   # Pods with the annotation prometheus.io/scrape: "true".
   annotatedPods: true
+  # The pods behind Services with that annotation.
+  annotatedServices: false
+  # The ServiceMonitors and PodMonitors of all namespaces.
+  monitors: false
+  # The monitors of these namespaces may use the Secrets and ConfigMaps beside them. Every agent can then read all Secrets there.
+  secretNamespaces: []
+  # The monitors of these namespaces may name the token of a service account. They get one that reads only metrics, and can send it anywhere.
+  tokenNamespaces: []
+  # Gives the series of the kubelet and of cAdvisor job="kubelet" and metrics_path, which kube-prometheus's rules and dashboards select.
+  kubePrometheusLabels: false
   # Most kubelets sign their own certificate, which cannot be verified.
   verifyKubelet: false
   # Your own `scrape_configs`, as in prometheus.yml. The agents share these targets.
@@ -80,7 +91,11 @@ scrape:
 # Rule files by name, as YAML or as text: --set-file rules.shop=shop.yml
 rules: {}
 
-# The jobs that fill the secrets and apply the rules.
+prometheusRules:
+  # The PrometheusRules of these namespaces become rules. Whoever can write one there can query all series, and raise alerts.
+  namespaces: []
+
+# The jobs that fill the secrets and apply the rules, and the pod that follows PrometheusRules.
 jobs:
   resources:
     requests: { cpu: 20m, memory: 128Mi }

@@ -22,9 +22,9 @@ export function accessRoutes({ tokens, logins, audit, recordLogin }: ClusterAcce
       return changed(token, `created the token ${token.id}: ${JSON.stringify(body)}`);
     }),
     route('GET /api/v1/tokens/known', async ({ query }) => {
-      // A dashboard of release 0.2.0 does not send `people`.
+      // A dashboard of release 0.2.0 does not send `people`. The role `rules` is only for brokers, and older dashboards would fail on it.
       const known = () =>
-        query.get('people') === 'true' ? tokens.all : tokens.all.filter((one) => !peopleFormatOf(one));
+        tokens.all.filter((one) => one.role !== 'rules' && (query.get('people') === 'true' || !peopleFormatOf(one)));
       // The ids are enough for a version, because tokens are only added or removed, never changed.
       const versionOf = () =>
         tokens.areLoaded

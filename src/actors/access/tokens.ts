@@ -7,6 +7,7 @@ import type { Format, ServedKind } from '../../core/control/document-kind.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { formerHostId, instanceName } from '../../core/instances.ts';
+import { FOLLOWER_HOST } from '../../core/kubernetes/rule-source.ts';
 import { labelOf, matchStatedLabels } from '../../core/names.ts';
 import { matchHosts, NO_HOST } from '../../core/own-hosts.ts';
 import { durationOf, durationText } from '../../core/units.ts';
@@ -125,7 +126,10 @@ export const tokenKind: ServedKind<Token, '/api/v1/tokens'> = {
   stored: ({ id: _, ...token }) => token,
   formats(token) {
     const ofLabels: Format = { feature: 'token-labels', field: 'labels', what: 'a token with labels' };
-    return [token.labels && ofLabels, peopleFormatOf(token)].filter((format) => format !== undefined);
+    const ofRules: Format = { feature: 'release-0.4', field: 'role', what: 'the role rules' };
+    return [token.labels && ofLabels, peopleFormatOf(token), token.role === 'rules' ? ofRules : undefined].filter(
+      (format) => format !== undefined,
+    );
   },
   audit: {
     deleted: (id, token) => (token?.person ? `ended the login ${id} of ${token.name}` : `revoked the token ${id}`),
@@ -137,7 +141,7 @@ const ALL_HOSTS: readonly string[] = ['*', NO_HOST];
 
 /** The hosts that the owner of a token may report for. Empty: all. */
 export const hostsOf = ({ role, hosts }: Pick<Token, 'role' | 'hosts'>): readonly string[] =>
-  role === 'agent' && hosts.length === 0 ? ALL_HOSTS : hosts;
+  role === 'rules' ? [FOLLOWER_HOST] : role === 'agent' && hosts.length === 0 ? ALL_HOSTS : hosts;
 
 /**
  * Returns a function that tells whether an agent may report for a host.

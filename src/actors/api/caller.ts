@@ -1,7 +1,7 @@
 // The caller of a request, and its rights.
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 
-export const TOKEN_ROLES = ['viewer', 'agent', 'admin', 'dashboard', 'operator'] as const;
+export const TOKEN_ROLES = ['viewer', 'agent', 'admin', 'dashboard', 'operator', 'rules'] as const;
 export type Role = (typeof TOKEN_ROLES)[number];
 
 export { PERSON_ROLES, type PersonRole } from '../../core/sign-on/roles.ts';
@@ -27,6 +27,8 @@ export const SESSION_COOKIE = 'vedette-session';
  * - `annotate`: adds annotations. Agents, operators and admins may do it.
  * - `samples`: reports metrics. Agents and admins may do it, and dashboards for their callers.
  * - `agent`: runs checks, and reports jobs. Admins may do it, too, but not with a cookie.
+ * - `targets`: lists targets and their problems. Agents, admins and the role `rules` may do it.
+ * - `rules`: changes rules. Admins may do it, and the role `rules` for those that come from Kubernetes.
  * - `dashboard`: requests of dashboards to brokers.
  * - `broker`: requests between the brokers of a cluster.
  * - `join`: adds a broker. Admins may do it, and the new broker itself.
@@ -40,6 +42,8 @@ export type Access =
   | 'annotate'
   | 'samples'
   | 'agent'
+  | 'targets'
+  | 'rules'
   | 'dashboard'
   | 'broker'
   | 'join'
@@ -65,6 +69,8 @@ const EVERYTHING: readonly Access[] = [
   'annotate',
   'samples',
   'agent',
+  'targets',
+  'rules',
   'dashboard',
   'broker',
   'join',
@@ -74,19 +80,32 @@ const EVERYTHING: readonly Access[] = [
 const ALLOWED: Readonly<Record<CallerRole, readonly Access[]>> = {
   viewer: ['anyone', 'any-token', 'viewer'],
   operator: ['anyone', 'any-token', 'viewer', 'operator', 'annotate'],
-  agent: ['anyone', 'any-token', 'annotate', 'samples', 'agent'],
-  admin: ['anyone', 'any-token', 'viewer', 'operator', 'annotate', 'samples', 'agent', 'join', 'admin'],
+  agent: ['anyone', 'any-token', 'annotate', 'samples', 'agent', 'targets'],
+  rules: ['anyone', 'any-token', 'viewer', 'targets', 'rules'],
+  admin: [
+    'anyone',
+    'any-token',
+    'viewer',
+    'operator',
+    'annotate',
+    'samples',
+    'agent',
+    'targets',
+    'rules',
+    'join',
+    'admin',
+  ],
   broker: EVERYTHING,
   local: EVERYTHING,
   // A dashboard reads for viewers, and passes on the samples of agents. It passes on everything else with its caller's token.
   dashboard: ['anyone', 'any-token', 'viewer', 'samples', 'dashboard'],
-  guest: ['anyone', 'any-token', 'viewer', 'annotate', 'samples', 'agent', 'dashboard', 'broker', 'join'],
+  guest: ['anyone', 'any-token', 'viewer', 'annotate', 'samples', 'agent', 'targets', 'dashboard', 'broker', 'join'],
 };
 
 export const mayCall = (role: CallerRole, access: Access): boolean => ALLOWED[role].includes(access);
 
 /** Changes with such an access are written to the audit log. */
-export const isPrivileged = (access: Access): boolean => access === 'admin' || access === 'operator';
+export const isPrivileged = (access: Access): boolean => ['admin', 'operator', 'rules'].includes(access);
 
 export interface Caller {
   readonly role: CallerRole;
@@ -140,6 +159,8 @@ const ROLE_FOR: Partial<Record<Access, string>> = {
   annotate: 'agent, operator or admin',
   'any-token': 'viewer',
   samples: 'agent',
+  targets: 'agent',
+  rules: 'admin',
   join: 'admin',
 };
 

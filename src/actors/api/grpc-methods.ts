@@ -51,7 +51,7 @@ export const LEADER_CALLS = {
   }),
   readVotes: method('CheckService/ReadVotes', v1.VotesRequest, v1.VotesResponse, 'broker'),
   /** Since release 0.3.0. */
-  syncTargets: method('TargetService/SyncTargets', v1.SyncTargetsRequest, v1.SyncTargetsResponse, 'agent', {
+  syncTargets: method('TargetService/SyncTargets', v1.SyncTargetsRequest, v1.SyncTargetsResponse, 'targets', {
     deadlineMs: limits.targets.syncTimeoutMs,
   }),
 };

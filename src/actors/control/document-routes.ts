@@ -1,7 +1,8 @@
 // The routes that list, return, save and delete the documents of a kind. The table (api/table) says which of the four a kind has.
 import { contentOf, type Fields, type ServedKind } from '../../core/control/document-kind.ts';
 import { didYouMean } from '../../core/did-you-mean.ts';
-import { unavailable } from '../../core/errors.ts';
+import { unavailable, VedetteError } from '../../core/errors.ts';
+import { objectBehind } from '../../core/kubernetes/rule-source.ts';
 import { jsonWithoutSecrets } from '../../core/secrets.ts';
 import type { Caller } from '../api/caller.ts';
 import { changed, fieldsOf, type HttpRequest, optionalVersion, type Route } from '../api/http-route.ts';
@@ -67,8 +68,24 @@ export function documentRoutes<Value, Path extends string>(
     throw missingDocument(kind, name, didYouMean(name, names, ''));
   }
 
+  /** Keeps the role `rules` to the rules that come from Kubernetes. Returns the version that it has checked. */
+  async function checkChange(request: HttpRequest, written?: Fields): Promise<number | undefined> {
+    if (request.caller?.role !== 'rules') return undefined;
+    const name = nameIn(request);
+    const { complete, incompleteReason } = await handlers.completeness();
+    if (!complete) throw unavailable(`${name} is not changed: ${incompleteReason}`);
+    const item = (await listed(request)).items.find((one) => one[key] === name);
+    // The list of alert rules has each under `rule`.
+    const versions = [item?.['rule'] ?? item, written];
+    if (versions.every((rule) => rule === undefined || objectBehind(rule) !== null))
+      return Number(item?.['version'] ?? 0);
+    const why = `the role rules may change only rules from a PrometheusRule of Kubernetes, and ${name} is not one`;
+    throw new VedetteError('PERMISSION_DENIED', why);
+  }
+
   async function remove(request: HttpRequest): Promise<object> {
     const name = nameIn(request);
+    await checkChange(request);
     const warnings = handlers.usesOf?.(name) ?? [];
     const value = await handlers.remove(name);
     return changed(
@@ -78,9 +95,10 @@ export function documentRoutes<Value, Path extends string>(
   }
 
   const put = (request: HttpRequest) =>
-    saveDocument(kind, nameIn(request), request.body, (written, version) =>
-      Promise.resolve(handlers.put?.(nameIn(request), written, version, request.signal, request.caller)),
-    );
+    saveDocument(kind, nameIn(request), request.body, async (written, version) => {
+      const checked = await checkChange(request, written);
+      return handlers.put?.(nameIn(request), written, version ?? checked, request.signal, request.caller);
+    });
 
   const one = `${path}/{${key}}`;
   const all = { [`GET ${path}`]: list, [`GET ${one}`]: get, [`PUT ${one}`]: put, [`DELETE ${one}`]: remove };

@@ -26,8 +26,8 @@ export const tokensCommand: Command = {
     ...credentialFlags,
     role: {
       value: 'ROLE',
-      choices: ['viewer', 'operator', 'agent', 'admin', 'dashboard'],
-      help: 'create: viewer reads, operator also handles alerts and dashboards, agent reports metrics, admin does everything; dashboard is for one with a public certificate',
+      choices: ['viewer', 'operator', 'agent', 'admin', 'dashboard', 'rules'],
+      help: 'create: viewer reads, operator also handles alerts and dashboards, agent reports metrics, admin does everything; dashboard is for one with a public certificate, and rules for "vedette alerts follow"',
     },
     name: { value: 'TEXT', help: 'create: who gets the token; shown in the list and in the audit log' },
     expires: {

@@ -24,6 +24,7 @@ const ACTIONS = {
   export: exportAll,
   check,
   apply,
+  follow: async (values: Values, words: readonly string[]) => (await import('./follow.ts')).follow(values, words),
   test,
   delete: deleteRule,
   silence,
@@ -40,7 +41,7 @@ export const alertsCommand: Command = {
   name: 'alerts',
   summary: SUMMARIES.alerts,
   words:
-    'list | acknowledge ID | unacknowledge ID | end ID | rules | export | check FILE… | apply FILE… | test FILE|RULE | delete RULE | silence HOST [RULE] | silences | unsilence ID | inhibitions | uninhibit NAME | receivers | drill [HOST] | notify-test [RECEIVER]',
+    'list | acknowledge ID | unacknowledge ID | end ID | rules | export | check FILE… | apply FILE… | follow NAMESPACE… | test FILE|RULE | delete RULE | silence HOST [RULE] | silences | unsilence ID | inhibitions | uninhibit NAME | receivers | drill [HOST] | notify-test [RECEIVER]',
   flags: {
     brokers: brokersFlag,
     ...credentialFlags,
@@ -50,11 +51,13 @@ export const alertsCommand: Command = {
       help: 'test: length of the time range before now, or its start, such as -6h',
     },
     note: { value: 'TEXT', help: 'acknowledge: a note for others' },
-    prune: { help: 'apply: delete the rules that these files of Prometheus no longer have' },
+    prune: {
+      help: 'apply: delete the rules that these files of Prometheus no longer have; follow: allow an empty list of namespaces',
+    },
     'evaluation-interval': {
       value: 'DURATION',
       default: '1m',
-      help: "apply: interval of Prometheus's recording rules whose group has none",
+      help: "apply, follow: interval of Prometheus's recording rules whose group has none",
     },
     'dashboard-url': {
       value: 'URL',

@@ -7,6 +7,7 @@ import { hideSecrets } from '../../core/secrets.ts';
 import type { Json } from '../../actors/api/table/json.ts';
 import type { RuleJson } from '../../core/alerts/rule.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { CLUSTER_SOURCE } from '../../core/kubernetes/rule-source.ts';
 import { ageText, countText, parseDuration } from '../../core/units.ts';
 import { type Done, runSteps, type Step } from '../common/apply-steps.ts';
 import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
@@ -45,7 +46,7 @@ const STORED_AT_ONCE = 3;
 const isMissing = (error: unknown): boolean => error instanceof VedetteError && error.code === 'NOT_FOUND';
 
 /** Returns the list of a section, and its documents as a file has them. */
-async function readSection(ask: AskBrokers, section: Section) {
+export async function readSection(ask: AskBrokers, section: Section) {
   const list = await readList(ask, KINDS[section]).catch((error: unknown): StoredList => {
     // Brokers of release 0.3.0 have neither.
     if ((section === 'inhibitions' || section === 'routes') && isMissing(error))
@@ -97,7 +98,7 @@ function planFor(file: RuleFile, kind: Kind, stored: Stored): Naming {
     stored,
     reserved: file[kind].keys(),
     sources: file.sources,
-    exists: existsSync,
+    exists: (path) => path === CLUSTER_SOURCE || existsSync(path),
   });
   return { ...naming, named: new Map([...file[kind], ...naming.named]) };
 }

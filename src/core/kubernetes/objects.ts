@@ -1,7 +1,7 @@
 // Reduces the objects of Kubernetes to the labels that Prometheus makes of them. Nothing else of an object stays in memory.
 import { type Json, listOf, objectOf, objectsOf, textOf } from '../loose-json.ts';
 import { joinAddress, prefixed } from '../scrape-targets/found-targets.ts';
-import type { TargetLabels } from '../scrape-targets/target-state.ts';
+import { type FoundTarget, foundLabel, type TargetLabels } from '../scrape-targets/target-state.ts';
 import type { Role } from './settings.ts';
 
 export type Kind = Role | 'namespace' | 'replicaset' | 'job';
@@ -40,6 +40,13 @@ export const keyOf = (namespace: unknown, name: unknown): string => `${textOf(na
 export const meta = (prefix: string, values: unknown): TargetLabels => prefixed(META + prefix, values);
 export const controllerOf = (metadata: Json): Json =>
   objectsOf(metadata['ownerReferences']).find((owner) => owner['controller'] === true) ?? {};
+
+/** The node of a target of the roles `pod` and `endpointslice`, or ''. */
+export function nodeOfTarget(found: FoundTarget): string {
+  const label = (name: string) => foundLabel(found, META + name);
+  if (label('endpointslice_address_target_kind') === 'Node') return label('endpointslice_address_target_name');
+  return label('pod_node_name') || label('endpointslice_endpoint_node_name');
+}
 
 const withPresence = (prefix: string, presence: string, values: Json): TargetLabels => ({
   ...meta(prefix, values),

@@ -32,6 +32,15 @@ export interface Selector {
   readonly field: string;
 }
 
+/** The agents of a DaemonSet. Each leaves out the targets on the nodes of the others. */
+export interface Neighbours {
+  /** That of this agent. */
+  readonly node: string;
+  /** These two select the agents' pods. */
+  readonly namespace: string;
+  readonly label: string;
+}
+
 export interface KubernetesSettings {
   readonly kind: 'kubernetes';
   readonly role: Role;
@@ -40,9 +49,10 @@ export interface KubernetesSettings {
   readonly namespace: string | null;
   readonly selectors: Readonly<Record<string, Selector>>;
   readonly attached: readonly (typeof ATTACHMENTS)[number][];
+  readonly near?: Neighbours | undefined;
 }
 
-function readServer(fields: Fields, locate: Locate): ServerSettings {
+export function readServer(fields: Fields, locate: Locate): ServerSettings {
   const [url, file] = [fields.text('api_server'), fields.text('kubeconfig_file')];
   if (url !== '' && !isHttp(url))
     fields.report('error', 'api_server', 'api_server must begin with http:// or https://');
@@ -50,6 +60,16 @@ function readServer(fields: Fields, locate: Locate): ServerSettings {
   if (url === '') fields.mention('error', CLIENT_FIELDS, 'needs api_server here; for the targets, give it to the job');
   const kubeconfig = file && locate(file, fields.placeOf('kubeconfig_file'));
   return { url, kubeconfig, http: readHttpSettings(fields, locate) };
+}
+
+export function readNamespaces(fields: Fields, field: string): string[] {
+  const names = [...new Set(fields.texts(field))];
+  const wrong = names.find((name) => !/^[a-z\d-]*$/.test(name));
+  if (wrong !== undefined) {
+    const message = `${field} has ${JSON.stringify(wrong)}; the name of a namespace has only a-z, 0-9 and -`;
+    fields.report('error', field, message);
+  }
+  return names;
 }
 
 /** Returns a source for each namespace, so that a missing right in one costs no other. */
@@ -82,12 +102,7 @@ export function readKubernetes(
   const hasOwn = namespaces.flag('own_namespace');
   if (hasOwn && server.url + server.kubeconfig !== '')
     namespaces.report('error', 'own_namespace', 'own_namespace does not go with api_server or kubeconfig_file');
-  const names = [...new Set(namespaces.texts('names')), ...(hasOwn ? [null] : [])];
-  const wrong = names.find((name) => name !== null && !/^[a-z\d-]*$/.test(name));
-  if (wrong !== undefined) {
-    const message = `names has ${JSON.stringify(wrong)}; the name of a namespace has only a-z, 0-9 and -`;
-    namespaces.report('error', 'names', message);
-  }
+  const names = [...readNamespaces(namespaces, 'names'), ...(hasOwn ? [null] : [])];
   const used = !isComplete ? [] : role === 'node' || names.length === 0 ? [''] : names;
   return used.map((namespace) => ({ kind: 'kubernetes', role, server, namespace, selectors, attached }));
 }

@@ -14,4 +14,13 @@ export const kubernetes = {
   pauseMaxMs: 15_000,
   /** Changes are gathered for this time before the targets follow them. */
   gatherMs: 1_000,
+  /** The endpoints of one ServiceMonitor or PodMonitor, and of all together. Further ones are named on Targets. */
+  endpointsMax: 100,
+  monitorJobsMax: 5_000,
+  /** The Secrets and ConfigMaps that all monitors name. Each has a connection of its own. */
+  secretsMax: 500,
+  /** A node keeps its targets for this time after its agent's pod has gone, so that an upgrade moves none. */
+  agentGoneMs: 120_000,
+  /** `vedette alerts follow` compares the stored rules with their objects after each change, and after this time. */
+  rulesCompareMs: 60_000,
 } as const;

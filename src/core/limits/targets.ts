@@ -29,4 +29,6 @@ export const targets = {
   /** The characters of the error of a scrape, and of the problem of a file. The rest is cut. */
   errorMax: 300,
   problemMax: 1_500,
+  /** The objects of Kubernetes with a problem that one agent names. Its log has all. */
+  objectProblemsMax: 50,
 } as const;

@@ -1,4 +1,5 @@
 // Reads prometheus.yml, and the files of its `scrape_config_files`. The agent uses the jobs; `vedette prometheus check` also the rest.
+import { type ClusterSettings, readClusterSettings } from '../kubernetes/monitors/settings.ts';
 import { listOf, objectsOf } from '../loose-json.ts';
 import { type ConfigDocument, type Fields, type Finding, readFields } from './config-fields.ts';
 import { readHttpSettings } from './http-settings.ts';
@@ -21,6 +22,7 @@ export interface Config {
   readonly evaluationMs: number;
   /** URLs without logins. */
   readonly alertmanagers: readonly string[];
+  readonly cluster: ClusterSettings | null;
 }
 
 /** @param earlier the jobs of other files. */
@@ -116,6 +118,7 @@ export function readConfig(file: string, document: ConfigDocument, context: Conf
       ruleFiles: paths('rule_files'),
       evaluationMs: fields.duration('evaluation_interval', 60_000),
       alertmanagers: readAlertmanagers(top.map('alerting')),
+      cluster: top.has('kubernetes') ? readClusterSettings(top.map('kubernetes'), context) : null,
     };
   });
 }

@@ -18,6 +18,7 @@ const { jobTargetsMax, jobSizeMax, droppedShownMax } = limits.scrape;
 const PROBLEMS_MAX = 5;
 /** Units of work (core/work.ts) to relabel a target. */
 const TARGET_UNITS = 10_000;
+const SELECT_UNITS = 200;
 
 const merged = (found: FoundTarget): TargetLabels => (Array.isArray(found) ? Object.assign({}, ...found) : found);
 
@@ -69,6 +70,10 @@ export function* targetsOfJob(
   function* addAll(): Work<string> {
     for (const { targets: all, isLocal = false } of smallestFirst(sources))
       for (const found of all) {
+        if (job.selects?.(found) === false) {
+          yield SELECT_UNITS;
+          continue;
+        }
         const units = relabelled.has(found) ? TARGET_UNITS : TARGET_UNITS + targetSize(found);
         const excess = add(found, isLocal);
         if (excess !== '') return excess;

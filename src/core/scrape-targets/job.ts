@@ -8,6 +8,7 @@ import type { Fields, Place } from './config-fields.ts';
 import { type HttpSettings, readHttpSettings } from './http-settings.ts';
 import { type Dialect, type Relabel, readRelabelling } from './relabel.ts';
 import { readSources, type SourceContext, type SourceSettings } from './source-settings.ts';
+import type { FoundTarget } from './target-state.ts';
 
 const LIMITS = [
   ...['sample_limit', 'target_limit', 'keep_dropped_targets', 'body_size_limit'],
@@ -44,6 +45,12 @@ export interface Job extends Shared {
   readonly sources: readonly SourceSettings[];
   readonly relabel: Relabel;
   readonly rules: PageRules;
+  /** Chooses among the targets of its sources, before relabelling. The others do not count as dropped. */
+  readonly selects?: ((found: FoundTarget) => boolean) | undefined;
+  /** True if it leaves a URL to an earlier job (scrape-once.ts). */
+  readonly yields?: boolean;
+  /** Only the job of a monitor has this. It is equal for two that get the same samples from a URL. */
+  readonly reading?: string;
 }
 
 const PROTOCOLS: Readonly<Record<string, string>> = {

@@ -103,6 +103,8 @@ export function* listTargets(roster: TargetRoster, state: string, pool: string, 
     droppedTargets: yield* mapped(shows('dropped') ? dropped : [], cost, droppedTarget),
     droppedTargetCounts: Object.fromEntries(counts),
     problems: alive.flatMap(({ hostId, problem }) => (problem === '' ? [] : { agent: hostId, text: problem })),
+    // All agents read the same objects.
+    objectProblems: [...new Set(alive.flatMap(({ objectProblems }) => objectProblems))],
   };
   return { data, warnings };
 }

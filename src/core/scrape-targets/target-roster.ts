@@ -13,6 +13,7 @@ import { limits } from '../limits.ts';
 import { vedette } from '../proto.ts';
 import { createSpareRoom, type TokenHosts, withSpare } from '../spare-room.ts';
 import { sizeText } from '../units.ts';
+import { splitProblems } from './problem-lines.ts';
 
 type Call = vedette.v1.SyncTargetsRequest;
 
@@ -32,6 +33,7 @@ export interface Scraper {
   sequence: number;
   total: number;
   problem: string;
+  objectProblems: readonly string[];
   size: number;
   heardAt: Millis;
   /** Its first call after a time without any. */
@@ -43,7 +45,7 @@ export interface Scraper {
 }
 
 const { syncMs, aloneSyncMs, silentIntervals, settleMs, forgetMs } = limits.targets;
-const { peersMax, targetSizeMax, listSizeMax, errorMax, problemMax } = limits.targets;
+const { peersMax, targetSizeMax, listSizeMax, errorMax } = limits.targets;
 const [TARGET_SIZE, AGENT_SIZE] = [400, 2_000];
 
 export const isAlive = ({ group, heardAt }: Scraper, at: Millis): boolean =>
@@ -85,7 +87,9 @@ export class TargetRoster {
     if (scraper === undefined || scraper.sequence < call.base) return { needsList: true };
     if (!isAlive(scraper, at)) scraper.joinedAt = at;
     const { sequence, total } = call;
-    Object.assign(scraper, { sequence, total, problem: cutText(call.problem, problemMax), heardAt: at });
+    const { problem, objectProblems } = splitProblems(call.problem);
+    Object.assign(scraper, { sequence, total, problem, heardAt: at });
+    this.#setProblems(scraper, objectProblems, at);
     for (const id of call.removed) this.#remove(scraper, id);
     const refused = call.added.flatMap((target) => (this.#add(scraper, target, at) ? [] : (target.id ?? 0)));
     for (const health of call.scraped) {
@@ -106,11 +110,22 @@ export class TargetRoster {
     const scraper: Scraper = {
       ...{ hostId, agentId, group, targets: new Map(), sequence: 0, total: 0, problem: '', size: 0 },
       ...{ heardAt: at, joinedAt: at, revision: 0, peers: null },
+      objectProblems: [],
     };
     this.#scrapers.set(hostId, scraper);
     cached(this.#groups, group, () => new Set()).add(scraper);
     this.#resize(scraper, AGENT_SIZE);
     return scraper;
+  }
+
+  #setProblems(scraper: Scraper, texts: readonly string[], at: Millis): void {
+    const more = texts.join('').length - scraper.objectProblems.join('').length;
+    if (more > 0 && !this.#hasRoom(scraper.hostId, more, at)) {
+      this.refusedAt = at;
+      return;
+    }
+    scraper.objectProblems = texts;
+    if (more !== 0) this.#resize(scraper, more);
   }
 
   #hasRoom(hostId: string, more: number, at: Millis): boolean {

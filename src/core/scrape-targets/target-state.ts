@@ -6,6 +6,9 @@ export type TargetLabels = Readonly<Record<string, string>>;
 /** The labels that a source has found. Targets that share most of theirs have them in layers, of which the later ones count. */
 export type FoundTarget = TargetLabels | TargetLabels[];
 
+export const foundLabel = (found: FoundTarget, name: string): string =>
+  (Array.isArray(found) ? found.findLast((layer) => name in layer) : found)?.[name] ?? '';
+
 export interface TargetState {
   /** Identifies the target. It is equal on all agents that have the same file. */
   readonly key: string;
@@ -48,4 +51,6 @@ export interface ScrapeTargets {
   dropped(): DroppedTarget[];
   /** Returns what is wrong or unsupported in the file of `--scrape-config`, with the line, or ''. */
   configProblem(): string;
+  /** Returns a text for each object of Kubernetes that has a problem. */
+  objectProblems?(): readonly string[];
 }

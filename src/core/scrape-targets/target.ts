@@ -19,6 +19,7 @@ export type Target = Pick<
 export interface JobTarget extends Target {
   /** Unlike `url`, it has the secrets among the parameters. */
   readonly secretUrl: string;
+  readonly urlHash: string;
 }
 
 const PARAM = '__param_';
@@ -94,5 +95,6 @@ export function targetOf(job: Job, found: TargetLabels, { version, md5 }: Dialec
   return {
     ...{ key: md5(JSON.stringify([job.name, own, url])), job: job.name, url: hideSecrets(url), secretUrl },
     ...{ labels: own, discoveredLabels, isLoopback: isLoopbackUrl(secretUrl), intervalMs, timeoutMs },
+    urlHash: md5(url),
   };
 }

@@ -86,7 +86,7 @@ async function useBrokerKey() {
     if (!secret[key]) throw new Error(`the secret ${brokerSecret} has no ${key}`);
     writeFile(name, secret[key]);
   }
-  for (const name of [secrets.admin, secrets.agent])
+  for (const name of [secrets.admin, secrets.agent, secrets.follower])
     if (name !== undefined && (await readSecret(name))['ca.crt'] !== secret['ca.crt'])
       await writeSecret(name, { 'ca.crt': secret['ca.crt'] });
 }
@@ -95,14 +95,15 @@ async function makeTokens() {
   const { tokens, complete, incompleteReason } = JSON.parse(vedette('tokens', 'list', '--json'));
   if (complete === false) throw new Error(incompleteReason);
   await callApi(`configmaps/${configMap}`, { data: { founded: 'true' } });
-  for (const role of ['admin', 'agent']) {
-    if (secrets[role] === undefined) continue;
-    const stored = await readSecret(secrets[role]);
+  // The role `rules` is last, because it waits until all brokers are upgraded.
+  for (const [role, name] of Object.entries({ admin: secrets.admin, agent: secrets.agent, rules: secrets.follower })) {
+    if (name === undefined) continue;
+    const stored = await readSecret(name);
     if (stored.token && tokens.some(({ id }) => id === stored.id)) continue;
     // The volumes outlive the secrets, and so would the token of an earlier installation.
-    for (const old of tokens) if (old.name === secrets[role] && old.role === role) vedette('tokens', 'revoke', old.id);
-    const { id, token } = JSON.parse(vedette('tokens', 'create', '--role', role, '--name', secrets[role], '--json'));
-    await writeSecret(secrets[role], { id, token });
+    for (const old of tokens) if (old.name === name && old.role === role) vedette('tokens', 'revoke', old.id);
+    const { id, token } = JSON.parse(vedette('tokens', 'create', '--role', role, '--name', name, '--json'));
+    await writeSecret(name, { id, token });
   }
 }
 

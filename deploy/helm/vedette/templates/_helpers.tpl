@@ -32,12 +32,30 @@ secret:
   secretName: {{ include "vedette.secret" . | quote }}
   items:
     - { key: ca.crt, path: ca.crt }
-    {{- if eq (last .) "agent" }}
+    {{- if has (last .) (list "agent" "follower") }}
     - { key: token, path: token }
     {{- else }}
     - { key: tls.crt, path: {{ last . }}.crt }
     - { key: tls.key, path: {{ last . }}.key }
     {{- end }}
+{{- end }}
+
+{{/* Fargate and virtual nodes run no pod that mounts its host. A node must match one term, so each term gets these conditions. */}}
+{{- define "vedette.agentAffinity" -}}
+{{- $affinity := deepCopy (. | default dict) }}{{ $nodes := $affinity.nodeAffinity | default dict }}{{ $terms := list }}
+{{- $fargate := dict "key" "eks.amazonaws.com/compute-type" "operator" "NotIn" "values" (list "fargate") }}
+{{- $virtual := dict "key" "type" "operator" "NotIn" "values" (list "virtual-kubelet") }}
+{{- range ($nodes.requiredDuringSchedulingIgnoredDuringExecution).nodeSelectorTerms | default (list dict) }}
+{{- $terms = append $terms (set . "matchExpressions" (concat (.matchExpressions | default list) (list $fargate $virtual))) }}
+{{- end }}
+{{- $_ := set $nodes "requiredDuringSchedulingIgnoredDuringExecution" (dict "nodeSelectorTerms" $terms) }}
+{{- set $affinity "nodeAffinity" $nodes | toJson }}
+{{- end }}
+
+{{/* Not empty if the pod that follows PrometheusRules must run. It stays for one upgrade after the last namespace has gone, to delete their rules. */}}
+{{- define "vedette.followsRules" -}}
+{{- $running := lookup "apps/v1" "Deployment" .Release.Namespace (printf "%s-follower" (include "vedette.name" .)) }}
+{{- if or (.Values.prometheusRules).namespaces (dig "metadata" "annotations" "namespaces" "" $running) }}true{{ end }}
 {{- end }}
 
 {{- define "vedette.pod" -}}
@@ -48,8 +66,10 @@ imagePullSecrets: {{ toJson $values.image.pullSecrets }}
 priorityClassName: {{ quote $values.priorityClassName }}
 nodeSelector: {{ toJson (merge (dict) $own.nodeSelector (dict "kubernetes.io/os" "linux")) }}
 tolerations: {{ toJson $own.tolerations }}
-{{- with $own.affinity }}
-affinity: {{ toJson . }}
+{{- if eq (last .) "agent" }}
+affinity: {{ include "vedette.agentAffinity" $own.affinity }}
+{{- else if $own.affinity }}
+affinity: {{ toJson $own.affinity }}
 {{- end }}
 {{- if ne (last .) "agent" }}
 {{- $fixed := dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault") "fsGroupChangePolicy" "OnRootMismatch" }}
@@ -144,4 +164,21 @@ Helm reads {{ $path }} as {{ $item }}. If you have written it otherwise, put it 
 {{- end }}
 {{- end }}
 {{- end }}
+{{- end }}
+
+{{/* Lets an account follow some kinds in one namespace. Takes a dict of `root`, `account`, `namespace`, `group` and `resources`. */}}
+{{- define "vedette.namespaceRole" }}
+{{- $account := printf "%s-%s" (include "vedette.name" .root) .account }}{{ $home := .root.Release.Namespace }}
+{{- $metadata := printf "{ name: %s.%s, namespace: %q, labels: %s }" $account $home .namespace (include "vedette.labels" (list .root .account)) }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {{ $metadata }}
+rules: [{ apiGroups: [{{ quote .group }}], resources: {{ toJson .resources }}, verbs: [list, watch] }]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {{ $metadata }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $account }}.{{ $home }} }
+subjects: [{ kind: ServiceAccount, name: {{ $account }}, namespace: {{ quote $home }} }]
 {{- end }}

@@ -1,7 +1,23 @@
-{{/* The jobs that each agent runs for its own node. Their names are those that public dashboards expect. Takes `scrape` of the values. */}}
+{{/* The jobs that each agent runs for its own node. Their names are those that public dashboards expect. */}}
 {{- define "vedette.scrapeConfig" -}}
+{{- with .Values.scrape -}}
 global: { scrape_interval: {{ .interval }} }
 scrape_config_files: [values.yml]
+{{- if or .monitors .annotatedServices }}
+kubernetes:
+  monitors: {{ .monitors | default false }}
+  annotated_services: {{ .annotatedServices | default false }}
+  secret_namespaces: {{ .secretNamespaces | default list | toJson }}
+  account: { directory: /scraper, namespaces: {{ .tokenNamespaces | default list | toJson }} }
+  agents:
+    namespace: {{ quote $.Release.Namespace }}
+    label: app.kubernetes.io/name=vedette,app.kubernetes.io/instance={{ $.Release.Name }},app.kubernetes.io/component=agent
+  fallback_jobs: {{ $own := list }}
+    {{- if .kubelet }}{{ $own = append $own "kubernetes-nodes" }}{{ end }}
+    {{- if .cadvisor }}{{ $own = append $own "kubernetes-nodes-cadvisor" }}{{ end }}
+    {{- if .annotatedPods }}{{ $own = append $own "kubernetes-pods" }}{{ end }}
+    {{- toJson $own }}
+{{- end }}
 scrape_configs:
 {{- $jobs := dict }}
 {{- if .kubelet }}{{ $_ := set $jobs "kubernetes-nodes" "/metrics" }}{{ end }}
@@ -13,12 +29,17 @@ scrape_configs:
     authorization: { credentials_file: /var/run/secrets/kubernetes.io/serviceaccount/token }
     tls_config:
       ca_file: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt
-      insecure_skip_verify: {{ not $.verifyKubelet }}
+      insecure_skip_verify: {{ not $.Values.scrape.verifyKubelet }}
     kubernetes_sd_configs:
       - role: node
         selectors: [{ role: node, field: "metadata.name=${NODE_NAME}" }]
     relabel_configs:
       - { source_labels: [__meta_kubernetes_node_name], target_label: node }
+    {{- if $.Values.scrape.kubePrometheusLabels }}
+      - { target_label: job, replacement: kubelet }
+      - { source_labels: [__metrics_path__], target_label: metrics_path }
+    honor_labels: true
+    {{- end }}
 {{- end }}
 {{- if .annotatedPods }}
   - job_name: kubernetes-pods
@@ -47,5 +68,12 @@ scrape_configs:
       - { source_labels: [__meta_kubernetes_namespace], target_label: namespace }
       - { source_labels: [__meta_kubernetes_pod_name], target_label: pod }
       - { source_labels: [__meta_kubernetes_pod_node_name], target_label: node }
+    # An exporter such as kube-state-metrics reports on other pods. With honor_labels, any pod could replace `job` and `instance`, too.
+    metric_relabel_configs:
+      {{- range list "namespace" "pod" "node" }}
+      - { source_labels: [exported_{{ . }}], regex: "(.+)", target_label: {{ . }} }
+      - { source_labels: [__name__], regex: "kube_.+", target_label: exported_{{ . }}, replacement: "" }
+      {{- end }}
+{{- end }}
 {{- end }}
 {{- end }}

@@ -4,6 +4,9 @@
 {{- /* The agent sees all processes of its node. It has an id of its own, so that it cannot signal or read any of them. */}}
 {{- $user := 27411 }}
 {{- $roles := dict }}
+{{- $findsServices := or .Values.scrape.monitors .Values.scrape.annotatedServices }}
+{{- if $findsServices }}{{ $_ := set $roles "endpointslice" true }}{{ end }}
+{{- $hasScraper := and .Values.scrape.monitors .Values.scrape.tokenNamespaces }}
 {{- range .Values.scrape.configs }}{{ range .kubernetes_sd_configs }}
 {{- if not (or .api_server .kubeconfig_file) }}{{ $_ := set $roles (toString .role) true }}
 {{- range $kind, $isOn := .attach_metadata }}{{ if $isOn }}{{ $_ := set $roles (printf "attached-%s" $kind) true }}{{ end }}{{ end }}
@@ -41,6 +44,9 @@ rules:
   {{- if get $roles "attached-namespace" }}
   - { apiGroups: [""], resources: [namespaces], verbs: [list, watch] }
   {{- end }}
+  {{- if .Values.scrape.monitors }}
+  - { apiGroups: [monitoring.coreos.com], resources: [servicemonitors, podmonitors], verbs: [list, watch] }
+  {{- end }}
   {{- range .Values.agent.extraRules }}
   - {{ toJson . }}
   {{- end }}
@@ -56,7 +62,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata: {{- include "vedette.metadata" $agent | nindent 2 }}
 data:
-  prometheus.yml: | {{- include "vedette.scrapeConfig" .Values.scrape | nindent 4 }}
+  prometheus.yml: | {{- include "vedette.scrapeConfig" . | nindent 4 }}
   values.yml: | {{- include "vedette.yaml" (dict "scrape_configs" .Values.scrape.configs) | nindent 4 }}
 ---
 apiVersion: apps/v1
@@ -104,7 +110,7 @@ spec:
             - --token-file=/certs/token
             - --scrape-config=/etc/vedette/prometheus.yml
             - --scrape-config-may-fail
-            {{- if .Values.scrape.configs }}
+            {{- if or .Values.scrape.configs $findsServices }}
             - --scrape-group={{ $name }}
             {{- end }}
             {{- include "vedette.flags" .Values.agent.flags | indent 12 }}
@@ -114,6 +120,9 @@ spec:
             - { name: data, mountPath: /data }
             - { name: certs, mountPath: /certs, readOnly: true }
             - { name: config, mountPath: /etc/vedette, readOnly: true }
+            {{- if $hasScraper }}
+            - { name: scraper, mountPath: /scraper, readOnly: true }
+            {{- end }}
             {{- range .Values.agent.extraVolumeMounts }}
             - {{ toJson . }}
             {{- end }}
@@ -123,6 +132,9 @@ spec:
           hostPath: { path: {{ printf "%s/%s/%s" .Values.agent.hostDataDirectory .Release.Namespace $name | clean | quote }}, type: DirectoryOrCreate }
         - {{- include "vedette.certsVolume" $agent | nindent 10 }}
         - { name: config, configMap: { name: {{ $name }}-agent } }
+        {{- if $hasScraper }}
+        - { name: scraper, secret: { secretName: {{ $name }}-scraper, items: [{ key: token, path: token }, { key: ca.crt, path: ca.crt }] } }
+        {{- end }}
         {{- range .Values.agent.extraVolumes }}
         - {{ toJson . }}
         {{- end }}

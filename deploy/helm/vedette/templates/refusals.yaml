@@ -12,7 +12,10 @@
 {{- end }}
 {{- end }}
 {{- $_ := include "vedette.textWarnings" . }}
-{{- $switches := dict "kubernetes-nodes" "kubelet" "kubernetes-nodes-cadvisor" "cadvisor" "kubernetes-pods" "annotatedPods" }}
+{{- if has .Release.Namespace (.Values.scrape.secretNamespaces | default list) }}
+{{- fail (printf "scrape.secretNamespaces has %s, where the release keeps the admin's token and the brokers' key; install vedette in a namespace of its own" .Release.Namespace) }}
+{{- end }}
+{{- $switches := dict "kubernetes-nodes" "kubelet" "kubernetes-nodes-cadvisor" "cadvisor" "kubernetes-pods" "annotatedPods" "kubernetes-service-endpoints" "annotatedServices" }}
 {{- $roles := list "node" "pod" "service" "endpoints" "endpointslice" "ingress" }}
 {{- $seen := list }}
 {{- range .Values.scrape.configs }}

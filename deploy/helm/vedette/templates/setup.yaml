@@ -4,6 +4,7 @@
 {{- end }}
 {{- $roles := list "admin" }}
 {{- if not $existing.agent }}{{ $roles = append $roles "agent" }}{{ end }}
+{{- if include "vedette.followsRules" . }}{{ $roles = append $roles "follower" }}{{ end }}
 {{- if not $existing.broker }}{{ $roles = concat $roles (list "authority" "broker" "dashboard") }}{{ end }}
 {{- $own := dict }}{{ range $roles }}{{ $_ := set $own . (printf "%s-%s" $name .) }}{{ end }}
 {{- $service := printf "%s-dashboard.%s.svc" $name .Release.Namespace }}

@@ -4,6 +4,7 @@
 // Invariant: only an answer of the API server makes a node leave. A node that the agent has never seen is not deleted: its name may be wrong.
 import { LEAVING_LABEL } from '../../../core/kubernetes/leaving.ts';
 import { controllerOf, type Kind } from '../../../core/kubernetes/objects.ts';
+import type { ServerSettings } from '../../../core/kubernetes/settings.ts';
 import type { Labels } from '../../../core/labels.ts';
 import { type Json, objectOf, objectsOf, textOf } from '../../../core/loose-json.ts';
 import { readFields } from '../../../core/scrape-targets/config-fields.ts';
@@ -37,10 +38,15 @@ function isWorkload(pod: Json): boolean {
   return !isStatic && !isFinished && controllerOf(metadata)['kind'] !== 'DaemonSet';
 }
 
+/** The API server of `KUBECONFIG`, or else that of this process's pod. */
+export function ownServer(environment: HttpPorts['environment']): ServerSettings {
+  const http = readFields('', { content: null, lineOf: () => 1 }, [], (none) => readHttpSettings(none, String));
+  return { url: '', kubeconfig: environment['KUBECONFIG'] ?? '', http };
+}
+
 export function watchOwnNode(name: string, ports: HttpPorts & Pick<ConfigPorts, 'say' | 'warn'>): OwnNode {
   const stopping = new AbortController();
-  const http = readFields('', { content: null, lineOf: () => 1 }, [], (none) => readHttpSettings(none, String));
-  const server = { url: '', kubeconfig: ports.environment['KUBECONFIG'] ?? '', http };
+  const server = ownServer(ports.environment);
   const report = createProblemLog('--kubernetes-node', ports);
   const watch = <T>(kind: Kind, field: string, keep: (object: Json) => T) =>
     watchObjects(ports, { server, kind, namespace: '', selector: { label: '', field } }, keep, judge, stopping.signal);

@@ -6,8 +6,8 @@
 import { describeError } from '../../../core/errors.ts';
 import { cached } from '../../../core/cached.ts';
 import { ACCOUNT_DIRECTORY } from '../../../core/kubernetes/kubeconfig.ts';
-import { type KubeObject, readObject } from '../../../core/kubernetes/objects.ts';
-import type { KubernetesSettings } from '../../../core/kubernetes/settings.ts';
+import { type Kind, type KubeObject, nodeOfTarget, readObject } from '../../../core/kubernetes/objects.ts';
+import type { KubernetesSettings, Neighbours } from '../../../core/kubernetes/settings.ts';
 import { createTargetJoin, kindsOf } from '../../../core/kubernetes/targets.ts';
 import { limits } from '../../../core/limits.ts';
 import type { Timer } from '../../../streams/clock.ts';
@@ -24,7 +24,12 @@ interface SharedWatch {
 
 const watchesByAgent = new WeakMap<HttpPorts, Map<string, SharedWatch>>();
 
-function share(ports: HttpPorts, query: Query, listener: () => void, signal: AbortSignal): Watched<KubeObject> {
+function share(
+  ports: HttpPorts,
+  query: Query & { kind: Kind },
+  listener: () => void,
+  signal: AbortSignal,
+): Watched<KubeObject> {
   const [watches, key] = [cached(watchesByAgent, ports, () => new Map()), JSON.stringify(query)];
   const { watched, listeners, stopping } = cached(watches, key, (): SharedWatch => {
     const own = { listeners: new Set<() => void>(), stopping: new AbortController() };
@@ -40,6 +45,33 @@ function share(ports: HttpPorts, query: Query, listener: () => void, signal: Abo
     if (listeners.size === 0 && watches.delete(key)) stopping.abort();
   });
   return watched;
+}
+
+/** Follows the nodes whose targets another agent scrapes. The targets elsewhere, and those without a node, are shared by all agents. */
+function watchNeighbours(
+  ports: HttpPorts,
+  server: Query['server'],
+  { node: own, namespace, label }: Neighbours,
+  changed: () => void,
+  signal: AbortSignal,
+) {
+  const watched = share(ports, { server, kind: 'pod', namespace, selector: { label, field: '' } }, changed, signal);
+  /** A node whose agent has gone has the timer that forgets it. */
+  const nodes = new Map<string, Timer | null>();
+  whenAborted(signal, () => nodes.forEach((timer) => timer?.cancel()));
+  function others(): ReadonlyMap<string, unknown> {
+    const now = new Set(Array.from(watched.objects?.values() ?? [], ({ node = '' }) => node));
+    for (const node of now) {
+      nodes.get(node)?.cancel();
+      if (node !== '' && node !== own) nodes.set(node, null);
+    }
+    const forget = (node: string) => () => nodes.delete(node) && changed();
+    for (const [node, timer] of nodes)
+      if (timer === null && !now.has(node))
+        nodes.set(node, ports.clock.after(limits.kubernetes.agentGoneMs, forget(node)));
+    return nodes;
+  }
+  return { watched, others };
 }
 
 export async function watchKubernetes(
@@ -63,13 +95,18 @@ export async function watchKubernetes(
     return [kind, share(ports, query, changed, signal)] as const;
   });
 
+  const near = settings.near && watchNeighbours(ports, settings.server, settings.near, changed, signal);
+  const all = [...watches.map(([, watched]) => watched), ...(near ? [near.watched] : [])];
+
   async function tell(): Promise<void> {
     timer = null;
     const listed = new Map(watches.flatMap(([kind, { objects }]) => (objects === null ? [] : [[kind, objects]])));
-    const failure = watches.find(([, watched]) => watched.problem !== '')?.[1].problem ?? '';
-    if (listed.size < watches.length && failure === '') return;
-    const joined = listed.size < watches.length ? null : await runWork(join(listed), clock, signal);
-    const targets = joined?.targets ?? [];
+    const failure = all.find(({ problem }) => problem !== '')?.problem ?? '';
+    const isListed = all.every(({ objects }) => objects !== null);
+    if (!isListed && failure === '') return;
+    const joined = isListed ? await runWork(join(listed), clock, signal) : null;
+    const others = near?.others();
+    const targets = joined?.targets.filter((target) => !others?.has(nodeOfTarget(target))) ?? [];
     const problem = failure || (joined?.problem ?? '');
     const next = { targets, problem: problem && `kubernetes_sd: ${problem}` };
     const isSame = last?.targets.length === targets.length && last.targets.every((one, at) => one === targets[at]);

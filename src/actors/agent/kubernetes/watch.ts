@@ -9,6 +9,7 @@
 //   2. Every failure leads to a new list. A server that was restored from a backup would accept a watch from a version that it does not have
 //      yet, and send nothing.
 //   3. An object stays the same value while the kept part of it is equal.
+//   4. A kind of the Prometheus Operator that the cluster lacks has no objects. It is asked for again after each pause.
 import { dirname, resolve } from 'node:path';
 import { describeError } from '../../../core/errors.ts';
 import { type Server, serverOfKubeconfig, serverOfPod } from '../../../core/kubernetes/kubeconfig.ts';
@@ -25,9 +26,12 @@ import { LASTING_MS } from '../problem-log.ts';
 import { createHttpAccess, type HttpPorts, readJson } from '../scrape/http-access.ts';
 import { parseText } from '../scrape/load-config.ts';
 
+const OPERATOR_GROUP = 'monitoring.coreos.com';
+type AnyKind = Kind | 'secret' | 'configmap' | 'servicemonitor' | 'podmonitor' | 'prometheusrule';
+
 export interface Query {
   readonly server: ServerSettings;
-  readonly kind: Kind;
+  readonly kind: AnyKind;
   /** '' for all. */
   readonly namespace: string;
   readonly selector: Selector | undefined;
@@ -40,9 +44,12 @@ export interface Watched<T> {
   problem: string;
 }
 
-const GROUPS: Readonly<Partial<Record<Kind, string>>> = {
+const GROUPS: Readonly<Partial<Record<AnyKind, string>>> = {
   ...{ endpointslice: 'discovery.k8s.io', ingress: 'networking.k8s.io' },
   ...{ replicaset: 'apps', job: 'batch' },
+  servicemonitor: OPERATOR_GROUP,
+  podmonitor: OPERATOR_GROUP,
+  prometheusrule: OPERATOR_GROUP,
 };
 const { pageObjects, objectsMax, watchMs, graceMs, listMs, pauseMs, pauseMaxMs } = limits.kubernetes;
 const { configBytesMax } = limits.scrape;
@@ -50,9 +57,11 @@ const { configBytesMax } = limits.scrape;
 const OBJECT_UNITS = 10_000;
 /** A selector leaves some pages empty, so the number of objects does not end a list. */
 const PAGES_MAX = (10 * objectsMax) / pageObjects;
+const HTTP_NOT_FOUND = 404;
 const HTTP_GONE = 410;
 
-const pluralOf = (kind: Kind): string => (kind === 'endpoints' ? kind : kind === 'ingress' ? 'ingresses' : `${kind}s`);
+const pluralOf = (kind: AnyKind): string =>
+  kind === 'endpoints' ? kind : kind === 'ingress' ? 'ingresses' : `${kind}s`;
 
 /** Reads a kubeconfig anew, because it may have a new token. */
 export async function findServer(
@@ -95,6 +104,17 @@ function problemOf(error: unknown, { kind, namespace }: Query): string {
   return hideSecrets(`${describeError(error)}${message && `: ${message}`}${advice}`);
 }
 
+function pathOf({ kind, namespace }: Query): string {
+  const root = GROUPS[kind] === undefined ? '/api/v1' : `/apis/${GROUPS[kind]}/v1`;
+  return `${root}${namespace && `/namespaces/${namespace}`}/${pluralOf(kind)}`;
+}
+
+const pause = ({ clock }: HttpPorts, ms: number, signal: AbortSignal) =>
+  new Promise<void>((resume) => {
+    const timer = clock.after(ms, () => (stopListening(), resume()));
+    const stopListening = whenAborted(signal, () => (timer.cancel(), resume()));
+  });
+
 /** Calls `changed` after each change of the result, until the signal is aborted. @param keep returns the part of an object to keep. */
 export function watchObjects<T>(
   ports: HttpPorts,
@@ -104,17 +124,9 @@ export function watchObjects<T>(
   signal: AbortSignal,
 ): Watched<T> {
   const { clock } = ports;
-  const { kind, namespace, selector } = query;
-  const root = GROUPS[kind] === undefined ? '/api/v1' : `/apis/${GROUPS[kind]}/v1`;
-  const path = `${root}${namespace && `/namespaces/${namespace}`}/${pluralOf(kind)}`;
+  const { kind, selector } = query;
   const watched: Watched<T> = { objects: null, problem: '' };
   let [subject, failures, failingSince] = [pluralOf(kind), 0, 0];
-
-  const pause = (ms: number) =>
-    new Promise<void>((resume) => {
-      const timer = clock.after(ms, () => (stopListening(), resume()));
-      const stopListening = whenAborted(signal, () => (timer.cancel(), resume()));
-    });
 
   /** Returns true if the object is new or has changed. */
   function put(objects: Map<string, T>, object: Json, isDeleted = false): boolean {
@@ -143,7 +155,7 @@ export function watchObjects<T>(
       const search = new URLSearchParams(Object.entries(all).filter(([, value]) => value !== ''));
       const headers = { accept: 'application/json', 'accept-encoding': encoding };
       const options = { timeoutMs, pool, headers, errorBytesMax: 4_096 };
-      return access(`${url.replace(/\/$/, '')}${path}?${search}`, signal, options);
+      return access(`${url.replace(/\/$/, '')}${pathOf(query)}?${search}`, signal, options);
     }
     const objects = new Map<string, T>();
     let [version, next] = ['', ''];
@@ -176,12 +188,20 @@ export function watchObjects<T>(
       } finally {
         lasting.cancel();
       }
-      if (clock.monotonic() - began < pauseMs) await pause(pauseMs);
+      if (clock.monotonic() - began < pauseMs) await pause(ports, pauseMs, signal);
     }
   }
 
   function failed(error: unknown): void {
     if (failures++ === 0) failingSince = clock.monotonic();
+    if (GROUPS[kind] === OPERATOR_GROUP && objectOf(error)['status'] === HTTP_NOT_FOUND) {
+      const isNews = watched.objects?.size !== 0 || watched.problem !== '';
+      watched.objects = new Map();
+      watched.problem = '';
+      failingSince = clock.monotonic();
+      if (isNews) changed();
+      return;
+    }
     if (signal.aborted || (watched.objects !== null && clock.monotonic() - failingSince < LASTING_MS)) return;
     watched.problem = hideSecrets(`${subject}: ${problemOf(error, query)}`);
     changed();
@@ -190,7 +210,7 @@ export function watchObjects<T>(
   void (async () => {
     while (!signal.aborted) {
       await follow().catch(failed);
-      await pause(Math.min(pauseMaxMs, pauseMs * 2 ** Math.max(0, failures - 1)));
+      await pause(ports, Math.min(pauseMaxMs, pauseMs * 2 ** Math.max(0, failures - 1)), signal);
     }
   })();
   return watched;

@@ -13,6 +13,7 @@ import { findingText } from '../../../core/scrape-targets/config-fields.ts';
 import type { Config } from '../../../core/scrape-targets/config.ts';
 import { type JobTargets, type Relabelled, targetsOfJob } from '../../../core/scrape-targets/job-targets.ts';
 import type { Job } from '../../../core/scrape-targets/job.ts';
+import { scrapeOnce } from '../../../core/scrape-targets/scrape-once.ts';
 import type { DroppedTarget, TargetLabels } from '../../../core/scrape-targets/target-state.ts';
 import type { JobTarget } from '../../../core/scrape-targets/target.ts';
 import { countText } from '../../../core/units.ts';
@@ -20,6 +21,7 @@ import { repeat } from '../../../streams/repeat.ts';
 import { runWork } from '../../../streams/run-work.ts';
 import { sleep } from '../../../streams/sleep.ts';
 import { createProblemLog } from '../problem-log.ts';
+import { createClusterJobs } from './cluster-jobs.ts';
 import type { ConfigPorts, Found } from './config-ports.ts';
 import { createHttpAccess, type HttpAccess } from './http-access.ts';
 import { type LoadedConfig, loadConfig, md5, readTexts, type Texts } from './load-config.ts';
@@ -30,10 +32,14 @@ export interface ConfigTargets {
   dropped(): DroppedTarget[];
   /** The first reason why samples may be missing, or ''. */
   problem(): string;
+  /** One text for each object of Kubernetes that has a problem. */
+  objectProblems(): readonly string[];
   externalLabels(): TargetLabels;
   reload(): void;
   stop(): void;
 }
+
+type ConfigTarget = ScrapedTarget & Pick<JobTarget, 'urlHash'>;
 
 interface RunningSource {
   readonly isLocal: boolean | undefined;
@@ -49,7 +55,7 @@ interface RunningJob {
   readonly relabelled: Relabelled;
   /** The answers of the sources from which `result` was made; null if it is that of the job's former settings. */
   inputs: readonly (Found | null)[] | null;
-  result: Omit<JobTargets, 'targets'> & { readonly targets: readonly ScrapedTarget[] };
+  result: Omit<JobTargets, 'targets'> & { readonly targets: readonly ConfigTarget[] };
 }
 
 const { filesEveryMs, settleMs } = limits.scrape;
@@ -80,7 +86,7 @@ const emptied = (texts: Texts, good: Config | null) =>
     )
     .map(([file]) => ({ file, line: 1, message: 'the file is empty; write "scrape_configs: []" to end its jobs' }));
 
-function scraped({ job, access }: RunningJob, { secretUrl, ...target }: JobTarget, count: number): ScrapedTarget {
+function scraped({ job, access }: RunningJob, { secretUrl, ...target }: JobTarget, count: number): ConfigTarget {
   const { timeoutMs } = target;
   const headers = {
     accept: job.accept,
@@ -114,7 +120,7 @@ function createJobs(ports: ConfigPorts, changed: () => void) {
         return source;
       });
       const earlier = former.get(job.name);
-      if (earlier?.job.fingerprint === job.fingerprint) return earlier;
+      if (earlier?.job.fingerprint === job.fingerprint && earlier.job.yields === job.yields) return earlier;
       const result = earlier?.result ?? { targets: [], dropped: [], problems: [] };
       const access = createHttpAccess(job.http, ports);
       return { job, access, sources: own, relabelled: new WeakMap(), inputs: null, result };
@@ -149,7 +155,7 @@ function createJobs(ports: ConfigPorts, changed: () => void) {
     ...[...sources.values()].flatMap(({ found }) => found?.problem || []),
     ...jobs.flatMap(({ result }) => result.problems),
   ];
-  return { use, relabel, problems, results: () => jobs.map(({ result }) => result) };
+  return { use, relabel, problems, results: () => jobs.map(({ job, result }) => ({ job, ...result })) };
 }
 
 export function watchConfig(ports: ConfigPorts, changed: (targets: readonly ScrapedTarget[]) => void): ConfigTargets {
@@ -162,6 +168,7 @@ export function watchConfig(ports: ConfigPorts, changed: (targets: readonly Scra
   let good: Config | null = null;
   let fileProblems: readonly string[] = [];
   let isAsked = false;
+  let repeated: readonly DroppedTarget[] = [];
 
   const reportProblems = () => report(jobs.problems().slice(0, 5).join('; '));
   const update = serially(async () => {
@@ -169,10 +176,16 @@ export function watchConfig(ports: ConfigPorts, changed: (targets: readonly Scra
     reportProblems();
     await jobs.relabel(signal);
     if (signal.aborted) return;
-    changed(jobs.results().flatMap(({ targets }) => targets));
+    const once = scrapeOnce(jobs.results());
+    repeated = once.dropped;
+    changed(once.targets);
     reportProblems();
   }, failed);
   const jobs = createJobs(ports, update);
+  const cluster = createClusterJobs(ports, (all) => {
+    jobs.use(all);
+    update();
+  });
 
   function take({ config, findings, texts }: LoadedConfig): void {
     const errors = [...findings.filter(({ kind }) => kind === 'error'), ...emptied(texts, good)];
@@ -187,8 +200,7 @@ export function watchConfig(ports: ConfigPorts, changed: (targets: readonly Scra
     fileProblems = findings.filter(({ kind, isInJob }) => kind === 'unsupported' && isInJob).map(findingText);
     ports.say(`${path} has ${countText(config.jobs.length, 'job')}`);
     good = config;
-    jobs.use(config.jobs);
-    update();
+    cluster.use(config);
   }
 
   const check = serially(async () => {
@@ -208,11 +220,12 @@ export function watchConfig(ports: ConfigPorts, changed: (targets: readonly Scra
   check();
 
   return {
-    dropped: () => jobs.results().flatMap(({ dropped }) => dropped),
+    dropped: () => [...repeated, ...jobs.results().flatMap(({ dropped }) => dropped)],
     problem() {
       const [first = '', ...others] = [...fileProblems, ...jobs.problems()];
       return others.length === 0 ? first : `${first} (and ${countText(others.length, 'more problem')})`;
     },
+    objectProblems: () => cluster.problems(),
     externalLabels: () => good?.externalLabels ?? {},
     reload() {
       isAsked = true;
@@ -221,7 +234,7 @@ export function watchConfig(ports: ConfigPorts, changed: (targets: readonly Scra
     stop() {
       stopping.abort();
       timer.cancel();
-      jobs.use([]);
+      cluster.use(null);
     },
   };
 }

@@ -241,7 +241,10 @@ export function startScraper(ports: ScraperPorts): Scraper {
   const problem = (): string => config?.problem() || (losses(true)[0]?.reason ?? '');
   const steadyProblem = steady(() => {
     const reason = config?.problem() ?? '';
-    return reason === '' ? losses(true) : [{ key: reason.replace(/ \(and \d+ more problems?\)$|\d+/g, ''), reason }];
+    const ofObjects = (config?.objectProblems() ?? []).map((text) => ({ key: text, reason: text }));
+    return reason === ''
+      ? [...losses(true), ...ofObjects]
+      : [{ key: reason.replace(/ \(and \d+ more problems?\)$|\d+/g, ''), reason }];
   });
 
   const aboutConfig = config && reportConfig(hostId, config, steadyProblem, targetPorts);
@@ -256,6 +259,7 @@ export function startScraper(ports: ScraperPorts): Scraper {
     targets: () => Array.from(running.values(), ({ state }) => state),
     dropped: () => config?.dropped() ?? [],
     configProblem: problem,
+    objectProblems: () => config?.objectProblems() ?? [],
     reload: () => config?.reload(),
     stop() {
       stopping.abort();

@@ -12,7 +12,7 @@ import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import type { vedette } from '../../../core/proto.ts';
 import { outranks } from '../../../core/scrape-targets/owner.ts';
-import { secretsHider } from '../../../core/scrape-targets/shown-target.ts';
+import { joinProblems } from '../../../core/scrape-targets/problem-lines.ts';
 import type { Owns, ScrapeTargets, TargetState } from '../../../core/scrape-targets/target-state.ts';
 import type { Timer } from '../../../streams/clock.ts';
 import type { MonitorClient } from '../../api/monitor-client.ts';
@@ -83,7 +83,7 @@ export function withTargetSync(
   async function sync(): Promise<Millis> {
     const at = clock.monotonic();
     const { fields, isNews, hasMore, confirm } = changes.next(scraper, at);
-    const problem = secretsHider('')(scraper.configProblem());
+    const problem = joinProblems(scraper.configProblem(), scraper.objectProblems?.() ?? []);
     const isDue = group !== '' || isNews || hasMore || problem !== last.problem || at - last.at >= aloneSyncMs;
     if (!isDue) return syncMs;
     const call = { ...fields, hostId, agentId, group, problem, sequence: ++sequence, base: last.sequence };

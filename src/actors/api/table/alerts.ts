@@ -57,7 +57,7 @@ export const alerts = {
     '/api/v1/alerts/rules/{name}',
     'an alert rule',
     { list: 'RuleList', one: 'RuleAnswer', body: 'NewRule', saved: 'RuleAnswer' },
-    { delete: '. If it replaced a built-in rule, that one comes back' },
+    { delete: '. If it replaced a built-in rule, that one comes back', access: 'rules' },
   ),
   'PUT /api/v1/alerts/rules': {
     summary: 'Saves an alert rule under the `name` in the body.',
@@ -118,10 +118,15 @@ export const alerts = {
     ifOutcomeUnknown: '"vedette alerts silences" shows whether the silence was created',
   },
 
-  ...documentEntries('/api/v1/recording-rules/{name}', 'a recording rule', {
-    list: 'RecordingRuleList',
-    one: 'RecordingRule',
-    body: 'NewRecordingRule',
-    saved: 'SavedRecordingRule',
-  }),
+  ...documentEntries(
+    '/api/v1/recording-rules/{name}',
+    'a recording rule',
+    {
+      list: 'RecordingRuleList',
+      one: 'RecordingRule',
+      body: 'NewRecordingRule',
+      saved: 'SavedRecordingRule',
+    },
+    { access: 'rules' },
+  ),
 } as const satisfies Entries;

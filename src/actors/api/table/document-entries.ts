@@ -2,7 +2,7 @@
 import type { SchemaName } from './json.ts';
 
 const read = { at: 'forwarded', access: 'viewer' } as const;
-type Change = { readonly at: 'forwarded'; readonly access: 'operator' | 'admin' };
+type Change = { readonly at: 'forwarded'; readonly access: 'operator' | 'admin' | 'rules' };
 
 interface Schemas {
   readonly list: SchemaName;
@@ -29,7 +29,7 @@ export function documentEntries<Path extends string, Key extends 'name' | 'id', 
   path: `${Path}/{${Key}}`,
   noun: string,
   { list, one, body, saved }: Of,
-  more: { readonly list?: string; readonly delete?: string; readonly access?: 'operator' } = {},
+  more: { readonly list?: string; readonly delete?: string; readonly access?: 'operator' | 'rules' } = {},
 ): DocumentEntries<Path, Key, Of> {
   const [bare, key] = [noun.replace(/^an? /, ''), path.endsWith('{id}') ? 'id' : 'name'];
   const change: Change = { at: 'forwarded', access: more.access ?? 'admin' };

@@ -103,6 +103,10 @@ export const protocolSchemas = {
       droppedTargets: z.array(discovered),
       droppedTargetCounts: z.record(text, count),
       problems: z.array(z.object({ agent: text, text })).describe('What is wrong in the files of --scrape-config.'),
+      objectProblems: z
+        .array(text)
+        .exactOptional()
+        .describe('What is wrong in the monitors and PrometheusRules of Kubernetes.'),
     }),
   ),
   PrometheusFailure: z.object({

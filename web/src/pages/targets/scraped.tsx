@@ -10,6 +10,8 @@ import './targets.css';
 
 /** Thousands of rows at once would take seconds. */
 const [JOBS_SHOWN, ROWS_SHOWN, ROWS_MORE] = [30, 10, 100];
+/** A longer list of problems would push the targets off the screen, so it begins closed. */
+const OBJECTS_SHOWN = 8;
 
 const rankOf = ({ active }: Target): number => HEALTHS.indexOf(active?.health ?? 'up');
 const withHealth = (targets: readonly Target[], health: string) =>
@@ -44,6 +46,26 @@ function Job(props: { name: string; targets: readonly Target[] }) {
     </section>
   );
 }
+
+/** Each text begins with its object, such as `ServiceMonitor shop/web`. */
+const ObjectProblems = (props: { texts: readonly string[] }) => (
+  <details class="notice object-problems" open={props.texts.length <= OBJECTS_SHOWN}>
+    <summary>{count(props.texts.length, 'problem')} with objects of Kubernetes</summary>
+    <ul>
+      <For each={props.texts}>
+        {(text) => {
+          const [name = ''] = /^[A-Z]\w+ \S+\/[^\s:]+/.exec(text) ?? [];
+          return (
+            <li>
+              <strong>{name}</strong>
+              {text.slice(name.length)}
+            </li>
+          );
+        }}
+      </For>
+    </ul>
+  </details>
+);
 
 const Nothing = (props: { isDropped: boolean }) => (
   <section class="card empty">
@@ -111,6 +133,9 @@ function List(props: { state: 'active' | 'dropped' }) {
           </p>
         )}
       </For>
+      <Show when={data.objectProblems().length > 0}>
+        <ObjectProblems texts={data.objectProblems()} />
+      </Show>
       <Switch>
         <Match when={!data.isLoaded()}>
           <p class="muted">Asking the brokers …</p>

@@ -60,6 +60,7 @@ function targetsOf({ activeTargets, droppedTargets }: Answer['data']): Target[] 
 export function createTargetsData(state: 'active' | 'dropped') {
   const [targets, setTargets] = createSignal<readonly Target[]>([]);
   const [notices, setNotices] = createSignal<readonly string[]>([]);
+  const [objectProblems, setObjectProblems] = createSignal<readonly string[]>([]);
   const { load, error, loadedMs } = createLoader(
     () => request('GET /prometheus/api/v1/targets', { query: { state } }),
     ({ data, warnings = [] }) => {
@@ -71,6 +72,7 @@ export function createTargetsData(state: 'active' | 'dropped') {
         return `On ${first}${others.length === 0 ? '' : ` and ${others.length} more`}: ${text}`;
       });
       setNotices([...warnings.map((text) => `${text}.`), ...problems.slice(0, 5)]);
+      setObjectProblems(data.objectProblems ?? []);
     },
   );
 
@@ -84,6 +86,7 @@ export function createTargetsData(state: 'active' | 'dropped') {
   poll(() => EVERY_MS + PER_TARGET_MS * targets().length, load);
   return {
     targets,
+    objectProblems,
     notices: () => [...failure(), ...notices()],
     isLoaded: () => loadedMs() !== null,
     isOld: () => error() !== null,
