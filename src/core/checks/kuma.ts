@@ -22,7 +22,7 @@ function refuse(reason: string): never {
 
 function monitorOf(row: object): Monitor {
   const plain = (name: string) => name.toLowerCase().replace(/_json$|_/g, '');
-  const text = (value: unknown) => (typeof value === 'object' ? JSON.stringify(value) : String(value));
+  const text = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value));
   const fields = new Map(Object.entries(row).map(([name, value]) => [plain(name), text(value ?? '')]));
   return (field) => fields.get(field) ?? '';
 }
