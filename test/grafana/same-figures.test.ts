@@ -9,11 +9,15 @@ import type { Panel } from '../../src/core/dashboards/model.ts';
 import { REDUCERS, unitFromGrafana } from '../../src/core/dashboards/units.ts';
 import { chosenOf, fillMacros, fillVariables } from '../../src/core/dashboards/variables.ts';
 import { finish } from '../../src/core/work.ts';
+import type { TimeView } from '../../web/src/charts/time-view.ts';
 import { optionsOf, textOf } from '../../web/src/pages/dashboards/variable-options.ts';
 import { figuresOf } from '../../web/src/panels/figures.ts';
 import { type Cell, framesOf } from '../../web/src/panels/frames.ts';
+import { legendFigures } from '../../web/src/panels/legend-figures.ts';
+import { ownRange } from '../../web/src/panels/own-range.ts';
 import { reduce } from '../../web/src/panels/reduce.ts';
 import type { Labels, Result } from '../../web/src/panels/results.ts';
+import { seriesOf } from '../../web/src/panels/series.ts';
 import { gridFor, withMacros } from '../../web/src/panels/steps.ts';
 import { transform } from '../../web/src/panels/transform.ts';
 import { scaleOf } from '../../web/src/panels/units.ts';
@@ -282,6 +286,10 @@ test('transformations give the same columns and rows', async () => {
   });
   const sums = { operation: 'aggregate', aggregations: ['sum', 'mean', 'count', 'lastNotNull'] };
   const sortBy = (field: string, desc: boolean) => step('sortBy', { sort: [{ field, desc }] });
+  const matrix = { rowField: 'pod', columnField: 'job' };
+  const where = (fieldName: string, id: string, value: unknown) => ({ fieldName, config: { id, options: { value } } });
+  const convert = (targetField: string, destinationType: string) =>
+    step('convertFieldType', { conversions: [{ targetField, destinationType }] });
   const cases: (readonly [targets: readonly object[], ...steps: object[]])[] = [
     [tables],
     [tables.slice(1)],
@@ -325,6 +333,26 @@ test('transformations give the same columns and rows', async () => {
     [lines, step('calculateField', { reduce: { reducer: 'max', include: ['A b', 'B c'] }, replaceFields: true })],
     [lines, step('renameByRegex', { regex: '/A (.*)/', renamePattern: '$1' })],
     [lines, step('filterFieldsByName', { include: { pattern: '/^A|Time/' } })],
+    [lines, step('seriesToRows')],
+    [tables, step('seriesToRows')],
+    [lines, step('reduce', { mode: 'reduceFields', reducers: ['mean'] })],
+    [lines, step('seriesToRows'), step('groupingToMatrix', { columnField: 'Metric' })],
+    [tables, step('groupingToMatrix', matrix)],
+    ...['', 'null', 'zero'].map((emptyValue) => [tables.slice(0, 1), step('groupingToMatrix', { ...matrix, emptyValue })] as const),
+    ...['equal', 'notEqual', 'greater', 'greaterOrEqual', 'lower', 'lowerOrEqual', 'isNull', 'isNotNull'].flatMap((id) =>
+      [4, '4'].map((value) => [tables, merge, step('filterByValue', { filters: [where('Value #A', id, value)] })] as const),
+    ),
+    ...['any', 'all'].flatMap((match) =>
+      ['include', 'exclude'].map((type) => {
+        const filters = [where('pod', 'regex', '^a'), where('job', 'equal', 'web')];
+        return [tables, merge, step('filterByValue', { filters, match, type })] as const;
+      }),
+    ),
+    [tables, merge, step('filterByValue', { filters: [where('gone', 'isNull', '')] })],
+    [tables, merge, convert('pod', 'number')],
+    [tables, merge, convert('Value #B', 'number')],
+    [tables, merge, convert('Value #A', 'string')],
+    [lines, step('labelsToFields', { valueLabel: 'pod' }), merge],
     [lines.slice(1), step('labelsToFields')],
     [lines.slice(1), step('labelsToFields', { keepLabels: ['pod'] }), merge],
   ];
@@ -352,6 +380,47 @@ test('transformations give the same columns and rows', async () => {
     );
   }
   end(cases.length);
+});
+
+test('a legend has the same figures, also if its gaps count as zero', () => {
+  const { compare, end } = judge();
+  const values = [4, null, 2, 9, null, 5];
+  const samples = values.flatMap((value, at) => (value === null ? [] : [[at, String(value)] as const]));
+  const frames = framesOf([{ ...resultOf({}, []), series: [{ labels: {}, samples }] }], true);
+  const calcs = ['min', 'max', 'avg', 'current', 'total'];
+  for (const nullValueMode of ['null', 'connected', 'null as zero']) {
+    const legend = Object.fromEntries(['values', ...calcs].map((id) => [id, true]));
+    const panel = panelOf({ type: 'graph', legend, nullPointMode: nullValueMode });
+    const [texts] = legendFigures(seriesOf(frames, panel, { start: 0, end: 5, step: 1 }), panel)?.rows.values() ?? [];
+    const reducers: string[] = calcs.map((id) => grafana.fieldReducers.get(id).id);
+    const right = grafana.reduceField({ field: { type: 'number', config: { nullValueMode }, values }, reducers });
+    compare(
+      nullValueMode,
+      texts,
+      reducers.map((id) => scaleOf('short').format(right[id])),
+    );
+  }
+  end(3);
+});
+
+test('a relative time and a time shift give the same range', () => {
+  const { compare, end } = judge();
+  const { dateMath, rangeUtil } = grafana;
+  for (const now of [new Date(2026, 2, 31, 12, 34, 56), new Date(2028, 0, 1, 0, 20)].map(Number))
+    for (const timeFrom of ['10s', '24h', '7d', '1M', '1y', 'now/d', 'now/M', 'now/y', 'now-2d/d', 'now-90m'])
+      for (const timeShift of ['', '5s', '1w', '1M', '0d/d', '1d/d', '1M/M']) {
+        const page = { range: () => [now / 1000 - 3600, now / 1000], window: () => 3600 } as unknown as TimeView;
+        const from = dateMath.parseDateMath(rangeUtil.describeTextRange(timeFrom).from.slice(3), now, false);
+        const shift = timeShift && `-${timeShift}`;
+        const right = [dateMath.parseDateMath(shift, from, false), dateMath.parseDateMath(shift, now, true)];
+        compare(
+          [now, timeFrom, timeShift],
+          ownRange(panelOf({ type: 'timeseries', timeFrom, timeShift }), page),
+          // Grafana ends a day with its last millisecond.
+          right.map((time) => Math.round(time / 1000)),
+        );
+      }
+  end(140);
 });
 
 test.run();

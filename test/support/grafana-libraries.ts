@@ -13,7 +13,7 @@ const PROMETHEUS = `${MODULES}@grafana/prometheus/dist/esm`;
 
 const ENTRY = `
   export {
-    createTheme, fieldReducers, getDisplayProcessor, getFieldDisplayName, getValueFormats, rangeUtil, reduceField, standardTransformers,
+    createTheme, dateMath, fieldReducers, getDisplayProcessor, getFieldDisplayName, getValueFormats, rangeUtil, reduceField, standardTransformers,
     standardTransformersRegistry, toDataFrame, transformDataFrame,
   } from ${JSON.stringify(`${MODULES}@grafana/data/dist/esm/index.mjs`)};
   export { formatRegistry } from ${JSON.stringify(`${SCENES}/interpolation/formatRegistry.js`)};

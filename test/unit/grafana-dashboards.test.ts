@@ -138,7 +138,15 @@ test('a panel that would show something else says why, and costs only itself', (
     [{ type: 'heatmap', targets: [{ expr: 'up', format: 'table' }] }, /a table as the data/],
     [{ transformations: [{ id: 'labelsToFields' }, { id: 'merge' }] }, /a table as the data/],
     [{ type: 'stat', options: { reduceOptions: { fields: '/^(?!b)(a+)*$/' } } }, /takes too long/],
-    [{ type: 'singlestat', valueName: 'avg', nullPointMode: 'null as zero' }, /missing values as zero/],
+    [
+      { type: 'singlestat', nullPointMode: 'null as zero', transformations: [{ id: 'joinByField' }] },
+      /missing values as zero/,
+    ],
+    [{ transformations: [{ id: 'seriesToRows' }] }, /a table as the data/],
+    [
+      { transformations: [{ id: 'configFromData', options: { mappings: [{ handlerKey: 'color' }] } }] },
+      /"color" from a query/,
+    ],
     [{ type: 'heatmap', options: { cellValues: { unit: 'reqps' } } }, /unit for the cells/],
     [{ type: 'heatmap', options: { rowsFrame: { layout: 'ge' } } }, /upper bound/],
     [{ type: 'heatmap', dataFormat: 'tsbuckets', yBucketBound: 'lower' }, /upper bound/],
@@ -174,7 +182,7 @@ test('an old graph keeps the ends of both axes, and a single stat its unit betwe
 
 test('a panel that is not drawn keeps its unit and its valid queries of Prometheus', () => {
   const targets = [{ expr: 'sum(' }, { expr: 'up', format: 'table', instant: true }, { expr: 'up{a="$__org"}' }];
-  const bars = panelOf({ type: 'barchart', targets, fieldConfig: { defaults: { unit: 'bytes' } } });
+  const bars = panelOf({ type: 'xychart', targets, fieldConfig: { defaults: { unit: 'bytes' } } });
   assert.equal([bars?.unit, bars?.queries], ['bytes', [{ promql: 'up', id: 'B', instant: true }]]);
   assert.equal(panelOf({ datasource: { type: 'loki' } })?.queries, []);
 });

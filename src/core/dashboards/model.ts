@@ -89,6 +89,8 @@ export interface Panel extends Look {
   readonly eachRow?: boolean;
   /** A regular expression for the columns that become figures, such as `^version$`. By default, those with numbers. */
   readonly columns?: string;
+  /** A regular expression for the column that names such rows. By default, all columns with texts do. */
+  readonly namedBy?: string;
   /** The parts of a number that are shown. By default its value, and its name if there are several. */
   readonly shows?: 'value' | 'name' | 'both';
   /** True if a number has a small chart of the range behind it. It needs `reduce`. */
@@ -162,11 +164,12 @@ export interface Mapping {
   readonly color?: string;
 }
 
-/** Applies to the series and columns that have this `name`, match this `regex`, or belong to this `query`. */
+/** Applies to the series and columns that have this `name`, match this `regex`, belong to this `query`, or are of this `type`. */
 export interface Override extends Look {
   readonly name?: string;
   readonly regex?: string;
   readonly query?: string;
+  readonly type?: 'number' | 'text';
   readonly hidden?: boolean;
   /** True if the series is drawn below the axis. */
   readonly mirrored?: boolean;
@@ -177,10 +180,65 @@ export interface Override extends Look {
   readonly ownAxis?: boolean;
 }
 
+export const SETTINGS = ['min', 'max', 'decimals', 'unit', 'threshold', 'nothing'] as const;
+
+/** A column that is called `min`, `max`, `decimals` or `unit` needs none. */
+export interface TakenSetting {
+  readonly column: string;
+  readonly as: (typeof SETTINGS)[number];
+  /** `lastNotNull` by default. */
+  readonly reduce?: string;
+  /** The colour of a threshold; red by default. */
+  readonly color?: string;
+}
+
+export const COMPARISONS = ['=', '!=', '>', '>=', '<', '<=', 'null', 'not null'] as const;
+
+/** It has either `is` or `regex`. */
+export interface Condition {
+  readonly column: string;
+  readonly is?: (typeof COMPARISONS)[number];
+  readonly value?: string;
+  readonly regex?: string;
+}
+
 export type Transformation =
   | { readonly kind: 'merge' }
   /** Gives each label of a series a column, or only those with these names. */
-  | { readonly kind: 'labels'; readonly names?: readonly string[] }
+  | {
+      readonly kind: 'labels';
+      readonly names?: readonly string[];
+      /** The label that names the column of the values instead. */
+      readonly valueName?: string;
+    }
+  /** Gives one table of `Time`, `Metric` and `Value`, newest first. */
+  | { readonly kind: 'rows' }
+  /** Gives a row for each value of one column, and a column for each value of another. A cell without a value is an empty text by default. */
+  | {
+      readonly kind: 'matrix';
+      readonly row: string;
+      readonly column: string;
+      readonly value: string;
+      readonly empty?: 'null' | 'zero';
+    }
+  /** Takes the first table of a query away. It becomes settings of the columns with this `name` or `regex`, or else of all with numbers. */
+  | {
+      readonly kind: 'settings';
+      readonly query: string;
+      readonly take?: readonly TakenSetting[];
+      readonly name?: string;
+      readonly regex?: string;
+    }
+  /** Keeps the rows that meet one of the conditions, or `all`. */
+  | {
+      readonly kind: 'filter';
+      readonly where: readonly Condition[];
+      readonly all?: boolean;
+      readonly exclude?: boolean;
+    }
+  | { readonly kind: 'convert'; readonly name: string; readonly to: 'number' | 'text' }
+  /** Reduces each column to one row, and drops the time. */
+  | { readonly kind: 'collapse'; readonly by: string }
   | { readonly kind: 'limit'; readonly rows: number }
   /** Gives one table, with a row for each series or column. Its name is in the column `Field`. */
   | { readonly kind: 'reduce'; readonly columns: readonly (readonly [title: string, reduce: string])[] }

@@ -4,12 +4,16 @@
 // 0.3.0 drew of it, because nobody asked for the new fields, and a script that applies such files must keep working.
 import type { Format } from '../control/document-kind.ts';
 import { countText } from '../units.ts';
-import type { Dashboard, Panel, Query, Variable } from './model.ts';
+import type { Dashboard, Panel, Query, Transformation, Variable } from './model.ts';
 
 /** Without these fields, a panel shows less, or has other steps. */
 const EXTRAS: readonly (keyof Panel)[] = ['legend', 'gapsAsZero', 'stepMin', 'pointsMax'];
 /** Without these fields, it shows other figures. */
-const FIELDS: readonly (keyof Panel)[] = ['window', 'shift'];
+const FIELDS: readonly (keyof Panel)[] = ['window', 'shift', 'namedBy'];
+
+const STEPS = ['rows', 'matrix', 'settings', 'filter', 'convert', 'collapse'];
+
+const isNewStep = (step: Transformation): boolean => STEPS.includes(step.kind) || 'valueName' in step;
 
 const fieldIn = (panel: Panel, fields: readonly (keyof Panel)[]): string | undefined =>
   fields.flatMap((field) => (field in panel ? `the field ${field}` : []))[0];
@@ -23,7 +27,9 @@ function noveltyOf(panel: Panel): string | undefined {
   if (panel.kind === 'states') return `the kind ${panel.kind}`;
   // So few points give far longer steps than 0.3.0 would choose.
   if (panel.pointsMax !== undefined && panel.pointsMax < 100) return 'the field pointsMax';
-  return fieldIn(panel, FIELDS);
+  const step = panel.transformations?.find(isNewStep);
+  if (step !== undefined) return `the transformation ${step.kind}`;
+  return panel.overrides?.some(({ type }) => type) ? 'an override by type' : fieldIn(panel, FIELDS);
 }
 
 export function panelFormats({ panels, variables }: Dashboard): Format[] {
@@ -51,7 +57,8 @@ function olderPanel(panel: Panel): Panel {
   if (novelty === undefined) return rest;
   const undrawn =
     panel.undrawn ?? `has ${novelty}, which needs the format release-0.4; import it again when that is on`;
-  return { ...rest, kind: panel.kind === 'states' ? 'chart' : panel.kind, undrawn };
+  const { transformations: _, overrides: __, ...bare } = rest;
+  return { ...bare, kind: panel.kind === 'states' ? 'chart' : panel.kind, undrawn };
 }
 
 export const forOlderBrokers = <Whole extends Dashboard>(dashboard: Whole): Whole => ({

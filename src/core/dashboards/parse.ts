@@ -6,6 +6,8 @@ import { limits } from '../limits.ts';
 import { splitSelectors } from '../names.ts';
 import { durationOf, durationText, HOUR_MS } from '../units.ts';
 import {
+  COMPARISONS,
+  type Condition,
   type Dashboard,
   type Mapping,
   type Override,
@@ -13,6 +15,8 @@ import {
   type Panel,
   type Query,
   SORTS,
+  SETTINGS,
+  type TakenSetting,
   type Transformation,
   type Variable,
 } from './model.ts';
@@ -100,16 +104,64 @@ const override = object<Override>(
   {
     ...{ name: verbatim, regex: verbatim, query: title, unit, ...look(anyList) },
     ...{ hidden: boolean, mirrored: boolean, stacked: boolean, ownAxis: flag, color },
+    type: choice(['number', 'text']),
   },
-  (read) => countOf(read.name, read.regex, read.query) !== 1 && 'an override needs one of name, regex or query',
+  (read) =>
+    countOf(read.name, read.regex, read.query, read.type) !== 1 &&
+    'an override needs one of name, regex or query, or a type',
 );
 
 const OPERATORS = ['+', '-', '*', '/'];
 
+const takenSetting = object<TakenSetting>('setting', {
+  column: name,
+  as: required(choice(SETTINGS), `one of ${SETTINGS.join(', ')}`),
+  reduce: choice(REDUCERS),
+  color,
+});
+
+const condition = object<Condition>(
+  'condition',
+  { column: name, is: choice(COMPARISONS), value: verbatim, regex: verbatim },
+  ({ is, value, regex }) =>
+    (countOf(is, regex) !== 1 && 'a condition needs one of is or regex') ||
+    (is !== undefined && !is.endsWith('null') && value === undefined && `value is missing; "${is}" needs one`),
+);
+
 type Step<Kind> = Extract<Transformation, { kind: Kind }>;
 const TRANSFORMATIONS: { readonly [Kind in Transformation['kind']]: Reader<Step<Kind>> } = {
   merge: object('merge', { kind: () => 'merge' }),
-  labels: object('labels step', { kind: () => 'labels', names }),
+  labels: object('labels step', { kind: () => 'labels', names, valueName: verbatim }),
+  rows: object('rows step', { kind: () => 'rows' }),
+  matrix: object('matrix', {
+    kind: () => 'matrix',
+    row: name,
+    column: name,
+    value: name,
+    empty: choice(['null', 'zero']),
+  }),
+  settings: object('settings step', {
+    kind: () => 'settings',
+    query: name,
+    take: list(takenSetting, itemsMax),
+    name: verbatim,
+    regex: verbatim,
+  }),
+  filter: object('filter', {
+    kind: () => 'filter',
+    where: required(list(condition, itemsMax), 'a list such as [{"column": "Value", "is": ">", "value": "0"}]'),
+    all: flag,
+    exclude: flag,
+  }),
+  convert: object('conversion', {
+    kind: () => 'convert',
+    name,
+    to: required(choice(['number', 'text']), '"number" or "text"'),
+  }),
+  collapse: object('collapse step', {
+    kind: () => 'collapse',
+    by: required(choice(REDUCERS), 'a reducer such as "mean"'),
+  }),
   limit: object('limit', { kind: () => 'limit', rows: whole(0, 1_000_000) }),
   reduce: object('reduce step', { kind: () => 'reduce', columns: required(reducedPairs, 'a list of pairs') }),
   calculate: object<Step<'calculate'>>(
@@ -196,6 +248,7 @@ const panel = object<Panel>(
     shift: timeSpan,
     legend: list(choice(REDUCERS), REDUCERS.length),
     gapsAsZero: flag,
+    namedBy: verbatim,
     sortBy: object('sortBy', { column: name, descending: flag }),
     ...look(list),
     ...{ overrides: list(override, itemsMax), transformations: list(transformation, 100), undrawn: text() },

@@ -22,12 +22,16 @@ export interface Pattern {
 
 /** The regular expressions of a panel, each after its place in the panel. */
 export function patternsIn(
-  panel: Pick<Panel, 'columns' | 'mappings' | 'overrides' | 'transformations'>,
+  panel: Pick<Panel, 'columns' | 'namedBy' | 'mappings' | 'overrides' | 'transformations'>,
 ): [string, string][] {
   const of = (items: readonly object[] = [], path: string) =>
     items.map((item, at) => [`${path}[${at}].regex`, (item as { regex?: string }).regex]);
   return [
     ['columns', panel.columns],
+    ['namedBy', panel.namedBy],
+    ...(panel.transformations ?? []).flatMap((step, at) =>
+      step.kind === 'filter' ? of(step.where, `transformations[${at}].where`) : [],
+    ),
     ...(['mappings', 'overrides', 'transformations'] as const).flatMap((field) => of(panel[field], field)),
     ...(panel.overrides ?? []).flatMap(({ mappings }, at) => of(mappings, `overrides[${at}].mappings`)),
   ].filter((pair): pair is [string, string] => pair[1] !== undefined);

@@ -13,12 +13,23 @@ export interface Figure extends Shown {
 export function figuresOf(frames: readonly Frame[], panel: PanelSettings): Figure[] {
   return frames.flatMap((frame) => {
     const all = fieldsOf(frame, panel);
-    const chosen = all.filter(({ title, type, result }) =>
-      panel.columns
-        ? patternOf(panel.columns).test(title)
-        : type === 'number' || (type === 'text' && result.type === 'string'),
-    );
+    const naming = ['text', 'time', 'number']
+      .flatMap((type) => all.filter((one) => one.type === type))
+      .find(({ title, type }) => (type !== 'number' || panel.namedBy !== '') && patternOf(panel.namedBy).test(title));
+    const chosen = all
+      .filter((one) => one !== naming)
+      .filter(({ title, type, result }) =>
+        panel.columns
+          ? patternOf(panel.columns).test(title)
+          : type === 'number' || (type === 'text' && result.type === 'string'),
+      );
     const nameOf = (field: Field, row: number): string => {
+      // The only time of an instant query says nothing.
+      if (naming !== undefined && (naming.type !== 'time' || naming.cells.length > 1))
+        return [
+          show(naming, naming.cells[row] ?? null).text,
+          ...(chosen.length > 1 || frames.length > 1 ? [field.title] : []),
+        ].join(' ');
       const labels = all.filter((one) => one !== field && one.type === 'text').map((one) => one.cells[row] ?? '');
       const parts = field.look.displayName ? [] : labels.filter(Boolean);
       return [...parts, ...(parts.length === 0 || chosen.length > 1 ? [field.title] : [])].join(' ');

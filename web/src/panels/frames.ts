@@ -1,6 +1,7 @@
 // Turns results into tables, which transformations change and panels draw. A series is a table of times and values. The names of tables and
 // columns are those of Grafana, because the overrides and transformations of its dashboards refer to them.
 import { cached } from '../../../src/core/cached.ts';
+import type { Look } from '../../../src/core/dashboards/model.ts';
 import { inOrder } from '../parts/format.ts';
 import { asWritten } from './panel-spec.ts';
 import {
@@ -26,6 +27,8 @@ export interface Column {
   readonly cells: readonly Cell[];
   /** The labels of a series. */
   readonly labels?: Labels | undefined;
+  /** Settings from another query. They replace those of the panel. */
+  readonly settings?: Look;
   readonly result: Result;
 }
 
@@ -33,6 +36,14 @@ export interface Column {
 export type Frame = readonly Column[];
 
 export const lengthOf = (frame: Frame): number => frame[0]?.cells.length ?? 0;
+
+export const isCalled = (name: string) => (one: Column) => one.title === name || one.name === name;
+export const rowsOf = (frame: Frame): number[] => [...(frame[0]?.cells.keys() ?? [])];
+
+export const withRows = (one: Column, rows: readonly (number | undefined)[]): Column => ({
+  ...one,
+  cells: rows.map((row) => (row === undefined ? null : (one.cells[row] ?? null))),
+});
 
 export const column = (result: Result, name: string, type: Column['type'], cells: readonly Cell[]): Column => ({
   name,

@@ -92,18 +92,26 @@ const NAME_PARTS = /\$\{__field\.labels\.([^}]+)\}|\$\{__(?:field|series)\.(name
 const isForNumbers = ({ value, regex }: Mapping): boolean =>
   regex === undefined && (value === undefined || value === String(Number(value)));
 
+/** Thresholds from a query keep the panel's lowest colour. A panel from Grafana has thresholds only if it shows them. */
+function takenOf({ settings = {} }: Column, { thresholds, likeGrafana }: PanelSettings): Look {
+  const { thresholds: taken, ...rest } = settings;
+  if (taken === undefined || (likeGrafana && thresholds === undefined)) return rest;
+  return { ...rest, thresholds: [...(thresholds ?? []).filter(({ from }) => from === undefined), ...taken] };
+}
+
 function fieldOf(column: Column, panel: PanelSettings): Field {
   const { decimals, min, max, thresholds, mappings, displayName } = panel;
   // The settings of a panel are for its values, which may be a label. Grafana also applies the mappings to all labels.
   const isValue = column.type === 'number' || (column.type === 'text' && panel.columns !== undefined);
   const own = isValue ? { decimals, min, max, thresholds, mappings, displayName } : panel.likeGrafana && { mappings };
-  let look = { ...own } as Override;
+  let look = { ...own, ...takenOf(column, panel) } as Override;
   for (const override of panel.overrides ?? []) {
-    const { name, regex, query } = override;
+    const { name, regex, query, type } = override;
     const names = [column.title, look.displayName ?? column.title];
     const isChosen =
       (name !== undefined && (name === column.name || names.includes(name))) ||
       names.some(patternOf(regex).test) ||
+      type === column.type ||
       (query !== undefined && query === column.result.id && isValue);
     if (!isChosen) continue;
     const { min: _min, max: _max, ...withoutEnds } = look;

@@ -1,20 +1,24 @@
 // The transformations of a panel. They give the rows, the columns and the names that they give in Grafana.
 import { cached } from '../../../src/core/cached.ts';
 import type { Transformation } from '../../../src/core/dashboards/model.ts';
-import { type Cell, type Column, column, type Frame, lengthOf, sortedRows } from './frames.ts';
+import {
+  type Cell,
+  type Column,
+  column,
+  type Frame,
+  isCalled,
+  lengthOf,
+  rowsOf,
+  sortedRows,
+  withRows,
+} from './frames.ts';
 import { patternOf } from './look.ts';
 import { reduce } from './reduce.ts';
+import { asMatrix, asRows, converted, filtered, withSettings } from './reshape.ts';
 
 type Step<Kind> = Extract<Transformation, { kind: Kind }>;
 
-const isCalled = (name: string) => (one: Column) => one.title === name || one.name === name;
-const rowsOf = (frame: Frame): number[] => [...(frame[0]?.cells.keys() ?? [])];
 const keyOf = (columns: readonly Column[], row: number): string => JSON.stringify(columns.map((one) => one.cells[row]));
-
-const withRows = (one: Column, rows: readonly (number | undefined)[]): Column => ({
-  ...one,
-  cells: rows.map((row) => (row === undefined ? null : (one.cells[row] ?? null))),
-});
 
 /** Rows become one if they agree in all columns that both have. */
 function merge(frames: readonly Frame[]): readonly Frame[] {
@@ -132,21 +136,30 @@ function calculated(frame: Frame, { title, by, of, alone }: Step<'calculate'>): 
   return [...frame.filter(({ type }) => !alone || type === 'time'), column(first.result, title, 'number', cells)];
 }
 
-function withLabels(one: Column, names?: readonly string[]): Column[] {
+function withLabels(one: Column, { names, valueName }: Step<'labels'>): Column[] {
   if (one.labels === undefined) return [one];
-  const labels = Object.entries(one.labels)
-    .filter(([name]) => names?.includes(name) ?? true)
+  const kept = Object.entries(one.labels).filter(([name]) => names?.includes(name) ?? true);
+  const title = kept.find(([name]) => name === valueName)?.[1] ?? one.name;
+  const labels = kept
+    .filter(([name]) => name !== valueName)
     .map(([name, value]) => column(one.result, name, 'text', new Array<Cell>(one.cells.length).fill(value)));
-  return [{ ...one, title: one.name, labels: undefined }, ...labels];
+  return [{ ...one, name: title, title, labels: undefined }, ...labels];
 }
 
 /** Unlike the head of a table, the transformation puts `a10` before `a9`. */
 const LETTERS = new Intl.Collator('en', { sensitivity: 'base' });
 
-function changed(frame: Frame, step: Exclude<Transformation, Step<'merge' | 'join' | 'reduce'>>): Frame {
+function changed(
+  frame: Frame,
+  step: Exclude<Transformation, Step<'merge' | 'join' | 'reduce' | 'rows' | 'matrix' | 'settings'>>,
+): Frame {
   if (step.kind === 'organize') return organize(frame, step);
   if (step.kind === 'group') return group(frame, step);
-  if (step.kind === 'labels') return frame.flatMap((one) => withLabels(one, step.names));
+  if (step.kind === 'labels') return frame.flatMap((one) => withLabels(one, step));
+  if (step.kind === 'filter') return filtered(frame, step);
+  if (step.kind === 'convert') return frame.map((one) => converted(one, step));
+  if (step.kind === 'collapse')
+    return frame.flatMap((one) => (one.type === 'time' ? [] : { ...one, cells: [reduce(one.cells, step.by)] }));
   if (step.kind === 'limit') return frame.map((one) => ({ ...one, cells: one.cells.slice(0, step.rows) }));
   if (step.kind === 'calculate') return calculated(frame, step);
   if (step.kind === 'sort') {
@@ -173,6 +186,9 @@ export function transform(
     if (step.kind === 'merge') frames = merge(frames);
     else if (step.kind === 'join') frames = join(frames, step, notes);
     else if (step.kind === 'reduce') frames = summary(frames, step);
+    else if (step.kind === 'rows') frames = asRows(frames);
+    else if (step.kind === 'matrix') frames = asMatrix(frames, step, notes);
+    else if (step.kind === 'settings') frames = withSettings(frames, step);
     else frames = frames.map((frame) => changed(frame, step)).filter((frame) => frame.length > 0);
   }
   return { frames, notes };

@@ -1,6 +1,6 @@
 // The bodies and answers of dashboards.ts.
 import { z } from 'zod';
-import { PANEL_KINDS, SORTS } from '../../../core/dashboards/model.ts';
+import { COMPARISONS, PANEL_KINDS, SETTINGS, SORTS } from '../../../core/dashboards/model.ts';
 import { completeness, count, mayBeOld, text, texts, time, version } from './common-schemas.ts';
 
 const optional = <Shape extends z.ZodRawShape>(shape: Shape) =>
@@ -43,6 +43,7 @@ const override = z.object({
     name: text,
     regex,
     query: text,
+    type: z.enum(['number', 'text']),
     hidden: flag,
     mirrored: flag,
     stacked: flag,
@@ -52,9 +53,28 @@ const override = z.object({
   ...look,
 });
 
+const takenSetting = z.object({ column: text, as: z.enum(SETTINGS), ...optional({ reduce: text, color: text }) });
+const condition = z.object({ column: text, ...optional({ is: z.enum(COMPARISONS), value: text, regex }) });
+
 const transformation = z.union([
   z.object({ kind: z.literal('merge') }),
-  z.object({ kind: z.literal('labels'), names: texts.exactOptional() }),
+  z.object({ kind: z.literal('labels'), ...optional({ names: texts, valueName: text }) }),
+  z.object({ kind: z.literal('rows') }),
+  z.object({
+    kind: z.literal('matrix'),
+    row: text,
+    column: text,
+    value: text,
+    empty: z.enum(['null', 'zero']).exactOptional(),
+  }),
+  z.object({
+    kind: z.literal('settings'),
+    query: text,
+    ...optional({ take: z.array(takenSetting), name: text, regex }),
+  }),
+  z.object({ kind: z.literal('filter'), where: z.array(condition), ...optional({ all: flag, exclude: flag }) }),
+  z.object({ kind: z.literal('convert'), name: text, to: z.enum(['number', 'text']) }),
+  z.object({ kind: z.literal('collapse'), by: text }),
   z.object({ kind: z.literal('limit'), rows: count }),
   z.object({ kind: z.literal('reduce'), columns: pairs }),
   z.object({ kind: z.literal('calculate'), title: text, by: text, ...optional({ of: texts, alone: flag }) }),
@@ -90,6 +110,7 @@ const Panel = z.object({
     shift: text.describe('Moves its range into the past, such as `1w`.'),
     legend: texts.describe('The figures in the legend of a chart, such as `mean` and `max`.'),
     gapsAsZero: flag.describe('Those figures count a step without a value as zero.'),
+    namedBy: regex,
     sortBy: z.object({ column: text, descending: flag.exactOptional() }),
     overrides: z.array(override).describe('Settings for the series and columns with a `name`, `regex` or `query`.'),
     transformations: z.array(transformation),

@@ -142,6 +142,8 @@ function matcherOf({ id, options }: Json, { type }: Drawing): object | null {
   if (id === 'byFrameRefID') return { query: textIn(options) };
   if (id === 'byType' && options === 'number' && type !== 'table') return { regex: '' };
   if (id === 'byType' && options === 'time') return type === 'table' ? { regex: '^Time(?: \\d+)?$' } : null;
+  if (id === 'byType' && (options === 'number' || options === 'string'))
+    return { type: options === 'number' ? options : 'text' };
   if (id !== 'byNames') return lacks(`an override of the kind "${textIn(id)}"`);
   const any = `(?:${textsIn(names).map(escaped).join('|')})$`;
   return { regex: mode === 'exclude' ? `^(?!${any})` : `^${any}` };

@@ -1,7 +1,7 @@
 // Translates the figures in the legend of a chart.
 import { REDUCERS } from '../units.ts';
 import { type Json, type Note, objectAt, textIn, textsIn } from './json.ts';
-import { currentReducer, titleOf } from './transformations.ts';
+import { currentReducer, titleOf } from './reducers.ts';
 
 /** A figure that we do not have costs only itself. */
 export function legendOf(panel: Json, note: Note): object {

@@ -1,4 +1,4 @@
-// Turns the panels of earlier versions of Grafana into those of today, as Grafana does when it opens them.
+// Turns the panels of earlier versions of Grafana into those of today, as Grafana does when it opens them. A bar chart becomes a type that we draw.
 import { readPattern } from '../patterns.ts';
 import { escaped, isSet, type Json, lacks, numberIn, objectAt, objectsIn, textIn, textsIn } from './json.ts';
 
@@ -150,11 +150,13 @@ function table(panel: Json): Json {
         ...property('custom.displayMode', style['colorMode'] ? 'color-text' : null),
       ],
     }));
-  if (rest['type'] === 'hidden') lacks('a style that hides all other columns');
   return {
     ...{ type: 'table', options: {} },
     fieldConfig: {
-      defaults: rest['type'] === 'number' ? { unit: rest['unit'], decimals: rest['decimals'] } : {},
+      defaults:
+        rest['type'] === 'number'
+          ? { unit: rest['unit'], decimals: rest['decimals'] }
+          : { custom: { hidden: rest['type'] === 'hidden' } },
       overrides,
     },
     transformations: [...objectsIn(panel['transformations']), { id, options: id === 'reduce' ? { reducers } : {} }],
@@ -198,10 +200,37 @@ const BUCKET_BOUNDS = new Map([
   ['middle', 'unknown'],
 ]);
 
+/** After these, the rows of a bar chart are no longer times. */
+const TO_ROWS = ['reduce', 'groupBy', 'groupingToMatrix', 'seriesToRows', 'labelsToFields'];
+
+/** A bar chart over time becomes a chart. Any other gets a bar for each figure of each row. */
+function barChart(panel: Json): Json {
+  const { xField, stacking, legend } = objectAt(panel, 'options');
+  const config = objectAt(panel, 'fieldConfig');
+  const defaults = objectAt(config, 'defaults');
+  const targets = objectsIn(panel['targets']).filter(({ hide }) => hide !== true);
+  const hasRows =
+    targets.some(({ format }) => format === 'table') ||
+    targets.every(({ instant, range }) => instant === true && range !== true) ||
+    objectsIn(panel['transformations']).some(({ id, disabled }) => !disabled && TO_ROWS.includes(textIn(id)));
+  const withDefaults = (more: Json) => ({ ...config, defaults: { ...defaults, ...more } });
+  if (!hasRows) {
+    const custom = { ...objectAt(defaults, 'custom'), stacking: { mode: stacking } };
+    return { type: 'timeseries', options: { legend }, fieldConfig: withDefaults({ custom }) };
+  }
+  if (stacking === 'percent') lacks('bars that are stacked to 100 %');
+  return {
+    type: 'bargauge',
+    options: { reduceOptions: { values: true }, xField: textIn(xField) },
+    fieldConfig: withDefaults({ color: defaults['color'] ?? { mode: 'palette-classic' } }),
+  };
+}
+
 function changesOf(panel: Json, schemaVersion: number): Json {
   const { type, options, format, decimals } = panel;
   const { fieldOptions, valueOptions, calculate } = objectAt(options);
   if (type === 'graph') return graph(panel);
+  if (type === 'barchart') return barChart(panel);
   if (type === 'singlestat' || type === 'grafana-singlestat-panel') return singlestat(panel);
   if (type === 'table-old' || (type === 'table' && isSet(panel['styles']) && schemaVersion < 24)) return table(panel);
   if (type === 'grafana-piechart-panel') {
@@ -225,7 +254,14 @@ function changesOf(panel: Json, schemaVersion: number): Json {
   return fieldOptions === undefined && valueOptions === undefined ? {} : withFieldOptions(panel);
 }
 
-export const modernPanel = (panel: Json, schemaVersion: number): Json => ({
-  ...panel,
-  ...changesOf(panel, schemaVersion),
-});
+/** Until schema 31, turning labels into columns also merged the tables. */
+function withMerges(panel: Json, schemaVersion: number): Json {
+  if (schemaVersion >= 31 || !isSet(panel['transformations'])) return panel;
+  const transformations = objectsIn(panel['transformations']).flatMap((step) =>
+    step['id'] === 'labelsToFields' ? [step, { id: 'merge' }] : step,
+  );
+  return { ...panel, transformations };
+}
+
+export const modernPanel = (panel: Json, schemaVersion: number): Json =>
+  withMerges({ ...panel, ...changesOf(panel, schemaVersion) }, schemaVersion || Number.POSITIVE_INFINITY);

@@ -14,6 +14,7 @@ import { translateFields } from './fields.ts';
 import {
   checkKnown,
   clamp,
+  escaped,
   isSet,
   type Json,
   lacks,
@@ -31,9 +32,10 @@ import {
 import { placeOf } from './layout.ts';
 import { legendOf } from './legend.ts';
 import { modernPanel } from './old-panels.ts';
+import { reducerOf } from './reducers.ts';
 import { checkSource, type SourceOf } from './sources.ts';
 import { stepsOfPanel, stepsOfQuery } from './steps.ts';
-import { reducerOf, translateTransformations } from './transformations.ts';
+import { translateTransformations } from './transformations.ts';
 
 export interface Surroundings extends Checks {
   readonly schemaVersion: number;
@@ -64,7 +66,7 @@ const KINDS = new Map<string, Panel['kind']>([
 /** The options that are translated or checked, and after the first two lines those that change no figure, name or unit. */
 const OPTIONS =
   words(`reduceOptions textMode graphMode colorMode sortBy calculate calculation yAxis footer showPercentChange frameIndex
-  prefix suffix cellValues filterValues rowsFrame timezone
+  prefix suffix cellValues filterValues rowsFrame timezone xField
   alertThreshold annotations barShape barWidth barWidthFactor cellGap cellHeight cellRadius color dataLinks displayLabels displayMode
   effects enablePagination endpointMarker exemplars frozenColumns justifyMode legend maxRowHeight maxVizHeight minVizHeight
   minVizWidth namePlacement orientation percentChangeColorMode pieType segmentCount segmentSpacing selectionMode shape showHeader
@@ -129,6 +131,7 @@ function figuresOf(type: string, options: Json, note: Note): object {
     ...(values === true ? { eachRow: true } : { reduce: reducerOf(first) }),
     ...{ prefix: textIn(options['prefix']) || undefined, suffix: textIn(options['suffix']) || undefined },
     columns: isSet(fields) ? regexOf(fields) : undefined,
+    namedBy: 'xField' in options ? textIn(options['xField']) && `^${escaped(textIn(options['xField']))}$` : undefined,
     shows: mode === 'value_and_name' ? 'both' : mode === 'name' || mode === 'value' ? mode : undefined,
     sparkline: type === 'stat' && values !== true && options['graphMode'] !== 'none',
   };
@@ -210,7 +213,8 @@ function checkLines({ kind, queries, transformations = [] }: Panel): void {
   if (!isOverTime(kind)) return;
   let mayRepeat = queries.some(({ format }) => format === 'table');
   for (const step of transformations)
-    if (step.kind === 'merge') mayRepeat = true;
+    if (step.kind === 'merge' || step.kind === 'rows') mayRepeat = true;
+    else if (step.kind === 'matrix') mayRepeat = step.row !== 'Time';
     else if (step.kind === 'group' && step.by.join() === 'Time') mayRepeat = false;
   if (mayRepeat) lacks('a table as the data of a chart');
 }
@@ -220,13 +224,14 @@ const IGNORE_ZEROS = words('sum max last lastNotNull first firstNotNull + - * /'
 
 function checkCalculations({ reduce, legend = [], transformations = [] }: Panel, config: unknown, note: Note): void {
   const reducers = transformations.flatMap((step) => {
-    if (step.kind === 'calculate') return step.by;
+    if (step.kind === 'calculate' || step.kind === 'collapse') return step.by;
     return (step.kind === 'reduce' ? step.columns : step.kind === 'group' ? step.aggregate : []).map(([, by]) => by);
   });
   if ([reduce, ...legend, ...reducers].includes('delta'))
     note('Its delta also counts the two steps after a reset of the counter, which Grafana leaves out.');
   const differs = [reduce ?? 'last', ...reducers].some((reducer) => !IGNORE_ZEROS.has(reducer));
-  if (differs && JSON.stringify(config ?? {}).includes('"null as zero"'))
+  // A series has no rows for its gaps. Only transformations add those.
+  if (differs && transformations.length > 0 && JSON.stringify(config ?? {}).includes('"null as zero"'))
     lacks('a calculation that counts missing values as zero');
 }
 
@@ -256,6 +261,9 @@ function translated(written: Json, placed: object, around: Surroundings, note: N
   const parsed = parsePanel({ ...placed, ...content }, 'panel');
   checkLines(parsed);
   checkCalculations(parsed, panel['fieldConfig'], note);
+  const arePercentages = objectAt(panel, 'fieldConfig', 'defaults', 'thresholds')['mode'] === 'percentage';
+  if (arePercentages && parsed.thresholds && parsed.transformations?.some((step) => step.kind === 'settings'))
+    note('Its thresholds are percentages of its own maximum, not of one from a query.');
   return parsed;
 }
 

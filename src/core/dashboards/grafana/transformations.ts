@@ -1,6 +1,5 @@
 // Translates a panel's `transformations`.
 import { readPattern } from '../patterns.ts';
-import { REDUCERS } from '../units.ts';
 import {
   checkKnown,
   isSet,
@@ -14,19 +13,8 @@ import {
   textsIn,
   words,
 } from './json.ts';
-
-const FORMER_REDUCERS = new Map([
-  ['current', 'lastNotNull'],
-  ['avg', 'mean'],
-  ['total', 'sum'],
-]);
-
-export const currentReducer = (written: string): string => FORMER_REDUCERS.get(written) ?? written;
-
-export function reducerOf(written: string): string {
-  const id = currentReducer(written);
-  return REDUCERS.find((known) => known === id) ?? lacks(`the calculation "${written}"`);
-}
+import { reducerOf, titleOf } from './reducers.ts';
+import { convert, filterRows, matrix, settings } from './reshaping.ts';
 
 const chosenIn = (switches: unknown): string[] =>
   Object.entries(objectAt(switches)).flatMap(([name, isOn]) => (isOn ? name : []));
@@ -75,15 +63,10 @@ function rename({ regex = '(.*)', renamePattern = '$1' }: Json): object[] {
   return [{ kind: 'rename', regex: regexOf(regex), to: textIn(renamePattern) }];
 }
 
-/** Grafana names a column after its reducer. */
-const TITLES = new Map([
-  ...Object.entries({ lastNotNull: 'Last *', firstNotNull: 'First *', sum: 'Total', diff: 'Difference' }),
-  ...Object.entries({ changeCount: 'Change Count', distinctCount: 'Distinct Count' }),
-]);
-export const titleOf = (reducer: string): string =>
-  TITLES.get(reducer) ?? reducer.charAt(0).toUpperCase() + reducer.slice(1);
-
-function reduce({ mode, reducers = 'max' }: Json): object[] {
+function reduce({ mode, reducers = 'max', includeTimeField }: Json): object[] {
+  const [only, second] = textsIn(reducers);
+  if (mode === 'reduceFields' && only !== undefined && second === undefined && !includeTimeField)
+    return [{ kind: 'collapse', by: reducerOf(only) }];
   if (isSet(mode) && mode !== 'seriesToRows') lacks(`the transformation "reduce" of the mode "${textIn(mode)}"`);
   return [{ kind: 'reduce', columns: textsIn(reducers).map((id) => [titleOf(reducerOf(id)), reducerOf(id)]) }];
 }
@@ -110,8 +93,10 @@ function calculate(options: Json): object[] {
   return [{ ...step, title: textIn(alias) || titleOf(by), by, of: textsIn(include) }];
 }
 
-const labels = ({ mode, keepLabels }: Json): object[] =>
-  mode === 'rows' ? lacks('labels as rows') : [{ kind: 'labels', names: textsIn(keepLabels) }];
+const labels = ({ mode, keepLabels, valueLabel }: Json): object[] =>
+  mode === 'rows'
+    ? lacks('labels as rows')
+    : [{ kind: 'labels', names: textsIn(keepLabels), valueName: textIn(valueLabel) || undefined }];
 
 /** Each has the options that it knows, and its translation. */
 const STEPS = new Map<string, readonly [options: string, translate: (options: Json) => object[]]>([
@@ -122,7 +107,12 @@ const STEPS = new Map<string, readonly [options: string, translate: (options: Js
   ['groupBy', ['fields', group]],
   ['filterFieldsByName', ['include exclude', filterFields]],
   ['renameByRegex', ['regex renamePattern', rename]],
-  ['labelsToFields', ['mode keepLabels', labels]],
+  ['labelsToFields', ['mode keepLabels valueLabel', labels]],
+  ['seriesToRows', ['reducers', () => [{ kind: 'rows' }]]],
+  ['groupingToMatrix', ['rowField columnField valueField emptyValue', matrix]],
+  ['configFromData', ['configRefId mappings applyTo', settings]],
+  ['filterByValue', ['filters type match', filterRows]],
+  ['convertFieldType', ['conversions fields', convert]],
   ['limit', ['limitField', ({ limitField = 10 }) => [{ kind: 'limit', rows: limitField }]]],
   ['reduce', ['mode reducers includeTimeField', reduce]],
   ['calculateField', ['mode alias replaceFields timeSeries binary reduce unary cumulative window index', calculate]],
