@@ -15,7 +15,11 @@ const sample = (labels: Record<string, string>, ...values: number[]): ResultSeri
   samples: values.map((value, time) => [time, String(value)]),
 });
 const ANSWERS: Readonly<Record<string, readonly ResultSeries[]>> = {
-  used: [sample({ disk: 'a', host: 'x' }, 10), sample({ disk: 'b', host: 'x' }, 40), sample({ disk: 'a', host: 'y' }, 5)],
+  used: [
+    sample({ disk: 'a', host: 'x' }, 10),
+    sample({ disk: 'b', host: 'x' }, 40),
+    sample({ disk: 'a', host: 'y' }, 5),
+  ],
   load: [sample({ host: 'x' }, 1, 3), sample({ host: 'y' }, 2, 6)],
   size: [sample({}, 80, 50)],
   limit: [sample({}, 30)],
@@ -24,12 +28,22 @@ const USED = { expr: 'used', format: 'table', instant: true };
 const LOAD = { expr: 'load', legendFormat: '{{host}}' };
 
 function drawn(written: object, schemaVersion = 39) {
-  const [panel] = finish(translateDashboard({ schemaVersion, panels: [{ type: 'table', ...written }] })).dashboard.panels;
+  const [panel] = finish(translateDashboard({ schemaVersion, panels: [{ type: 'table', ...written }] })).dashboard
+    .panels;
   assert.ok(panel);
   assert.is(panel.undrawn, undefined);
   const results = panel.queries.map((query, at): Result => {
     const series = ANSWERS[query.promql] ?? [];
-    return { id: 'ABC'.charAt(at), ...query, type: 'values', unit: 'plain', series, omitted: 0, warnings: [], problem: '' };
+    return {
+      id: 'ABC'.charAt(at),
+      ...query,
+      type: 'values',
+      unit: 'plain',
+      series,
+      omitted: 0,
+      warnings: [],
+      problem: '',
+    };
   });
   const { frames } = transform(framesOf(results, true), panel.transformations);
   const table = frames.flatMap((frame) => {
@@ -40,7 +54,8 @@ function drawn(written: object, schemaVersion = 39) {
   return { panel, table, figures: figuresOf(frames, panel) };
 }
 
-const tableOf = (target: object, id: string, options = {}) => drawn({ targets: [target], transformations: [{ id, options }] }).table;
+const tableOf = (target: object, id: string, options = {}) =>
+  drawn({ targets: [target], transformations: [{ id, options }] }).table;
 
 test('series become rows, newest first, also in an old table', () => {
   const rows = ['Time,Metric,Value', '1,x,3', '1,y,6', '0,x,1', '0,y,2'];
@@ -77,10 +92,16 @@ test('rows are filtered by their values', () => {
     { fieldName: 'disk', config: { id: 'regex', options: { value: '^a' } } },
   ];
   assert.equal(tableOf(USED, 'filterByValue', { filters, match: 'all' }).slice(1), ['0,a,x,10']);
-  assert.equal(tableOf(USED, 'filterByValue', { filters, match: 'all', type: 'exclude' }).slice(1), ['0,b,x,40', '0,a,y,5']);
+  assert.equal(tableOf(USED, 'filterByValue', { filters, match: 'all', type: 'exclude' }).slice(1), [
+    '0,b,x,40',
+    '0,a,y,5',
+  ]);
   assert.is(tableOf(USED, 'filterByValue', { filters }).length, 4);
   const transformations = [{ kind: 'filter', where: [{ column: 'Value', is: '>' }] }];
-  assert.throws(() => parsePanel({ query: 'up', transformations }, 'panel'), /where\[0\]: value is missing; ">" needs one/);
+  assert.throws(
+    () => parsePanel({ query: 'up', transformations }, 'panel'),
+    /where\[0\]: value is missing; ">" needs one/,
+  );
 });
 
 test('a label names the values, and before schema 31 their tables are merged', () => {
@@ -91,7 +112,9 @@ test('a label names the values, and before schema 31 their tables are merged', (
 });
 
 test('columns are hidden by their type, or unless an old table has a style for them', () => {
-  const overrides = [{ matcher: { id: 'byType', options: 'string' }, properties: [{ id: 'custom.hidden', value: true }] }];
+  const overrides = [
+    { matcher: { id: 'byType', options: 'string' }, properties: [{ id: 'custom.hidden', value: true }] },
+  ];
   assert.is(drawn({ targets: [USED], fieldConfig: { overrides } }).table[0], 'Time,Value');
   const styles = [
     { pattern: 'disk', type: 'string' },
