@@ -5,13 +5,14 @@ import { unitFromGrafana } from '../../../src/core/dashboards/units.ts';
 import { type Cell, type Column, column, type Frame, isCalled, lengthOf, rowsOf, withRows } from './frames.ts';
 import { patternOf } from './look.ts';
 import { reduce } from './reduce.ts';
+import { repeatsTime } from './series.ts';
 
 type Step<Kind> = Extract<Transformation, { kind: Kind }>;
 
 export function asRows(frames: readonly Frame[]): readonly Frame[] {
   const filled = frames.filter((frame) => lengthOf(frame) > 0);
   const has = (frame: Frame, kind: Column['type']) => frame.some(({ type }) => type === kind);
-  if (!filled.every((frame) => has(frame, 'time') && has(frame, 'number'))) return filled;
+  if (!filled.every((frame) => has(frame, 'time') && has(frame, 'number') && !repeatsTime(frame))) return filled;
   const rows = filled.flatMap((frame) => {
     const times = frame.find(({ type }) => type === 'time')?.cells ?? [];
     const [value, second] = frame.filter(({ type }) => type !== 'time');
@@ -98,7 +99,7 @@ function meets(cell: Cell, { is, value = '', regex }: Condition): boolean {
   if (is === undefined) return patternOf(regex).test(String(cell));
   if (is === 'null' || is === 'not null') return (cell === null) === (is === 'null');
   if (is === '=' || is === '!=') return (cell === (typeof cell === 'number' ? Number(value) : value)) === (is === '=');
-  const difference = Number(cell) - Number(value);
+  const difference = Number(cell ?? Number.NaN) - Number(value);
   return (is.endsWith('=') && difference === 0) || (is.startsWith('>') ? difference > 0 : difference < 0);
 }
 
@@ -114,7 +115,7 @@ export function filtered(frame: Frame, { where, all, exclude = false }: Step<'fi
 export function converted(one: Column, { name, to }: Step<'convert'>): Column {
   if (!isCalled(name)(one) || (one.type === 'time' && to === 'text')) return one;
   const cells = one.cells.map((cell) => {
-    if (to === 'text') return String(cell);
+    if (cell === null || to === 'text') return cell === null ? null : String(cell);
     const number = Number(typeof cell === 'string' ? cell.replaceAll(',', '') : cell);
     return Number.isFinite(number) ? number * (one.type === 'time' ? 1000 : 1) : null;
   });
