@@ -68,7 +68,7 @@ export function classicVariable(written: Json): Json {
     refresh: Math.max(0, REFRESHES.indexOf(textIn(refresh))),
   };
   if (type === 'query') {
-    const { query, datasource, ...rest } = spec;
+    const { query, datasource, placeholder: _, ...rest } = spec;
     const asked = objectAt(query, 'spec');
     return {
       ...rest,

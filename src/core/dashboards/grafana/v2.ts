@@ -178,7 +178,7 @@ function addLayout(to: Conversion, { kind, spec }: Json, around: Sections): void
 
 /** Returns a dashboard of the classic model as it is. @throws VedetteError INVALID_ARGUMENT, or TooManyCopies. */
 export function toClassic(written: Json): Classic {
-  const { elements, layout, variables, annotations, timeSettings, cursorSync: _, ...rest } = written;
+  const { elements, layout, variables, annotations, timeSettings, cursorSync: _, preferences: __, ...rest } = written;
   const isV2 = !('panels' in written) && !('rows' in written) && 'kind' in objectAt(layout);
   if (!isV2) return { json: written, notes: [], obstacles: new Map() };
   const to: Conversion = {
