@@ -304,7 +304,7 @@ test('an e-mail address leads to the fields for mail, which are tested before sa
   await button('ops-mail').click();
   await dialog.getByLabel('Mail server').fill('localhost');
   await button('Save receiver').click();
-  await dialog.getByText('it is kept only for the same server').waitFor();
+  await dialog.getByText('write Password in full: it is kept only for the same server').waitFor();
 });
 
 test.run();

@@ -192,7 +192,8 @@ test('units, drives and scripts are lists with the broken ones first, and none o
   ]);
   assert.equal(await rowsOf('Thin pools'), ['pve/data 25 % of its data, 10 % of its metadata ok']);
   await tab('Scripts has a problem').click();
-  assert.equal(await rowsOf('Scripts'), ['queue critical', 'disk ok']);
+  assert.equal(await rowsOf('Scripts'), ['queue age 90 s critical', 'disk ok']);
+  await tab('Scripts').locator('[data-grade="bad"]').waitFor();
   await page.getByRole('button', { name: 'Alert me about queue: age' }).waitFor();
   await expectAccessible(page);
   await tab('Charts').click();
@@ -201,6 +202,24 @@ test('units, drives and scripts are lists with the broken ones first, and none o
     'smartctl_device_percentage_used',
   ]);
   assert.is(await query(page, 'window'), '900');
+});
+
+test('a flag is a band, and an info metric is a list, unless its values say otherwise', async () => {
+  const flags = { up: 1, 'probe_success{site=a}': 1, 'probe_success{site=b}': 0, 'shop_build_info{version=2.1}': 1 };
+  await write('shop-1', { ...flags, shop_queue_state: 3, shop_orders: 1 });
+  await page.goto(`${cluster.url}/hosts/shop-1/`);
+  async function textsOf(metric: string, part: string): Promise<string[]> {
+    const parts = page.locator(`[data-metric="${metric}"] ${part}`);
+    await parts.first().waitFor();
+    return parts.allTextContents();
+  }
+  assert.equal(await textsOf('up', '.state-bands b'), ['up']);
+  assert.equal(await textsOf('probe_success', '.state-bands > :is(span, b)'), ['b', 'no', 'a', 'yes']);
+  assert.equal(await textsOf('shop_build_info', 'li'), ['version 2.1 ']);
+  assert.equal(await textsOf('shop_queue_state', '.legend b'), ['3']);
+  assert.equal(await textsOf('shop_orders', '.legend b'), ['1']);
+  await page.getByRole('button', { name: 'Alert me about probe_success' }).waitFor();
+  await expectAccessible(page);
 });
 
 test('the link of an old message opens the tab of its alert', async () => {
@@ -220,6 +239,7 @@ test('the link of an old message opens the tab of its alert', async () => {
   const nowMs = Date.now();
   await page.goto(`${cluster.url}/hosts/nas-1?from=${nowMs - 900_000}&to=${nowMs + 300_000}&mark=${linkMark(id)}`);
   await page.locator('tr:has-text("backup.service") + .thing-alert').waitFor();
+  assert.match(await page.title(), /^\(\d\) nas-1 · vedette$/);
 });
 
 test('each service has the charts whose series exist, and these are not shown again', async () => {

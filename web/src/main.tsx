@@ -2,6 +2,7 @@ import { createEffect, createMemo, Show } from 'solid-js';
 import { Dynamic, render } from 'solid-js/web';
 import { link, path } from './frame/address.ts';
 import { Frame } from './frame/frame.tsx';
+import { setTitle, showTitle } from './frame/title.ts';
 import { pages } from './pages/index.ts';
 
 function App() {
@@ -14,8 +15,9 @@ function App() {
   });
   createEffect(() => {
     const shown = open();
-    document.title = shown === null ? 'Not found · vedette' : `${shown.page.title(shown.id)} · vedette`;
+    setTitle(shown === null ? 'Not found' : shown.page.title(shown.id));
   });
+  showTitle();
   const isHost = () => path().startsWith('/hosts/');
   return (
     <Frame

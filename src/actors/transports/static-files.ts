@@ -59,7 +59,7 @@ export function openStaticFiles(directory: string, pages: readonly RegExp[], bas
   return {
     isOpen: (path) => openPaths.has(path),
     serve(path, request, response) {
-      const isPage = pages.some((page) => page.test(path));
+      const isPage = pages.some((page) => page.test(path.replace(/(.)\/$/, '$1')));
       const isBrowser = /\btext\/html\b/.test(request.headers.accept ?? '');
       const file =
         files.get(path) ?? files.get(`${path}.html`) ?? (isPage || isBrowser ? files.get('/index.html') : undefined);

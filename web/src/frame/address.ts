@@ -8,7 +8,8 @@ import { basePath, dashboardUrl } from './base-path.ts';
 
 const isPath = (to: string) => to.startsWith('/') && !to.startsWith('//');
 const withoutBase = (to: string) => (to.startsWith(`${basePath}/`) ? to.slice(basePath.length) : to);
-const pathNow = () => (location.pathname === basePath ? '/' : withoutBase(location.pathname));
+/** People type `/hosts/` for `/hosts`. */
+const pathNow = () => (location.pathname === basePath ? '/' : withoutBase(location.pathname).replace(/(.)\/$/, '$1'));
 
 /** Up to release 0.3.0, the hosts were at `/`. Only they had a query there, so such an address still leads to them. */
 function followOldAddress(): void {

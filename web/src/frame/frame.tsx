@@ -79,7 +79,9 @@ export function Frame(props: {
             {({ label, key }, at) => (
               <>
                 <Show when={at() > 0}>, </Show>
-                <kbd>{key}</kbd> {label.toLowerCase()}
+                <span class="shortcut">
+                  <kbd>{key}</kbd> {label.toLowerCase()}
+                </span>
               </>
             )}
           </For>

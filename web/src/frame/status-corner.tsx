@@ -50,7 +50,8 @@ function status(): Status {
   if (state === 'partial') return { state: 'suspect', text: 'shards without a leader' };
   if (isSlow()) return { state: 'suspect', text: 'brokers answer slowly' };
   if (streaming().size === 0) return { state: 'live', text: isPulling() ? 'connected · pulls every 2 s' : 'connected' };
-  if (sinceRow() > QUIET_MS) return { state: 'unknown', text: `connected · no rows for ${duration(sinceRow())}` };
+  // A page gets only the rows of the hosts that it shows. Others may well report.
+  if (sinceRow() > QUIET_MS) return { state: 'unknown', text: 'connected · these hosts are silent' };
   const measured = latency();
   if (measured !== null && measured.p50 > (isPulling() ? PULLED_LATE_MS : LATE_MS))
     return { state: 'suspect', text: `${duration(measured.p50)} behind` };

@@ -9,6 +9,8 @@ export type Rule = Json<'Rule'>;
 export type Alert = Json<'Alert'> & { readonly firstText?: string };
 
 const EVERY_MS = 5_000;
+/** A hidden page asks in every second round. Browsers slow its timers to one a minute anyway. */
+const HIDDEN_EVERY = 2;
 
 const withCurrentText = (alert: Json<'Alert'>): Alert =>
   alert.textNow === undefined ? alert : { ...alert, text: alert.textNow, firstText: alert.text };
@@ -39,8 +41,9 @@ export const alertsOf = (hostId: string) => firing().filter((alert) => alert.hos
 export const reloadAlerts = alertsLoader.load;
 
 async function watch(): Promise<void> {
-  for (;;) {
-    if (!document.hidden) await reloadAlerts();
+  for (let round = 0; ; round++) {
+    // The title of a hidden tab shows the number of alerts, too.
+    if (!document.hidden || round % HIDDEN_EVERY === 0) await reloadAlerts();
     await new Promise((resume) => setTimeout(resume, EVERY_MS));
   }
 }

@@ -1,6 +1,6 @@
 // The fields of an e-mail receiver.
 import { createStore } from 'solid-js/store';
-import type { Json } from '../../parts/api.ts';
+import { type Json, messageOf } from '../../parts/api.ts';
 import { Field } from '../../parts/form-dialog.tsx';
 
 type Mail = NonNullable<Json<'Receiver'>['mail']>;
@@ -11,6 +11,22 @@ const addressesIn = (text: string): string[] =>
     .split(/[,;]/)
     .flatMap((part) => (part.includes('<') ? part.trim() : part.split(/\s+/)))
     .filter(Boolean);
+
+const LABELS: Readonly<Record<string, string>> = {
+  server: 'Mail server',
+  port: 'Port',
+  security: 'Security',
+  user: 'User',
+  password: 'Password',
+  from: 'Sender',
+  to: 'A recipient',
+};
+
+/** Throws an error of the API again, with the labels of this form in the place of its fields. A host may be named `mail.to`, too. */
+export function throwWithLabels(error: unknown): never {
+  const field = /(?<=^|write |both | and )mail\.(server|port|security|user|password|from|to)(?= )/g;
+  throw new Error(messageOf(error).replaceAll(field, (_, name: string) => LABELS[name] ?? name));
+}
 
 /** @param to the first recipient of a new receiver. */
 export function createMailForm(before: Mail | undefined, to: string) {

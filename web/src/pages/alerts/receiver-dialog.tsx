@@ -14,7 +14,7 @@ import {
 } from '../../parts/form-dialog.tsx';
 import { ManualLink } from '../../parts/manual-link.tsx';
 import type { Receiver } from './alerts-data.ts';
-import { createMailForm, MailFields } from './mail-fields.tsx';
+import { createMailForm, MailFields, throwWithLabels } from './mail-fields.tsx';
 import { createHoursForm, HoursFields } from './on-call/hours-fields.tsx';
 import { createRotationForm, RotationFields } from './on-call/rotation-fields.tsx';
 
@@ -208,7 +208,7 @@ export function ReceiverDialog(props: {
   async function save(): Promise<Json<'SavedReceiver'>> {
     if (before === undefined && props.all.some(({ name }) => name === draft.name()))
       throw new Error(`There is already a receiver ${draft.name()}. Choose another name.`);
-    return request('PUT /api/v1/alerts/receivers/{name}', draft.call());
+    return request('PUT /api/v1/alerts/receivers/{name}', draft.call()).catch(throwWithLabels);
   }
   const about = () => (form.kind === '' ? undefined : KINDS[form.kind as Kind]);
   const others = () =>
@@ -242,7 +242,9 @@ export function ReceiverDialog(props: {
       <Show when={about()?.[2]}>
         {(label) => <Field label={label()} type="password" hint={before ? 'unchanged' : ''} {...bound('secret')} />}
       </Show>
-      <TestButton send={() => request('POST /api/v1/alerts/receivers/{name}/try', draft.call())} />
+      <TestButton
+        send={() => request('POST /api/v1/alerts/receivers/{name}/try', draft.call()).catch(throwWithLabels)}
+      />
       <Show
         when={form.kind !== 'heartbeat'}
         fallback={

@@ -1,5 +1,5 @@
 // The page of one host: its header, and one tab at a time. All charts share cursor and zoom.
-import { type Component, createEffect, createMemo, For, lazy, on, Show } from 'solid-js';
+import { type Component, createEffect, createMemo, createSignal, For, lazy, on, onCleanup, Show } from 'solid-js';
 import { Dynamic } from 'solid-js/web';
 import { PageHosts } from '../../annotations/chart-hosts.ts';
 import { TimeControls } from '../../charts/time-controls.tsx';
@@ -13,7 +13,7 @@ import { HostHead } from './host-head.tsx';
 import { ContainersTab, DisksTab, ProgramsTab, ScriptsTab, UnitsTab } from './list-tabs.tsx';
 import { RangeNotes } from './range-notes.tsx';
 import { createShownHost, type ShownHost } from './shown-host.ts';
-import { chosenTab, hasContent, hasProblem, type Tab, TABS, tabPath } from './tabs.ts';
+import { chosenTab, hasContent, problemIn, type Tab, TABS, tabPath } from './tabs.ts';
 
 const VIEWS: Readonly<Record<Tab, Component<{ host: ShownHost }>>> = {
   charts: ChartsTab,
@@ -27,12 +27,20 @@ const VIEWS: Readonly<Record<Tab, Component<{ host: ShownHost }>>> = {
   changes: ChangesTab,
 };
 
+/** If the brokers do not say within this time what a host has, the other tabs must still be reachable. */
+const TABS_WAIT_MS = 5_000;
+
 function TabBar(props: { host: ShownHost; tab: Tab }) {
   const { host } = props;
   let bar!: HTMLDivElement;
   const tabs = createMemo(() =>
     (Object.keys(TABS) as Tab[]).filter((tab) => tab === props.tab || hasContent(host, tab)),
   );
+  // The tabs appear together, so that none moves under the pointer.
+  const [isOverdue, setOverdue] = createSignal(false);
+  const timer = setTimeout(() => setOverdue(true), TABS_WAIT_MS);
+  onCleanup(() => clearTimeout(timer));
+  const areKnown = () => isOverdue() || (host.metrics() !== null && host.source.host() !== null);
   /** A link within a tab goes away with it. */
   function keepFocus(): void {
     if (document.activeElement === document.body)
@@ -43,12 +51,12 @@ function TabBar(props: { host: ShownHost; tab: Tab }) {
     <div class="host-bar" ref={bar}>
       <Show when={tabs().length > 1}>
         <nav class="host-tabs" aria-label="Parts of this host">
-          <For each={tabs()}>
+          <For each={areKnown() ? tabs() : []}>
             {(tab) => (
               <a href={link(tabPath(host.id, tab))} aria-current={tab === props.tab ? 'page' : undefined}>
                 {TABS[tab]}
-                <Show when={hasProblem(host, tab)}>
-                  <i class="problem-mark" role="img" aria-label="has a problem" />
+                <Show when={problemIn(host, tab)}>
+                  {(tone) => <i class="problem-mark" data-grade={tone()} role="img" aria-label="has a problem" />}
                 </Show>
               </a>
             )}

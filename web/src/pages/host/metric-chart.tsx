@@ -1,11 +1,13 @@
 // The chart of any metric, as it was sent.
-import { createSignal } from 'solid-js';
+import { createMemo, createSignal } from 'solid-js';
 import type { TimeView } from '../../charts/time-view.ts';
 import { isDerived } from '../../store/agent-series.ts';
 import { marksOfMetric } from './alert-marks.ts';
 import { type MetricFacts, metricScale } from './metric-lines.ts';
 import { askFacts, type PastRange } from './past.ts';
-import { askLines, NO_TABLE, SteppedChart, type SteppedLines } from './stepped-chart.tsx';
+import { FactList, StateBands } from './state-figure.tsx';
+import { FACTS, fits, stateKindOf, TIMES } from './state-metrics.ts';
+import { askLines, type Drawn, NO_TABLE, SteppedChart, type SteppedLines } from './stepped-chart.tsx';
 
 export function MetricChart(props: {
   hostId: string;
@@ -22,11 +24,24 @@ export function MetricChart(props: {
     isCounter: props.isTotal || reported()?.isCounter === true,
   });
   const fn = () => (facts().isCounter ? 'rate' : 'avg');
+  const [state, setState] = createSignal(stateKindOf(props.name));
+  const figure = createMemo(() => {
+    const kind = state();
+    if (kind === null) return undefined;
+    const Figure = kind === FACTS || kind === TIMES ? FactList : StateBands;
+    return (drawn: Drawn) => <Figure {...drawn} kind={kind} />;
+  });
   async function ask(asked: PastRange): Promise<SteppedLines> {
     if (reported() === null) setReported(await askFacts(props.hostId, props.name, asked));
-    return reported() === null
-      ? { table: NO_TABLE, extremes: null, asked }
-      : askLines(props.hostId, props.name, fn(), asked);
+    if (reported() === null) return { table: NO_TABLE, extremes: null, asked };
+    const kind = state();
+    if (kind !== null && !facts().isCounter) {
+      const lines = await askLines(props.hostId, props.name, kind.fn, asked);
+      if (fits(kind, lines.table.columns.values())) return lines;
+    }
+    const lines = await askLines(props.hostId, props.name, fn(), asked);
+    setState(null);
+    return lines;
   }
   return (
     <SteppedChart
@@ -36,6 +51,7 @@ export function MetricChart(props: {
       ask={ask}
       columns={(all) => all.filter(({ series }) => !isDerived(series))}
       query={(write) => write(fn(), props.name)}
+      figure={figure()}
       measure={reported() ?? facts()}
       scale={metricScale(props.name, facts())}
       view={props.view}

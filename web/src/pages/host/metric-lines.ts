@@ -31,7 +31,7 @@ function mean({ values }: Column): number {
   return present.reduce((sum, value) => sum + Math.abs(value), 0) / Math.max(1, present.length);
 }
 
-function byDifferingLabels(columns: readonly Column[]): NameOf {
+export function byDifferingLabels(columns: readonly Column[]): NameOf {
   const labels = [...new Set(columns.flatMap(({ series }) => Object.keys(series.labels)))].sort();
   const differing = labels.filter((label) => new Set(columns.map(({ series }) => series.labels[label])).size > 1);
   return (series) => differing.map((label) => series.labels[label] ?? '–').join(' ') || 'value';

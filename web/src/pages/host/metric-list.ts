@@ -29,7 +29,7 @@ const STATES = [
 /** The metrics whose last values fill the lists. */
 export const LISTED: readonly string[] = [
   ...STATES,
-  ...['script_status', 'script_value_info'],
+  ...['script_status', 'script_value', 'script_value_info', 'script_duration_seconds'],
   ...['errors', 'percentage_used', 'temperature'].map((part) => `smartctl_device_${part}`),
 ];
 
@@ -57,6 +57,7 @@ export interface HostMetrics {
   /** The metrics that the page shows nowhere else. */
   readonly others: ReadonlySet<string>;
   readonly hasLists: boolean;
+  readonly hasScripts: boolean;
 }
 
 async function askMetrics(hostId: string, end: number | null, within: number): Promise<HostMetrics> {
@@ -75,6 +76,7 @@ async function askMetrics(hostId: string, end: number | null, within: number): P
   return {
     own: new Map(series.flatMap((one) => (isForeign(one) ? [] : [[one.metric, one.value]]))),
     hasLists: names.some((name) => LISTED.includes(name)),
+    hasScripts,
     others: new Set(names.filter((name) => !isShown(name) || foreign.has(name))),
   };
 }

@@ -6,6 +6,7 @@ import { query, setQuery } from '../../frame/address.ts';
 import { count } from '../../parts/format.ts';
 import type { RuleDraft } from '../../parts/rule-dialog.tsx';
 import { MetricChart } from './metric-chart.tsx';
+import { stateKindOf } from './state-metrics.ts';
 
 /** Most exporters also report these metrics about themselves. They come last. */
 const ABOUT_EXPORTER = /^(?:go|process|promhttp|scrape)_/;
@@ -14,6 +15,9 @@ const ABOUT_EXPORTER = /^(?:go|process|promhttp|scrape)_/;
 const UNFOLDED_MAX = 40;
 /** The series of node_exporter and cAdvisor mostly repeat the other charts, so they are folded first. */
 const REPEATS_AGENT = /^(?:node|container|machine|cadvisor)_/;
+
+/** States and facts come first. They are flat, so they should share their rows. */
+const rankOf = (name: string): number => (ABOUT_EXPORTER.test(name) ? 2 : 0) + (stateKindOf(name) === null ? 1 : 0);
 
 type MetricList = ReadonlySet<string>;
 
@@ -32,9 +36,7 @@ export function OtherMetrics(props: {
   onAlert: (start: RuleDraft) => void;
 }) {
   const search = () => query('metric') ?? '';
-  const names = createMemo(() =>
-    [...props.metrics].sort().sort((a, b) => Number(ABOUT_EXPORTER.test(a)) - Number(ABOUT_EXPORTER.test(b))),
-  );
+  const names = createMemo(() => [...props.metrics].sort().sort((a, b) => rankOf(a) - rankOf(b)));
   const [isOpened, setOpened] = createSignal(false);
   const canFold = () => props.title !== 'All metrics' && names().length > UNFOLDED_MAX && search().trim() === '';
   const shown = createMemo(() => {

@@ -1,5 +1,5 @@
 // A chart with a line for each series of some metrics. It requests its data only while it is on the screen.
-import { createMemo, createSignal, onMount, Show } from 'solid-js';
+import { type Component, createMemo, createSignal, onMount, Show } from 'solid-js';
 import { LineChart } from '../../charts/line-chart.tsx';
 import type { AlertMark } from '../../charts/line-marks.ts';
 import { watchVisible } from '../../charts/on-screen.ts';
@@ -18,6 +18,19 @@ export interface SteppedLines {
   /** The lowest and the highest values within the steps. */
   readonly extremes: readonly [low: Table, high: Table] | null;
   readonly asked: PastRange;
+}
+
+/** The values of a chart, for a figure that is no line chart. */
+export interface Drawn {
+  readonly title: string;
+  readonly times: readonly number[];
+  readonly columns: readonly Column[];
+  readonly step: number;
+  /** The time up to which the values are known. */
+  readonly end: number;
+  readonly view: TimeView;
+  readonly explore: PanelSpec;
+  readonly onAlert: () => void;
 }
 
 export const NO_TABLE: Table = { times: [], columns: new Map() };
@@ -49,6 +62,8 @@ export function SteppedChart(props: {
   unit?: string | undefined;
   measure?: Measure;
   nameOf?: NameOf | undefined;
+  /** Replaces the line chart. */
+  figure?: Component<Drawn> | undefined;
   scale: ValueScale;
   top?: number | undefined;
   view: TimeView;
@@ -87,8 +102,24 @@ export function SteppedChart(props: {
     return { queries: [{ promql: props.query(queryWriter(drawn)) }], unit };
   };
   const isSigned = () => shown().lines.some(({ points }) => points.some((value) => value !== null && value < 0));
+  const lineChart = () => (
+    <LineChart
+      title={title()}
+      form={isSigned() ? 'signed' : 'lines'}
+      scale={props.scale}
+      top={props.top}
+      times={answer()?.table.times ?? []}
+      loaded={answer()?.asked}
+      lines={shown().lines}
+      bands={shown().bands}
+      view={props.view}
+      alerts={props.alerts}
+      onAlert={() => props.onAlert(explore())}
+      explore={explore()}
+    />
+  );
   return (
-    <div class="metric" ref={place} data-metric={props.metric}>
+    <div class="metric" classList={{ flat: props.figure !== undefined }} ref={place} data-metric={props.metric}>
       <Show
         when={isVisible() && shown().lines.length > 0}
         fallback={
@@ -102,20 +133,20 @@ export function SteppedChart(props: {
           </figure>
         }
       >
-        <LineChart
-          title={title()}
-          form={isSigned() ? 'signed' : 'lines'}
-          scale={props.scale}
-          top={props.top}
-          times={answer()?.table.times ?? []}
-          loaded={answer()?.asked}
-          lines={shown().lines}
-          bands={shown().bands}
-          view={props.view}
-          alerts={props.alerts}
-          onAlert={() => props.onAlert(explore())}
-          explore={explore()}
-        />
+        <Show when={props.figure} keyed fallback={lineChart()}>
+          {(Figure) => (
+            <Figure
+              title={props.title}
+              times={answer()?.table.times ?? []}
+              columns={columns()}
+              step={answer()?.asked.step ?? STEP}
+              end={Math.min(answer()?.asked.end ?? 0, props.view.end())}
+              view={props.view}
+              explore={explore()}
+              onAlert={() => props.onAlert(explore())}
+            />
+          )}
+        </Show>
       </Show>
     </div>
   );

@@ -1,10 +1,10 @@
 // The tabs of a host's page: which of them a host has, which have a problem, and which one an address opens.
 import { linkMark } from '../../../../src/core/alerts/link-mark.ts';
 import { hostPath, query } from '../../frame/address.ts';
-import { type Alert, activeAlerts, pastAlerts } from '../../store/alerts.ts';
+import { type Alert, activeAlerts, firing, isUrgent, pastAlerts } from '../../store/alerts.ts';
 import { PROGRAM_METRICS } from '../../store/programs.ts';
 import { may } from '../../store/session.ts';
-import { isBroken, type Thing } from './lists/things.ts';
+import type { Thing, Tone } from './lists/things.ts';
 import { isOfService, SERVICES } from './services/service-list.ts';
 import type { ShownHost } from './shown-host.ts';
 
@@ -61,12 +61,17 @@ function thingsIn({ states }: ShownHost, tab: Tab): readonly Thing[] {
   return byTab[tab] ?? [];
 }
 
-export function hasProblem(host: ShownHost, tab: Tab): boolean {
-  const isFiring = (alert: Alert) => alert.host === host.id && alert.state === 'firing';
-  if (activeAlerts().some((alert) => isFiring(alert) && tabOf(alert) === tab)) return true;
-  if (tab === 'containers') return host.containers().some(isBroken);
-  if (tab === 'services') return host.found().some(({ state, down }) => down || state === 'refused');
-  return thingsIn(host, tab).some(isBroken);
+function tonesIn(host: ShownHost, tab: Tab): Tone[] {
+  if (tab === 'services')
+    return host.found().map(({ state, down }) => (down ? 'bad' : state === 'refused' ? 'warn' : undefined));
+  return (tab === 'containers' ? host.containers() : thingsIn(host, tab)).map(({ tone }) => tone);
+}
+
+/** The tone of the worst problem in a tab; undefined if it has none. */
+export function problemIn(host: ShownHost, tab: Tab): Tone {
+  const alerts = firing().filter((alert) => alert.host === host.id && tabOf(alert) === tab);
+  const tones = [...alerts.map((alert) => (isUrgent(alert) ? 'bad' : 'warn')), ...tonesIn(host, tab)];
+  return (['bad', 'warn'] as const).find((tone) => tones.includes(tone));
 }
 
 export function hasContent(host: ShownHost, tab: Tab): boolean {
@@ -78,7 +83,7 @@ export function hasContent(host: ShownHost, tab: Tab): boolean {
     units: () => host.has('systemd.unit.failed') || host.has('systemd.unit.disk.io'),
     services: () => host.found().length > 0 || [...(host.metrics()?.others ?? [])].some(isOfService),
     disks: () => host.has('system.filesystem.utilization') || host.has('system.disk.io'),
-    scripts: () => false,
+    scripts: () => host.metrics()?.hasScripts === true,
     logs: () => host.hasAgent() && may('operator'),
     changes: () => true,
   };

@@ -175,7 +175,7 @@ export function Found(props: { found: FoundLines; isFollowing: boolean; onEarlie
         </Match>
         <Match when={props.found.lines !== null}>
           <div class="card empty">
-            <h2>{props.isFollowing ? 'Waiting for lines' : 'No lines found'}</h2>
+            <h2>{props.isFollowing && props.found.warnings.length === 0 ? 'Waiting for lines' : 'No lines found'}</h2>
             <p class="muted">An agent searches only the units and containers that its flag --logs allows.</p>
             <Show when={props.found.warnings.some((warning) => warning.includes('no --logs'))}>
               <code>sudo vedette install agent --logs '*'</code>

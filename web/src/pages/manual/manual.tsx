@@ -1,6 +1,7 @@
 // The page "Manual": one page of `docs`, or the results of the search in `?q=`.
 import { createMemo, For, Match, onMount, Show, Switch } from 'solid-js';
 import { link, query, setQuery } from '../../frame/address.ts';
+import { setTitle } from '../../frame/title.ts';
 import { files } from './files.ts';
 import './manual.css';
 import { fileOf, htmlOf, sectionsOf } from './render.ts';
@@ -43,7 +44,7 @@ function Article(props: { file: string }) {
   const sections = sectionsOf(files.texts.get(props.file) ?? '');
   const contents = sections.filter(({ level }) => level === 2);
   onMount(() => {
-    document.title = `${sections[0]?.heading ?? 'Manual'} · vedette`;
+    setTitle(sections[0]?.heading ?? 'Manual');
     // The browser has looked for the anchor before the text was there.
     const heading = document.getElementById(location.hash.slice(1));
     heading?.setAttribute('tabindex', '-1');

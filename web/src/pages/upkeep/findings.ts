@@ -99,6 +99,7 @@ export function diskFindings(brokers: readonly BrokerFacts[], { retention }: Jso
     tone: 'ok',
     text,
     ...(brokers.length > 1 && { detail: 'On the broker that has answered.' }),
+    ...(bytesUsed === 0 && { detail: 'The first samples are still in the log, which does not count.' }),
   };
   return [...brokers.map(diskFinding), history];
 }

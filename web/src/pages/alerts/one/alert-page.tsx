@@ -2,6 +2,7 @@
 import { createEffect, createMemo, createResource, Show } from 'solid-js';
 import { linkMark } from '../../../../../src/core/alerts/link-mark.ts';
 import { hostPath, link, query } from '../../../frame/address.ts';
+import { setTitle } from '../../../frame/title.ts';
 import { request } from '../../../parts/api.ts';
 import { labelsText } from '../../../parts/form-dialog.tsx';
 import { duration, whenText } from '../../../parts/format.ts';
@@ -90,7 +91,7 @@ function Head(props: { alert: Alert }) {
 
 function Known(props: { alert: Alert }) {
   const data = createAlertsData();
-  createEffect(() => (document.title = `${props.alert.text} · vedette`));
+  createEffect(() => setTitle(props.alert.text));
   return (
     <div class="alert-page" data-state={props.alert.state}>
       <div class="alert-head">

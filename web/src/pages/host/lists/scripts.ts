@@ -1,6 +1,7 @@
 // The results of the scripts that an agent runs with --scripts.
+import { bytes, percent, shortDuration, shortNumber } from '../../../parts/format.ts';
 import type { LastValue } from '../past.ts';
-import { groupsOf, type Thing } from './things.ts';
+import { type Group, groupsOf, type Thing } from './things.ts';
 
 /** By exit code, as Nagios's plugins use it. */
 const RESULTS: readonly Pick<Thing, 'state' | 'tone'>[] = [
@@ -9,9 +10,35 @@ const RESULTS: readonly Pick<Thing, 'state' | 'tone'>[] = [
   { state: 'critical', tone: 'bad' },
 ];
 
+const FIGURES_MAX = 4;
+const FORMATS = new Map(
+  Object.entries({
+    bytes,
+    ratio: percent,
+    counter: shortNumber,
+    seconds: (value: number) => shortDuration(value * 1000),
+  }),
+);
+
+/** An agent sends the words of a script only with a problem, so its figures stand for them. */
+function figuresOf({ series, value }: Group): string[] {
+  const infos = series.filter(({ metric }) => metric === 'script_value_info');
+  return infos.slice(0, FIGURES_MAX).map(({ labels: { label = '', unit = '' } }) => {
+    const figure = value('script_value', { label }) ?? 0;
+    return `${label} ${FORMATS.get(unit)?.(figure) ?? `${shortNumber(figure)} ${unit}`.trim()}`;
+  });
+}
+
 export const scriptsOf = (values: readonly LastValue[]): Thing[] =>
-  groupsOf(values, /^script_status$/, 'script').map(({ name, value }) => ({
-    name,
-    ...(RESULTS[value('script_status') ?? -1] ?? { state: 'unknown', tone: 'warn' }),
-    labels: { script: name },
-  }));
+  groupsOf(values, /^script_/, 'script').flatMap((group) => {
+    const status = group.value('script_status');
+    const seconds = group.value('script_duration_seconds');
+    if (status === undefined) return [];
+    const took = seconds === undefined ? [] : [`the last run took ${shortDuration(seconds * 1000)}`];
+    return {
+      name: group.name,
+      ...(RESULTS[status] ?? { state: 'unknown', tone: 'warn' }),
+      detail: [...figuresOf(group), ...took].join(' · '),
+      labels: { script: group.name },
+    };
+  });
