@@ -813,6 +813,32 @@ test('an upstream that does not return after a reboot is down, until the file of
   assert.not.match(await host.scrape(80), 'nginx_upstream_down');
 });
 
+test('a trouble that has ended while the agent was away gets a last sample without a value', async () => {
+  const DOWN = 'nginx_upstream_down{upstream="127.0.0.1:3000",upstream_ports="3000"}';
+  const before = makeHost();
+  const locations = 'location / { proxy_pass http://127.0.0.1:3000; } location /s { stub_status; }';
+  before.write('/etc/nginx/nginx.conf', `http { server { ${locations} } }`);
+  before.run(77, 0, 'nginx', 'nginx: master process nginx');
+  for (const port of [80, 3000]) before.listen(port, 0);
+  before.servers.set('http://127.0.0.1:80/s', () => STATUS);
+  await before.pass(20);
+  before.services.stop();
+  /** Returns the lines about the upstream in the first two pages of a new agent. */
+  async function restartWith(...ports: number[]): Promise<string[][]> {
+    const host = makeHost({ root: before.root });
+    for (const port of ports) host.listen(port, 0);
+    host.servers.set('http://127.0.0.1:80/s', () => STATUS);
+    await host.pass(10);
+    const pages = [await host.scrape(80), await host.scrape(80)];
+    await host.pass(10);
+    host.services.stop();
+    return pages.map((page) => page.split('\n').filter((line) => line.startsWith(DOWN)));
+  }
+  for (let run = 0; run < 2; run++) assert.equal(await restartWith(80), [[`${DOWN} 1`], [`${DOWN} 1`]]);
+  assert.equal(await restartWith(80, 3000), [[`${DOWN} NaN`], []]);
+  assert.equal(await restartWith(80, 3000), [[], []]);
+});
+
 test('a database that an earlier agent has seen writable refuses writes, whatever its name', () => {
   const directory = tempDirectory('remembered');
   const query = TROUBLE_QUERIES.find(({ sql }) => sql.includes('is_refusing'));

@@ -34,6 +34,8 @@ export interface RememberedService {
   readonly runsIn?: RunsIn;
   /** See `Access`. */
   readonly worked?: readonly string[];
+  /** The series in its last page that stand for a trouble (trouble-series.ts). */
+  readonly troubles?: readonly string[];
   /** True if the agent no longer reads it. Then only its owner counts. */
   readonly isFormer?: boolean;
 }

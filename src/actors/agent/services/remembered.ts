@@ -1,5 +1,5 @@
 // Remembers the services that were read, so that one that stops is reported as down, also after a restart. Each is a file NAME-PORT, which
-// has its `home`, `owner` (reader.ts), unit and container, a line for each, and then one for each name in `worked`.
+// has its `home`, `owner` (reader.ts), unit and container, a line for each, and then one for each name in `worked` and in `troubles`.
 // The user deletes the file of a service that was removed on purpose.
 // When the agent itself stops reading one, the file becomes NAME-PORT.former. Any user can cause that with an exporter, so the owner must stay known.
 import { mkdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -16,6 +16,8 @@ export interface Remembered {
 }
 
 const FORMER = '.former';
+/** Begins the line of a trouble. The other lines have it only escaped. */
+const TROUBLE = '=';
 
 export const fileOf = (service: RememberedService): string => idOf(service) + (service.isFormer ? FORMER : '');
 
@@ -34,8 +36,9 @@ export function rememberedIn(directory: string): Remembered {
   const unsaved = new Map<string, RememberedService>();
   function save(): void {
     succeeds(() => mkdirSync(directory, { recursive: true }));
-    for (const [id, { home, owner, runsIn, worked = [] }] of unsaved) {
+    for (const [id, { home, owner, runsIn, worked = [], troubles = [] }] of unsaved) {
       const lines = [home, owner, runsIn?.unit ?? '', runsIn?.container ?? '', ...worked.map(escape)];
+      lines.push(...troubles.map((series) => TROUBLE + escape(series)));
       if (succeeds(() => writeFileSync(`${directory}/${id}`, `${lines.join('\n')}\n`))) unsaved.delete(id);
     }
   }
@@ -47,8 +50,9 @@ export function rememberedIn(directory: string): Remembered {
         if (name === undefined) return [];
         const [home = '', owner = '', unit, container, ...rest] = readText(`${directory}/${id}`).split('\n');
         const runsIn = { ...(unit && { unit }), ...(container && { container }) };
-        const worked = rest.filter((line) => line !== '').map((line) => unescape(line));
-        return [{ name, port: Number(port), home, owner, runsIn, worked, isFormer: former !== undefined }];
+        const worked = rest.filter((line) => line !== '' && !line.startsWith(TROUBLE)).map((line) => unescape(line));
+        const troubles = rest.filter((line) => line.startsWith(TROUBLE)).map((line) => unescape(line.slice(1)));
+        return [{ name, port: Number(port), home, owner, runsIn, worked, troubles, isFormer: former !== undefined }];
       });
       return [...saved, ...unsaved.values()];
     },

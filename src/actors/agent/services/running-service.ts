@@ -18,6 +18,7 @@ import { limits } from '../../../core/limits.ts';
 import type { HostService } from '../../../core/services/host-service.ts';
 import type { PageAddress } from '../../../core/services/nginx-pages.ts';
 import { shellWord } from '../../../core/services/shell.ts';
+import { endsOf, troublesIn } from '../../../core/services/trouble-series.ts';
 import type { Clock } from '../../../streams/clock.ts';
 import { whenAborted } from '../../../streams/run-work.ts';
 import { readUserFile } from '../../stores/user-file.ts';
@@ -64,6 +65,9 @@ export class RunningService {
   readonly #warnOfPart: (problem: string) => void;
   readonly #kept = new Map<() => unknown, unknown>();
   readonly #worked: Set<string>;
+  /** Those of its last page, which may be that of an earlier agent. */
+  #troubles: readonly string[];
+  #hasWrittenPage = false;
   #plan: PlannedService;
   #session: (() => Promise<string>) | null = null;
   #closing = new AbortController();
@@ -79,6 +83,7 @@ export class RunningService {
   constructor(plan: PlannedService, ports: RunningServicePorts) {
     [this.#plan, this.#ports] = [plan, ports];
     this.#worked = new Set(plan.remembered?.worked);
+    this.#troubles = plan.remembered?.troubles ?? [];
     this.#report = createProblemLog(`${plan.name} on port ${plan.port}`, ports);
     this.#warnOfPart = createProblemLog(`${plan.name} on port ${plan.port}`, ports);
   }
@@ -139,8 +144,10 @@ export class RunningService {
     if (this.#plan.wasRead && !wasRead) this.#worked.clear();
     this.#plan = plan;
     const worked = [...this.#worked].sort();
-    if (plan.remembered !== undefined && worked.join() !== (plan.remembered.worked ?? []).join())
-      this.#ports.remembered.add({ ...plan.remembered, runsIn: plan.runsIn, worked });
+    const troubles = this.#troubles;
+    const { remembered: saved } = plan;
+    if (saved !== undefined && String([worked, troubles]) !== String([saved.worked, saved.troubles]))
+      this.#ports.remembered.add({ ...saved, runsIn: plan.runsIn, worked, troubles });
     // Its owner may have been unknown when it was first read.
     if (wasRead && plan.trusted === undefined && found !== null && ownerOf(plan) !== undefined) this.#remember(plan);
     if (this.hasTarget || found === null || this.#isTrying) return;
@@ -155,7 +162,8 @@ export class RunningService {
   #remember(plan: PlannedService): void {
     const { name, port, found } = plan;
     const worked = [...this.#worked].sort();
-    this.#ports.remembered.add({ name, port, home: found?.home ?? '', owner: ownerOf(plan) ?? '', worked });
+    const troubles = this.#troubles;
+    this.#ports.remembered.add({ name, port, home: found?.home ?? '', owner: ownerOf(plan) ?? '', worked, troubles });
   }
 
   /** Closes its connection. */
@@ -197,8 +205,11 @@ export class RunningService {
     if (plan.found === null) this.#report('it has stopped');
     const error = plan.found === null ? null : this.#failure?.error;
     const page = read ?? (error instanceof Full ? error.page : null);
+    const earlier = this.#hasWrittenPage ? [] : this.#troubles;
+    this.#troubles = troublesIn(page ?? '');
+    this.#hasWrittenPage = true;
     // One that has only been full is not known to let the agent in, so it cannot be down.
-    yield `# TYPE ${up} gauge\n${up} ${page === null ? (plan.wasRead ? 0 : 'NaN') : 1}\n${page ?? ''}`;
+    yield `# TYPE ${up} gauge\n${up} ${page === null ? (plan.wasRead ? 0 : 'NaN') : 1}\n${page ?? ''}${endsOf(earlier, this.#troubles)}`;
     if (plan.wasRead || error instanceof Full) return;
     if (read !== null) this.#remember(plan);
     this.#ports.changed();
