@@ -192,7 +192,7 @@ test('units, drives and scripts are lists with the broken ones first, and none o
   ]);
   assert.equal(await rowsOf('Thin pools'), ['pve/data 25 % of its data, 10 % of its metadata ok']);
   await tab('Scripts has a problem').click();
-  assert.equal(await rowsOf('Scripts'), ['queue age 90 s critical', 'disk ok']);
+  assert.equal(await rowsOf('Scripts'), ['queue age 1 min critical', 'disk ok']);
   await tab('Scripts').locator('[data-grade="bad"]').waitFor();
   await page.getByRole('button', { name: 'Alert me about queue: age' }).waitFor();
   await expectAccessible(page);

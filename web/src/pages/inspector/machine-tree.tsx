@@ -128,7 +128,7 @@ function Kind(props: { entries: readonly Entry[]; chosen: string | null; onChoos
               aria-current={props.chosen === id}
               onClick={() => props.onChoose(id)}
             >
-              <span>{withoutProcess(id).replace('vedette/', '')}</span>
+              <span>{withoutProcess(id).replace(/vedette\/(.*)/, '$1 (broker)')}</span>
               <span class="pill" data-tone={toneOf(stateOf(id))}>
                 {shortState(stateOf(id))}
               </span>

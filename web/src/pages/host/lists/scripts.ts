@@ -1,5 +1,5 @@
 // The results of the scripts that an agent runs with --scripts.
-import { bytes, percent, shortDuration, shortNumber } from '../../../parts/format.ts';
+import { bytes, duration, percent, shortDuration, shortNumber } from '../../../parts/format.ts';
 import type { LastValue } from '../past.ts';
 import { type Group, groupsOf, type Thing } from './things.ts';
 
@@ -11,12 +11,13 @@ const RESULTS: readonly Pick<Thing, 'state' | 'tone'>[] = [
 ];
 
 const FIGURES_MAX = 4;
+const timeText = (seconds: number): string => (seconds < 60 ? shortDuration : duration)(seconds * 1000);
 const FORMATS = new Map(
   Object.entries({
     bytes,
     ratio: percent,
     counter: shortNumber,
-    seconds: (value: number) => shortDuration(value * 1000),
+    seconds: timeText,
   }),
 );
 
@@ -34,7 +35,7 @@ export const scriptsOf = (values: readonly LastValue[]): Thing[] =>
     const status = group.value('script_status');
     const seconds = group.value('script_duration_seconds');
     if (status === undefined) return [];
-    const took = seconds === undefined ? [] : [`the last run took ${shortDuration(seconds * 1000)}`];
+    const took = seconds === undefined ? [] : [`the last run took ${timeText(seconds)}`];
     return {
       name: group.name,
       ...(RESULTS[status] ?? { state: 'unknown', tone: 'warn' }),

@@ -46,6 +46,8 @@ export function withRunningUnits(units: readonly Thing[], programs: readonly Las
   const byName = new Map(units.map((unit) => [unit.name, unit]));
   for (const { name, series } of groupsOf(programs, /^process\./, UNIT_NAME)) {
     const total = (metric: string) => series.reduce((sum, one) => sum + (one.metric === metric ? one.value : 0), 0);
+    // A program that has ended stays in the list for a while, without memory.
+    if (total(PROGRAM_METRICS.memory) === 0) continue;
     const known = byName.get(name);
     byName.set(name, {
       name,

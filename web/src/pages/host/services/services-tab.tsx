@@ -4,7 +4,7 @@ import type { AlertMark } from '../../../charts/line-marks.ts';
 import { query } from '../../../frame/address.ts';
 import { Panel } from '../../../panels/panel.tsx';
 import { equals } from '../../../panels/write-query.ts';
-import { activeAlerts } from '../../../store/alerts.ts';
+import { activeAlerts, isUrgent } from '../../../store/alerts.ts';
 import { hostName } from '../../../store/host.ts';
 import { marksOfRules } from '../alert-marks.ts';
 import { ThingList } from '../lists/thing-list.tsx';
@@ -75,7 +75,10 @@ function stateOf(host: ShownHost, name: string, found?: Found): Pick<Thing, 'sta
   );
   if (found?.down || alerts.some(({ rule }) => rule === `${name}-down`)) return { state: 'down', tone: 'bad' };
   if (alerts[0] !== undefined)
-    return { state: alerts[0].rule.slice(name.length + 1).replaceAll('-', ' '), tone: 'warn' };
+    return {
+      state: alerts[0].rule.slice(name.length + 1).replaceAll('-', ' '),
+      tone: alerts.some(isUrgent) ? 'bad' : 'warn',
+    };
   if (found === undefined) return { state: 'from an exporter', tone: undefined };
   if (found.state === 'refused') return { state: 'cannot be read', tone: 'warn' };
   return found.state === 'read' ? { state: 'up', tone: 'ok' } : { state: 'found', tone: undefined };
