@@ -7,7 +7,7 @@ import type { Browser, Page } from 'playwright-core';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json } from '../../src/actors/api/table/json.ts';
-import { launchBrowser, query, watchProblems } from '../support/browser.ts';
+import { launchBrowser, query, titleOf, watchProblems } from '../support/browser.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
 import { until } from '../support/until.ts';
 
@@ -60,7 +60,7 @@ test('a view of Explore is saved under a name, and follows the chosen hosts', as
   await page.getByLabel('The new dashboard opens with the hosts').fill('web-1, web-2');
   await press('Save');
   await shows('.dashboard .legend span', 'web-1', 'web-2');
-  assert.is(await page.title(), `${NAME} · vedette`);
+  assert.is(await titleOf(page), `${NAME} · vedette`);
 
   await page.getByRole('searchbox').fill('web-2, web.1, "} or vector(1) #');
   await page.keyboard.press('Enter');

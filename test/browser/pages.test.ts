@@ -12,7 +12,7 @@ import { createFleet } from '../../bench/support/fleet.ts';
 import { openForwarder } from '../../bench/support/forwarder.ts';
 import { createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
 import { expectAccessible } from '../support/accessible.ts';
-import { launchBrowser, query, systemMenu, watchProblems } from '../support/browser.ts';
+import { launchBrowser, query, systemMenu, titleOf, watchProblems } from '../support/browser.ts';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { startSite } from '../support/probe-servers.ts';
 import { tempDirectory } from '../support/temp.ts';
@@ -117,7 +117,7 @@ test('an empty cluster shows how to add a host', async ({ page, url }) => {
   await page.goto(`${url}/hosts`);
   await page.getByText('No host has reported yet').waitFor();
   assert.match(await page.locator('main').innerText(), 'vedette agent --brokers');
-  assert.is(await page.title(), 'Hosts · vedette');
+  assert.is(await titleOf(page), 'Hosts · vedette');
 });
 
 test('the first page appears without the brokers, with less than a second of CPU time and 150 kB of script', async ({
@@ -186,7 +186,7 @@ test('a click on the heat map opens that host', async ({ page }) => {
   await until('the tooltip names the host', async () => /db-1 · /.test(await page.locator('.tip').innerText()));
   await map.click({ position: { x: box.width - 4, y: 4 } });
   await page.getByRole('heading', { name: 'db-1' }).waitFor();
-  assert.is(await page.title(), 'db-1 · vedette');
+  assert.is(await titleOf(page), 'db-1 · vedette');
 });
 
 test('dragging on one chart zooms all of them, and Escape returns to live', async ({ page }) => {
@@ -736,7 +736,7 @@ test('an address of the hosts from release 0.3.0 leads to them, and the keyboard
   for (const key of ['Tab', 'Escape']) await page.keyboard.press(key);
   assert.is(await page.locator('.system-menu:not([open]) summary:focus').count(), 1);
   await (await systemMenu(page)).getByRole('link', { name: 'Cluster' }).press('Enter');
-  assert.is(await page.title(), 'Cluster · vedette');
+  assert.is(await titleOf(page), 'Cluster · vedette');
   assert.ok(await isInContent(), 'on the next page');
   assert.is(await page.locator('.system-menu[open]').count(), 0);
 });

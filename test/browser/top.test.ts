@@ -12,7 +12,7 @@ import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { prometheus } from '../../src/core/proto.ts';
-import { launchBrowser, query, watchProblems } from '../support/browser.ts';
+import { launchBrowser, query, titleOf, watchProblems } from '../support/browser.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
 import { until } from '../support/until.ts';
 
@@ -67,7 +67,7 @@ test('the busiest hosts are on top, and bars keep their places while values chan
   cluster,
 }) => {
   await openTop(page, cluster);
-  assert.is(await page.title(), 'Top CPU · vedette');
+  assert.is(await titleOf(page), 'Top CPU · vedette');
   await until('twelve are shown', async () => (await bars(page)).length === 12, 30_000);
   const all = await bars(page);
   assert.ok(all.indexOf(HOT) < 2, `${HOT} is hot, and only this machine may be busier: ${all}`);

@@ -38,3 +38,6 @@ export function watchProblems(page: Page): readonly string[] {
   });
   return problems;
 }
+
+/** The title of the browser's tab, without the number of firing alerts. */
+export const titleOf = async (page: Page): Promise<string> => (await page.title()).replace(/^\(\d+\) /, '');

@@ -48,7 +48,7 @@ export async function askLines(
   return { table, extremes, asked };
 }
 
-export function SteppedChart(props: {
+interface SteppedProps {
   hostId: string;
   /** The name of its metric. */
   metric: string;
@@ -70,7 +70,9 @@ export function SteppedChart(props: {
   alerts: readonly AlertMark[];
   /** Gets the chart's query. */
   onAlert: (spec: PanelSpec) => void;
-}) {
+}
+
+export function SteppedChart(props: SteppedProps) {
   let place!: HTMLDivElement;
   const [isVisible, setVisible] = createSignal(false);
   onMount(() =>
