@@ -38,7 +38,7 @@ export type ShardStep =
   /** A new replica starts to copy the shard's data. */
   | { readonly step: 'add'; readonly target: MembershipTarget }
   | { readonly step: 'change'; readonly target: MembershipTarget }
-  | { readonly step: 'handOver'; readonly to: BrokerId };
+  | { readonly step: 'handOver'; readonly to: BrokerId; readonly why: string };
 
 /** The next step; null if there is nothing to do, or the group has to wait. */
 export function nextShardStep(situation: ShardSituation): ShardStep | null {
@@ -80,7 +80,7 @@ function removal(situation: ShardSituation, { voters, learners, joining }: Confi
 /** Hands over leadership to the first wanted voter that is ready. */
 function handOver(situation: ShardSituation, voters: readonly BrokerId[]): ShardStep | null {
   const to = situation.wanted.find((id) => id !== situation.self && voters.includes(id) && isReady(situation, id));
-  return to === undefined ? null : { step: 'handOver', to };
+  return to === undefined ? null : { step: 'handOver', to, why: `the shard moves away from ${situation.self}` };
 }
 
 /** Adds the next wanted broker as a learner. It replaces a learner that has become unreachable, which is added again when it returns. */
@@ -97,7 +97,8 @@ function leadership(situation: ShardSituation, { voters }: Configuration): Shard
   const { self, wanted, isQuiet } = situation;
   const [first] = wanted;
   if (!isQuiet || first === undefined || first === self || !wanted.every((id) => voters.includes(id))) return null;
-  return isReady(situation, first) && situation.hasHistory(first) ? { step: 'handOver', to: first } : null;
+  if (!isReady(situation, first) || !situation.hasHistory(first)) return null;
+  return { step: 'handOver', to: first, why: 'that is its usual leader' };
 }
 
 const isReachable = ({ self, isLinked }: ShardSituation, id: BrokerId): boolean => id === self || isLinked(id);

@@ -49,7 +49,9 @@ function world(wanted: BrokerId[][]) {
     replicas.set(id, replica);
     shards.set(id, replica);
   });
+  const said: string[] = [];
   const mover = createShardMover({
+    say: (message) => void said.push(message),
     isLagging: () => false,
     self: a,
     shards,
@@ -83,7 +85,7 @@ function world(wanted: BrokerId[][]) {
       ]),
     clock,
   });
-  return { clock, changes, transfers, replicas, links, loads, state, mover };
+  return { clock, changes, transfers, replicas, links, loads, state, said, mover };
 }
 
 test('each shard takes one step at a time, and only a few replicas fetch data at the same time', () => {
@@ -105,7 +107,7 @@ test('each shard takes one step at a time, and only a few replicas fetch data at
 });
 
 test('leadership moves to the preferred broker after a quiet time, one shard at a time; a failed move is not retried at once', () => {
-  const { clock, transfers, mover } = world([
+  const { clock, transfers, said, mover } = world([
     [b, a, c],
     [c, a, b],
   ]);
@@ -116,6 +118,7 @@ test('leadership moves to the preferred broker after a quiet time, one shard at 
     transfers.map(({ shard, to }) => [shard, to]),
     [[0, 'b']],
   );
+  assert.deepEqual(said, ['a hands shard 0 over to b, because that is its usual leader']);
   transfers[0]?.done(new Error('it does not answer'));
   clock.advance(everyMs);
   assert.deepEqual(
@@ -133,7 +136,7 @@ test('leadership moves to the preferred broker after a quiet time, one shard at 
 });
 
 test('a broker that is too busy gives its busiest shards to less busy ones, one after another', () => {
-  const { clock, transfers, loads, mover } = world([
+  const { clock, transfers, loads, said, mover } = world([
     [a, b, c],
     [a, b, c],
     [a, b, c],
@@ -148,6 +151,14 @@ test('a broker that is too busy gives its busiest shards to less busy ones, one 
   transfers[0]?.done(null);
   clock.advance(2 * rebalanceEveryMs);
   assert.deepEqual(transferred(), [[1, 'b']], 'the first shard alone would be as busy elsewhere');
+  assert.deepEqual(said, ['a hands shard 1 over to b, because a gets more than its share of the samples']);
+  mover.stop();
+});
+
+test('a leader whose replica moves away says why it hands over', () => {
+  const { clock, said, mover } = world([[b, c]]);
+  clock.advance(everyMs);
+  assert.deepEqual(said, ['a hands shard 0 over to b, because the shard moves away from a']);
   mover.stop();
 });
 

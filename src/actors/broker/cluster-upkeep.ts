@@ -75,6 +75,7 @@ export function startClusterUpkeep({ broker, control, peers, leads, ...ports }: 
     layouts,
     peers,
     clock,
+    say,
     knowsMembers: () => {
       const { leader, applied, commit } = control.raft.status;
       return control.state.cluster !== null && leader !== null && applied >= commit;

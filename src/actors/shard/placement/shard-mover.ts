@@ -37,6 +37,8 @@ export interface ShardMoverPorts {
   /** True if the broker has copied and verified the history files of the shard. */
   readonly hasHistory: (shard: ShardId, broker: BrokerId) => boolean;
   readonly clock: Clock;
+  /** Logs each transfer of leadership, which would otherwise look like an election after a fault. */
+  readonly say: (message: string) => void;
 }
 
 const { everyMs, stepMs, fetchesMax, quietMs, rebalanceAfterMs, rebalanceEveryMs } = limits.moving;
@@ -45,6 +47,12 @@ const { everyMs, stepMs, fetchesMax, quietMs, rebalanceAfterMs, rebalanceEveryMs
 interface LedSince {
   readonly term: Term;
   readonly since: Millis;
+}
+
+function noteLinks(linkedSince: Map<BrokerId, Millis>, views: Peers['views'], at: Millis): void {
+  // Check every recorded link, because brokers that are no longer members are not in `views`.
+  for (const id of linkedSince.keys()) if (!isLinked(views, id)) linkedSince.delete(id);
+  for (const { id } of views) if (isLinked(views, id) && !linkedSince.has(id)) linkedSince.set(id, at);
 }
 
 export function createShardMover(ports: ShardMoverPorts): { stop(): void } {
@@ -57,13 +65,6 @@ export function createShardMover(ports: ShardMoverPorts): { stop(): void } {
   let isTransferring = false;
   let transferredAt: Millis = 0;
   let stopped = false;
-
-  function noteLinks(at: Millis): void {
-    const { views } = peers;
-    // Check every recorded link, because brokers that are no longer members are not in `views`.
-    for (const id of linkedSince.keys()) if (!isLinked(views, id)) linkedSince.delete(id);
-    for (const { id } of views) if (isLinked(views, id) && !linkedSince.has(id)) linkedSince.set(id, at);
-  }
 
   /** True if this broker has led the shard, and has been connected to `to`, for long enough that leadership can move there. */
   function isQuiet(shard: ShardId, { term }: RaftStatus, to: BrokerId | undefined, forMs: Millis, at: Millis): boolean {
@@ -114,7 +115,8 @@ export function createShardMover(ports: ShardMoverPorts): { stop(): void } {
       })),
     );
     const found = settled.find(([{ id }]) => id === rebalance?.shard);
-    if (rebalance !== null && found !== undefined) startStep(...found, { step: 'handOver', to: rebalance.to });
+    const why = `${self} gets more than its share of the samples`;
+    if (rebalance !== null && found !== undefined) startStep(...found, { step: 'handOver', to: rebalance.to, why });
   }
 
   /** The number of shards that this broker leads in which a new replica fetches data, or is about to. */
@@ -128,7 +130,7 @@ export function createShardMover(ports: ShardMoverPorts): { stop(): void } {
   function moveShards(): void {
     if (stopped || !ports.knowsMembers() || !ports.isLayoutShared()) return;
     const at = clock.monotonic();
-    noteLinks(at);
+    noteLinks(linkedSince, peers.views, at);
     const leading = [...shards.values()]
       .map((shard) => [shard, shard.raft.status] as const)
       .filter(([, status]) => status.serving);
@@ -160,6 +162,7 @@ export function createShardMover(ports: ShardMoverPorts): { stop(): void } {
           endStep(outcome === 'done'),
         );
       case 'handOver':
+        ports.say(`${self} hands shard ${id} over to ${step.to}, because ${step.why}`);
         isTransferring = true;
         transferredAt = clock.monotonic();
         return raft.transfer(step.to, (error) => {
