@@ -39,7 +39,7 @@ import { invalidArgument, VedetteError } from '../core/errors.ts';
 import type { BrokerId, ClusterId } from '../core/ids.ts';
 import { limits } from '../core/limits.ts';
 import { parseStorageUrl } from '../core/storage-url.ts';
-import { localAddress, parseAddress, parseDuration, parseHostNames, parseSize, splitAddress } from '../core/units.ts';
+import { localAddress, parseAddress, parseDuration, parseHostNames, splitAddress } from '../core/units.ts';
 import { createInspector } from '../streams/inspector.ts';
 import { createRandom } from '../streams/random.ts';
 import type { Wire } from '../streams/wire.ts';
@@ -47,6 +47,7 @@ import type { Clock } from '../streams/clock.ts';
 import { createRealClock, type RealClock } from '../streams/real-clock.ts';
 import { brokerIdOf, chooseStartMode } from './broker-start.ts';
 import { chooseParquet, parquetFlag } from './common/parquet-flag.ts';
+import { memoryBytesOf } from './common/memory-flag.ts';
 import { retentionOf } from './common/retention.ts';
 import { noteRetention } from './common/last-retention.ts';
 import { feedWatchdog } from './common/watchdog.ts';
@@ -182,7 +183,7 @@ async function runBroker(values: Values): Promise<number> {
   const storage = parseStorageUrl(values.text('storage'));
   const remoteWriteTarget = await remoteWriteOf(values);
 
-  const memoryBytes = parseSize(values.text('memory'), 'memory');
+  const memoryBytes = memoryBytesOf(values);
   const retention = retentionOf(values, historyDirectories(directory).directory);
   const keepsParquet = chooseParquet(values, realDisk, directory);
   const raft = raftOptionsOf(values);

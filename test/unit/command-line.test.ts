@@ -307,6 +307,7 @@ test('after wrong usage the program prints one line and exits with code 2', asyn
     return { status: status as number | null, text };
   };
   const neverMade = join(tempDirectory('broker'), 'never-made');
+  const checkBroker = 'broker --check --id x --grpc 127.0.0.1:1 --http 127.0.0.1:2 --peers x=127.0.0.1:1'.split(' ');
   const table: [args: string[], status: number, words: RegExp][] = [
     [['--help'], 0, /Usage: vedette COMMAND/],
     [['broker', '--help'], 0, /--peers id=ADDR/],
@@ -357,6 +358,8 @@ test('after wrong usage the program prints one line and exits with code 2', asyn
       2,
       /--retention-bytes 10 is too small: .* such as 20G/,
     ],
+    [[...checkBroker, '--data', neverMade, '--memory', '512'], 0, /--memory 512 has no unit, so it means bytes.* 512M/],
+    [[...checkBroker, '--data', neverMade, '--memory', '2000000000'], 0, /^$/],
     [['up', '--shards', '33'], 2, /--shards must be a power of two, not 33/],
     [['up', '--http-base', '7410'], 2, /--grpc-base and --http-base both use 127\.0\.0\.1:7411/],
     [['up', '--hosts', '10001'], 2, /--hosts "10001" must be a whole number from 0 to 10000/],
