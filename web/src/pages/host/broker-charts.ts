@@ -1,6 +1,7 @@
 // The charts of a broker, which reports itself as the host `vedette/ID`. The names are those of its /metrics.
 
 import { byteScale, countScale, shareScale, timeScale, type ValueScale } from '../../charts/value-scale.ts';
+import { equals } from '../../panels/write-query.ts';
 import { shortDuration } from '../../parts/format.ts';
 import { columnsOf } from '../../store/points.ts';
 import { coloured, gauges, type HostChart, rates } from './host-charts.ts';
@@ -34,6 +35,23 @@ const quantilesOf = (metric: string): Lines => ({
     ),
   query: (write, name) => write('avg', `${metric}{quantile=${QUANTILES.get(name)}}`),
 });
+
+const PAUSED = 'vedette_pause_seconds_total';
+/** The causes of pauses that have a line of their own. */
+const CAUSES = ['no_core', 'blocked', 'garbage_collection'];
+const OWN_WORK = 'own work';
+
+const pauses: Lines = {
+  lines(table) {
+    const lineOf = (cause = '') => (CAUSES.includes(cause) ? cause : OWN_WORK);
+    const columns = (name: string) => columnsOf(table, PAUSED, (labels) => lineOf(labels['cause']) === name);
+    return coloured([...CAUSES, OWN_WORK].map((name) => [name, rates(table, columns(name))]));
+  },
+  query(write, name) {
+    const matcher = name === OWN_WORK ? `cause!~"${CAUSES.join('|')}"` : equals('cause', name);
+    return `sum by (instance) (${write('rate', PAUSED, matcher)})`;
+  },
+};
 
 const shortTimes: ValueScale = {
   ...timeScale,
@@ -111,6 +129,12 @@ export const brokerCharts: readonly HostChart[] = [
       ['vedette_event_loop_delay_p99_seconds', '99 %'],
       ['vedette_event_loop_delay_max_seconds', 'longest'],
     ]),
+  },
+  {
+    title: 'Time in pauses',
+    form: 'lines',
+    scale: shareScale,
+    ...pauses,
   },
   {
     title: 'Connections',
