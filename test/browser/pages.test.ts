@@ -355,6 +355,14 @@ test('the cluster page shows the brokers, the leader and recent events', async (
   await page.getByText('db-1 is online').first().waitFor();
 });
 
+test('the page of a broker draws its pauses by cause', async ({ browser, url }) => {
+  const page = await browser.newPage();
+  await page.goto(`${url}/hosts/vedette%2Fb1`);
+  for (const line of ['no_core', 'blocked', 'garbage_collection', 'own work'])
+    await chart(page, 'Time in pauses').getByText(line).waitFor();
+  await page.close();
+});
+
 test('the cluster page says which history a broker lacks', async ({ page }) => {
   const gaps = { broker: 'b1', missingFiles: 2, acceptedFiles: 0, copyingShards: 1, fromMs: 0, toMs: Date.now() };
   await page.route('**/api/v1/cluster/status', async (route) => {
