@@ -20,7 +20,7 @@ export interface Pause {
 
 export type PauseTotals = ReadonlyMap<PauseCause, { readonly count: number; readonly ms: Millis }>;
 
-/** Within a minute, a pause is logged only if it is so many times as long as the last one in the log. */
+/** Within a minute, a pause is logged only if it is so many times as long as the last one in the log that has its cause. */
 const LONGER = 1.1;
 
 /** The longest comes first. */
@@ -51,7 +51,7 @@ function describe(pause: Pause): string {
 
 export class PauseRecord {
   readonly totals = new Map(PAUSE_CAUSES.map((cause) => [cause, { count: 0, ms: 0 }]));
-  #logged = { ms: 0, at: Number.NEGATIVE_INFINITY };
+  readonly #logged = new Map<PauseCause, { readonly ms: Millis; readonly at: Millis }>();
   #leftOut = 0;
 
   /** Returns the line for the log, or null. */
@@ -59,12 +59,13 @@ export class PauseRecord {
     const cause = causeOf(pause);
     const { count = 0, ms = 0 } = this.totals.get(cause) ?? {};
     this.totals.set(cause, { count: count + 1, ms: ms + pause.ms });
-    if (at - this.#logged.at < MINUTE_MS && pause.ms < LONGER * this.#logged.ms) {
+    const last = this.#logged.get(cause);
+    if (last !== undefined && at - last.at < MINUTE_MS && pause.ms < LONGER * last.ms) {
       this.#leftOut++;
       return null;
     }
     const others = this.#leftOut === 0 ? '' : ` (and ${this.#leftOut} more since the last pause in this log)`;
-    this.#logged = { ms: pause.ms, at };
+    this.#logged.set(cause, { ms: pause.ms, at });
     this.#leftOut = 0;
     return `${describe(pause)}${others}`;
   }

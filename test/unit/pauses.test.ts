@@ -53,6 +53,14 @@ test('a broker that pauses all the time logs one pause a minute, and each that i
   assert.is(record.totals.get('rules')?.count, 150);
 });
 
+test('a long pause at the start does not hide a shorter one with another cause', () => {
+  const record = new PauseRecord();
+  const parts = new Map();
+  assert.match(record.add({ ms: 1_500, parts, runningMs: 300, waitingMs: 1_200 }, 0) ?? '', 'cause no_core');
+  assert.match(record.add({ ms: 1_400, parts, runningMs: 1, waitingMs: 1 }, 20_000) ?? '', 'cause blocked');
+  assert.is(record.add({ ms: 1_500, parts, runningMs: 300, waitingMs: 1_200 }, 30_000), null);
+});
+
 const clock = createRealClock();
 let onLine = (_line: string): void => {};
 watchPauses(clock, (line) => onLine(line));
