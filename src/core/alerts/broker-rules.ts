@@ -16,7 +16,7 @@ export const SYMPTOMS_OF_OVERLOAD: ReadonlyMap<string, Millis> = new Map([
   ['timeouts', MINUTE],
   ['rule-failing', MINUTE],
   ['slow-writes', 5 * MINUTE],
-  ['slow-queries', 5 * MINUTE],
+  ['slow-queries', MINUTE],
   ['frequent-elections', 10 * MINUTE],
   ['fewer-rows', 10 * MINUTE],
   ['more-rows', 10 * MINUTE],
@@ -109,7 +109,8 @@ export const BROKER_RULES: Readonly<Record<string, RuleJson>> = {
     metric: 'vedette_query_duration_seconds{quantile=0.5}',
     hosts: OWN,
     fn: 'p50',
-    window: '5m',
+    // Only times with queries have a value. So a few slow ones must leave the window before the alert fires.
+    window: '1m',
     for: '2m',
     // Most queries give up after 1.8 s, so a threshold above that would hardly ever be reached.
     threshold: 1,
