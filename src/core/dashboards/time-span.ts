@@ -15,7 +15,7 @@ const YEARS_MAX = 50;
 
 /** Reads `90m`, `1M`, `now-7d`, `now/d` or `1d/d`. Returns null for any other text. */
 export function timeSpanOf(text: string): TimeSpan | null {
-  const [, amounts = '', whole] = /^(?:now-?)?((?:\d+[smhdwMy])*)(?:\/([hdwMy]))?$/.exec(text) ?? [];
+  const [, amounts = '', whole] = /^(?:now-?)?((?:\d{1,12}[smhdwMy])*)(?:\/([hdwMy]))?$/.exec(text) ?? [];
   if (amounts === '' && whole === undefined) return null;
   const total = (sizes: Readonly<Record<string, number>>): number =>
     [...amounts.matchAll(/(\d+)(\D)/g)].reduce(
