@@ -50,7 +50,7 @@ export const GRAFANA_DASHBOARD = {
         { type: 'text', title: 'Help', options: { mode: 'markdown', content: '*Ask* us.' }, gridPos: at(0, 9) },
         {
           ...{ type: 'table', title: 'Tills', datasource, gridPos: at(0, 17) },
-          targets: [{ refId: 'A', expr: 'topk($top, orders_total)', instant: true, format: 'table' }],
+          targets: [{ refId: 'A', expr: 'topk($top, orders_total)', instant: true, format: 'table', interval: '1m' }],
           transformations: [
             { id: 'merge', options: {} },
             {
