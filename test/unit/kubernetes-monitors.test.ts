@@ -39,10 +39,10 @@ const named = (name: string, spec: object, namespace = 'shop') => ({
   spec: { ...spec },
 });
 
-function scene() {
+function scene(config = CONFIG) {
   const clock = createVirtualClock();
   const server = createMockApiServer(clock);
-  const files = { ...accountFiles(), [FILE]: CONFIG, '/scraper/token': 'weak', '/scraper/ca.crt': 'authority' };
+  const files = { ...accountFiles(), [FILE]: config, '/scraper/token': 'weak', '/scraper/ca.crt': 'authority' };
   let targets: readonly ScrapedTarget[] = [];
   let sent: PageOptions | undefined;
   const watching = watchConfig(
@@ -193,6 +193,24 @@ test('a target that is found twice is scraped once, by the next job when its mon
   server.remove('podmonitors', ofPods);
   await pass();
   assert.deepEqual(scraped(), [`kubernetes-service-endpoints ${urls[1]}`, `pods ${urls[0]}`]);
+  watching.stop();
+});
+
+test("a monitor without a token does not take the target of a default job that has one, such as the kubelet's", async () => {
+  const { serve, monitor, pass, targets, watching } = scene(`${CONFIG}    bearer_token: own\n`);
+  serve('web', [pod(1, 'n1', ANNOTATED)]);
+  const isKept = () => targets().some(({ job }) => job === 'pods');
+  monitor('careless', {});
+  await pass();
+  assert.ok(isKept());
+  monitor(
+    'proper',
+    { bearerTokenFile: `${ACCOUNT_DIRECTORY}/token` },
+    { namespaceSelector: { any: true } },
+    'monitoring',
+  );
+  await pass();
+  assert.ok(!isKept());
   watching.stop();
 });
 

@@ -26,6 +26,9 @@ export interface RuleObject {
   readonly problem: string;
 }
 
+/** One rule may keep timing out. If this many do so in a row, the brokers are in trouble. */
+const FAILURES_MAX = 3;
+
 const pathText = (path: Path): string =>
   path.map((part) => (typeof part === 'number' ? `[${part}]` : part && `.${part}`)).join('');
 
@@ -57,7 +60,7 @@ export function readRuleObject({ metadata, spec }: Json, recordEveryMs: number):
 }
 
 /**
- * Returns the rules that the brokers have refused, as problems.
+ * Returns the rules that the brokers have not taken, as problems.
  * @param unread the namespaces whose objects are not known.
  * @throws VedetteError if the brokers cannot be asked.
  */
@@ -69,6 +72,7 @@ export async function applyRuleObjects(
 ): Promise<string[]> {
   const broken = new Set(objects.flatMap(({ key, rules }) => (rules === null ? key : [])));
   const problems: string[] = [];
+  let failures = 0;
   function isOwn(rule: unknown): boolean {
     const key = objectBehind(rule);
     return key !== null && !broken.has(key) && !unread.some((namespace) => key.startsWith(`${namespace}/`));
@@ -83,8 +87,9 @@ export async function applyRuleObjects(
       try {
         await askAbout(ask, KINDS[section], method, name, body);
         say(`${name} of ${objectBehind(rule)} is ${verb}`);
+        failures = 0;
       } catch (error) {
-        if (!(error instanceof VedetteError) || leavesOutcomeOpen(error)) throw error;
+        if (!(error instanceof VedetteError) || (leavesOutcomeOpen(error) && ++failures >= FAILURES_MAX)) throw error;
         problems.push(`PrometheusRule ${objectBehind(rule)}: ${name} is not ${verb}: ${error.message}`);
       }
     }

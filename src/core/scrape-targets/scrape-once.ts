@@ -12,7 +12,7 @@ interface Candidate extends Pick<Target, 'job' | 'key' | 'labels' | 'discoveredL
 }
 
 interface JobResult<One> {
-  readonly job: Pick<Job, 'yields' | 'reading'>;
+  readonly job: Job;
   readonly targets: readonly One[];
 }
 
@@ -29,23 +29,28 @@ const droppedFor = ({ job, discoveredLabels }: Candidate, winner: string): Dropp
 /** So `shop` comes before `shop-headless`. */
 const rankOf = ({ labels, key }: Candidate): string => `${labels['service'] ?? ''} ${key}`;
 
+/** A monitor with a wrong password or without a token, or one that drops series, must not take the target of another job. */
+function leavesTo(own: Job, other: Job): boolean {
+  if (own.yields !== true) return false;
+  if (other.reading === undefined) return true;
+  if (own.reading !== undefined) return own.reading === other.reading;
+  return own.http.authorization === null || other.http.authorization !== null;
+}
+
 /** @param results in the order of precedence. */
 export function scrapeOnce<One extends Candidate>(results: readonly JobResult<One>[]) {
-  const holders = new Map<string, { readonly name: string; readonly reading: string | undefined }[]>();
+  const holders = new Map<string, Job[]>();
   const targets: One[] = [];
   const dropped: DroppedTarget[] = [];
-  for (const { job, targets: all } of results) {
-    const { yields, reading } = job;
-    for (const target of yields ? all.toSorted((a, b) => (rankOf(a) < rankOf(b) ? -1 : 1)) : all) {
+  for (const { job, targets: all } of results)
+    for (const target of job.yields ? all.toSorted((a, b) => (rankOf(a) < rankOf(b) ? -1 : 1)) : all) {
       const others = cached(holders, target.urlHash, () => []);
-      // A monitor with a wrong password, or one that drops series, must not take the target of another.
-      const winner = others.find((other) => !reading || !other.reading || other.reading === reading);
-      if (yields && winner !== undefined) dropped.push(droppedFor(target, winner.name));
+      const winner = others.find((other) => leavesTo(job, other));
+      if (winner !== undefined) dropped.push(droppedFor(target, winner.name));
       else {
-        others.push({ name: target.job, reading });
+        others.push(job);
         targets.push(target);
       }
     }
-  }
   return { targets, dropped };
 }
