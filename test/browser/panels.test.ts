@@ -56,6 +56,10 @@ const PANELS: Readonly<Record<string, Omit<Panel, 'title'>>> = {
     queries: [{ promql: 'load', name: 'b'.repeat(50) }],
     overrides: [{ regex: '(?!x)(b+)*!', min: 0 }],
   },
+  apart: {
+    kind: 'chart',
+    queries: ['2m', '5m'].map((stepMin) => ({ promql: 'min(increase(wait_bucket[$__interval]))', stepMin })),
+  },
 };
 
 let cluster: ClusterProcess;
@@ -172,6 +176,10 @@ test('an increase over each step gets longer steps if it needs them, and series 
   assert.equal(await figures('steps', '.legend b'), [...loads, Math.round(more)]);
   assert.equal(await texts('steps', '.result-notes p'), ['more: Samples are far apart, so the range is 2 min.']);
   assert.match((await texts('mixed', '[role=alert]')).join(), 'several rows for one time');
+});
+
+test('each query has its own step, and its value lasts until the next one', async () => {
+  assert.equal(await figures('apart', '.legend b'), [120, 300]);
 });
 
 test('a stack adds up its series, and mirrors one', async () => {

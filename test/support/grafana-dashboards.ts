@@ -11,7 +11,10 @@ const thresholds = {
 
 export const GRAFANA_DASHBOARD = {
   ...{ title: 'Shop / Orders', uid: 'orders', schemaVersion: 39, time: { from: 'now-2w', to: 'now' } },
-  __inputs: [{ name: 'VAR_SHOP', type: 'constant', value: 'north' }],
+  __inputs: [
+    { name: 'VAR_SHOP', type: 'constant', value: 'north' },
+    { name: 'UNUSED', type: 'constant' },
+  ],
   templating: {
     list: [
       { name: 'source', type: 'datasource', query: 'prometheus' },

@@ -46,14 +46,9 @@ test('each query has its own step', () => {
 
 test('a series with long steps is a line beside one with short steps', () => {
   const samples = [0, 60, 180].map((time) => [time, `${time}`] as const);
-  const result = {
-    promql: 'x',
-    type: 'values',
-    unit: '',
-    step: 60,
-    series: [{ labels: {}, samples }],
-  } as unknown as Result;
-  const [series] = seriesOf(framesOf([result], true), { queries: [] }, { start: 0, end: 180, step: 30 });
+  const result = { promql: 'x', type: 'values', unit: '', step: 60, series: [{ labels: {}, samples }] };
+  const frames = framesOf([result as unknown as Result], true);
+  const [series] = seriesOf(frames, { queries: [] }, { start: 30, end: 210, step: 30 });
   assert.equal(series?.points, [0, 60, 60, null, null, 180, 180]);
   assert.equal(series?.values, [0, 60, null, 180]);
 });
@@ -89,6 +84,13 @@ test('the resolution of a query multiplies its step, but not its rate interval',
   assert.equal(asked(chart({}, { expr: STEP, intervalFactor: 0, interval: '1m' })), ['60s every 60']);
   const [request] = requestsOf(chart({}, { expr: both, intervalFactor: 10, interval: '1m' }));
   assert.is(request?.promql, 'increase(x[600s]) / increase(x[240s])');
+});
+
+test('a panel that takes the data of another has its steps and its range', () => {
+  const [other] = chart({ id: 7, interval: '5m', timeShift: '1d' }, { expr: STEP }).panels;
+  const [own] = chart({ datasource: { uid: '-- Dashboard --' }, interval: '1m' }, { panelId: 7 }).panels;
+  assert.equal(asked({ panels: [own, other] }), ['300s every 300']);
+  assert.is(translate({ panels: [own, other] }).dashboard.panels[0]?.shift, '1d');
 });
 
 test('a limit of points chooses the step', () => {

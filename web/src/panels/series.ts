@@ -1,7 +1,7 @@
 // The columns of numbers that a chart or a heat map draws, with a point for each step.
 import type { Points } from '../store/points.ts';
 import { isFinite } from './figures.ts';
-import type { Frame } from './frames.ts';
+import type { Cell, Frame } from './frames.ts';
 import { type Field, fieldsOf } from './look.ts';
 import type { PanelSettings } from './panel-spec.ts';
 import type { Grid } from './results.ts';
@@ -24,9 +24,24 @@ export function repeatsTime(frame: Frame): boolean {
   return new Set(times).size < times.length;
 }
 
+/** A value lasts for `step` seconds, which may be several points of the grid. */
+function pointsOf(cells: readonly Cell[], times: readonly Cell[], grid: Grid, step: number): Points {
+  const placeOf = (time: number) => Math.max(0, Math.round((time - grid.start) / (grid.step || 1)));
+  const points = new Array<number | null>(placeOf(grid.end) + 1).fill(null);
+  cells.forEach((cell, row) => {
+    if (isFinite(cell)) points.fill(cell, placeOf(Number(times[row])), placeOf(Number(times[row]) + (step || 1)));
+  });
+  return points;
+}
+
+/** The grid of the same range with longer steps, of which these times are some. */
+function inSteps({ start, end }: Grid, step: number, [first]: readonly Cell[]): Grid {
+  const stepAt = (time: number) => Number(first) + Math.floor((time - Number(first)) / step) * step;
+  return { start: stepAt(start), end: stepAt(end), step };
+}
+
 /** Leaves out the frames that repeat a time. */
 export function seriesOf(frames: readonly Frame[], panel: PanelSettings, grid: Grid): Series[] {
-  const { length } = timesOf(grid);
   const taken = new Map<string, number>();
   return frames.flatMap((frame) => {
     if (repeatsTime(frame)) return [];
@@ -35,17 +50,9 @@ export function seriesOf(frames: readonly Frame[], panel: PanelSettings, grid: G
     return fields
       .filter(({ type }) => type === 'number' && times.length > 0)
       .map((field) => {
-        const points = new Array<number | null>(length).fill(null);
-        const placeOf = (time: number) => Math.max(-1, Math.round((time - grid.start) / (grid.step || 1)));
-        // The value of a longer step fills all the points of that step.
-        const step = Math.max(field.result.step ?? 0, grid.step || 1);
-        field.cells.forEach((cell, row) => {
-          const time = Number(times[row]);
-          if (isFinite(cell)) points.fill(cell, placeOf(time - step) + 1, placeOf(time) + 1);
-        });
-        const last = Number(times.at(-1)) + Math.floor((grid.end - Number(times.at(-1))) / step) * step;
-        const own = timesOf({ start: last - Math.floor((last - grid.start) / step) * step, end: last, step });
-        const values = step > (grid.step || 1) ? own.map((time) => points[placeOf(time)] ?? null) : points;
+        const step = Math.max(field.result.step ?? 0, grid.step);
+        const points = pointsOf(field.cells, times, grid, step);
+        const values = step > grid.step ? pointsOf(field.cells, times, inSteps(grid, step, times), step) : points;
         const count = (taken.get(field.title) ?? 0) + 1;
         taken.set(field.title, count);
         return { name: count === 1 ? field.title : `${field.title} (${count})`, field, points, values };

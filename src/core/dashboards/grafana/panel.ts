@@ -106,6 +106,13 @@ function targetsOf(panel: Json, around: Surroundings, isShared = false): Json[] 
   return shown.filter(({ expr }) => textIn(expr).trim() !== '');
 }
 
+/** A panel that takes the data of another also has its steps and its range. */
+function borrowedTimes({ datasource, targets }: Json, around: Surroundings): Json {
+  if (around.sourceOf(datasource).type !== 'dashboard') return {};
+  const { interval, maxDataPoints, timeFrom, timeShift } = around.panels.get(objectsIn(targets)[0]?.['panelId']) ?? {};
+  return { interval, maxDataPoints, timeFrom, timeShift };
+}
+
 function queriesOf(panel: Json, targets: readonly Json[], around: Surroundings): object[] {
   return targets.map((target, at) => {
     const { expr, legendFormat, refId, instant, range, format } = target;
@@ -240,7 +247,7 @@ function translated(written: Json, placed: object, around: Surroundings, note: N
     refuse('is a library panel that is not in the file; export the dashboard for sharing externally');
   const isText = written['type'] === 'text';
   const asked = isText || !isSet(written['targets']) ? [] : targetsOf(written, around);
-  const panel = modernPanel(written, around.schemaVersion);
+  const panel = { ...modernPanel(written, around.schemaVersion), ...borrowedTimes(written, around) };
   const targets = withCurrentValues(panel, asked);
   const [type, options] = [textIn(panel['type']), objectAt(panel, 'options')];
   if (isText) return parsePanel({ ...placed, kind: 'text', text: textOf(options, note) }, 'panel');
