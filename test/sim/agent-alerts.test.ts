@@ -68,4 +68,15 @@ test('a new agent ends no alert before it has watched for long enough to find th
   assert.match((await news(120)).join(), /^over: Queries hang[^,]*$/);
 });
 
+test('a new agent knows at once that an upstream is back', async () => {
+  const DOWN = 'nginx_upstream_down{job=nginx,port=80,upstream=shop}';
+  const values: Record<string, number> = { 'nginx_up{job=nginx,port=80}': 1, [DOWN]: 1 };
+  const { news, restartAgent } = await watched(values);
+  assert.is((await news(90)).length, 1);
+  restartAgent();
+  assert.equal(await news(20), []);
+  values[DOWN] = Number.NaN;
+  assert.match((await news(120)).join(), /^over: nginx on db/);
+});
+
 test.run();

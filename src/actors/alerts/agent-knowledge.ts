@@ -68,8 +68,10 @@ export async function withReportedReasons(
 }
 
 /** True if the agent may have to watch for a while before it reports the problem. */
-export const needsWatching = (rule: Rule): boolean =>
-  THING_RULES.has(rule.name) || (asServiceRule(rule) !== undefined && !isServiceDown(rule));
+export function needsWatching(rule: Rule): boolean {
+  const ofService = asServiceRule(rule);
+  return THING_RULES.has(rule.name) || (ofService !== undefined && !ofService.isSeenAtOnce && !isServiceDown(rule));
+}
 
 /**
  * A new agent has not yet found the problems that last, so its rows end no alert that has fired before it started. Call this after the

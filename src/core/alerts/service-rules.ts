@@ -10,7 +10,7 @@ import { OF_NGINX } from './things/nginx.ts';
 import { OF_POSTGRESQL } from './things/postgresql.ts';
 import { OF_REDIS } from './things/redis.ts';
 
-export interface ServiceRule extends Pick<ServiceEntry, 'unit' | 'words' | 'former' | 'explains'> {
+export interface ServiceRule extends Pick<ServiceEntry, 'unit' | 'words' | 'former' | 'explains' | 'isSeenAtOnce'> {
   readonly json: RuleJson;
   /** The rule is evaluated only while some host has this metric. */
   readonly up: string;
@@ -34,7 +34,7 @@ const BY_UP = {
 
 export const SERVICE_RULES: ReadonlyMap<string, ServiceRule> = new Map(
   Object.entries(BY_UP).flatMap(([up, entries]) =>
-    Object.entries(entries).map(([name, { topic, unit, words, former, explains, ...json }]) => [
+    Object.entries(entries).map(([name, { topic, unit, words, former, explains, isSeenAtOnce, ...json }]) => [
       name,
       {
         json: { ...json, each: 'series' },
@@ -44,6 +44,7 @@ export const SERVICE_RULES: ReadonlyMap<string, ServiceRule> = new Map(
         ...(unit && { unit }),
         ...(former && { former }),
         ...(explains && { explains }),
+        ...(isSeenAtOnce && { isSeenAtOnce }),
       },
     ]),
   ),

@@ -15,6 +15,8 @@ export type ServiceEntry = Entry & {
   readonly unit?: 'share' | 's' | 'By';
   /** The rules that see the same problem later, or as a mere figure. This one holds back their alerts (inhibitions/built-in.ts). */
   readonly explains?: readonly string[];
+  /** True if a new agent sees the problem in its first reading. It may then end an alert at once (agent-knowledge.ts). */
+  readonly isSeenAtOnce?: true;
   /** The fields that were different in release 0.3.0. */
   readonly former?: { readonly promql: string; readonly message?: string };
 };

@@ -44,6 +44,7 @@ export const OF_NGINX: Readonly<Record<string, ServiceEntry>> = {
     promql: 'nginx_upstream_down',
     // An application needs longer to restart than a server.
     for: '30s',
+    isSeenAtOnce: true,
     topic: 'nginx_upstream_down',
     words: 'An upstream on the host of nginx has stopped',
     message: `${NGINX} answers with errors: its upstream {labels.upstream} has stopped`,
