@@ -222,6 +222,16 @@ test('a flag is a band, and an info metric is a list, unless its values say othe
   await expectAccessible(page);
 });
 
+test("the search on a broker's page keeps the focus while rows arrive", async () => {
+  const { brokers } = (await cluster.json('/api/v1/cluster/status')) as Json<'ClusterStatus'>;
+  await page.goto(`${cluster.url}/hosts/vedette%2F${brokers[0]?.id}`);
+  const newest = () => page.locator('[data-newest]').getAttribute('data-newest');
+  const first = await newest();
+  await page.getByLabel('Search metrics').focus();
+  await until('another row has arrived', async () => (await newest()) !== first, 30_000);
+  assert.is(await page.locator('[aria-label="Search metrics"]:focus').count(), 1);
+});
+
 test('the link of an old message opens the tab of its alert', async () => {
   const rule = { metric: 'systemd.unit.state', each: 'series', fn: 'last', threshold: 0.5, for: '0s' };
   const headers = { 'content-type': 'application/json' };

@@ -99,6 +99,8 @@ export function drawAlerts(plot: uPlot, alerts: readonly AlertMark[]): void {
   const red = colour('--bad-dot');
   const labels: number[] = [];
   for (const { threshold, text: whole, fired, colours = ['--bad-dot', '--bad'] } of alerts) {
+    // The text of an alert that ended before the range would pass for news. A mere threshold has no times.
+    if (fired[1] > 0 && plot.valToPos(fired[1], 'x', true) < left) continue;
     const [from, to] = fired.map((time) => Math.min(left + inner, Math.max(left, plot.valToPos(time, 'x', true))));
     context.fillStyle = `${red}1f`;
     context.fillRect(from ?? 0, top, (to ?? 0) - (from ?? 0), height);

@@ -113,7 +113,8 @@ export function ChartsTab(props: { host: ShownHost }) {
   const { id, broker, source, view, newestRow, states } = host;
   const leaderless = useGaps(host);
   const rest = useUnchartedMetrics(() => host.metrics()?.others);
-  const hasRows = () => newestRow() !== undefined;
+  // Without the memo, each new row would create the other charts and their search again.
+  const hasRows = createMemo(() => newestRow() !== undefined);
   const others = (title: 'All metrics' | 'Other metrics' | '') => (
     <OtherMetrics hostId={id} title={title} metrics={rest()} view={view} onAlert={host.setDraft} />
   );
