@@ -52,6 +52,7 @@ export default ({ production = false }) => ({
     'rpm',
     'micromamba',
     'mkfifo',
+    'sqlite3',
     'prometheus',
     'nsenter',
     'unshare',
