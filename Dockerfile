@@ -3,6 +3,7 @@
 #   npm run package                 makes the archive that this unpacks
 #   docker build -t vedette .
 FROM debian:bookworm-slim
+# `vedette prometheus serve` keeps the user of the Prometheus that it replaces, so any user can make its folder in /var/lib/vedette.
 # With the capability only permitted, ping still starts in a container that has dropped it, and uses the sockets that Docker allows to everybody.
 RUN apt-get update \
   && apt-get install -y --no-install-recommends ca-certificates iputils-ping libatomic1 libstdc++6 \
@@ -10,7 +11,8 @@ RUN apt-get update \
   && rm -rf /var/lib/apt/lists/* \
   && groupadd --system --gid 999 vedette \
   && useradd --system --uid 999 --gid 999 --home-dir /data vedette \
-  && install -d -m 700 -o vedette -g vedette /data
+  && install -d -m 700 -o vedette -g vedette /data \
+  && install -d -m 1777 /var/lib/vedette
 # Unpacks the newest archive for the processor of the image.
 RUN --mount=type=bind,source=dist/archives,target=/tmp/archives \
   processor=$(dpkg --print-architecture | sed s/amd64/x64/) \

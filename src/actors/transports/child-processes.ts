@@ -9,18 +9,21 @@ import { openLogFile } from './log-file.ts';
 
 /**
  * @param program the module to run with each child's arguments.
- * @param logDirectory created if it does not exist.
+ * @param logDirectory created if it does not exist. With null, the output goes to this process's stderr.
  * @param answer handles requests from a child over the channel (`supervisorChannel` in cli/common/process.ts).
  */
 export function createChildProcesses(
   program: string,
-  logDirectory: string,
+  logDirectory: string | null,
   answer: (name: string, question: unknown) => unknown,
 ): ChildProcesses {
-  mkdirSync(logDirectory, { recursive: true });
+  if (logDirectory !== null) mkdirSync(logDirectory, { recursive: true });
   return {
     spawn({ name, args }, on) {
-      const log = openLogFile(join(logDirectory, `${name}.log`), limits.supervisor.logBytesMax);
+      const log =
+        logDirectory === null
+          ? OWN_OUTPUT
+          : openLogFile(join(logDirectory, `${name}.log`), limits.supervisor.logBytesMax);
       let errorOutput = '';
       const child = fork(program, [...args], {
         stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
@@ -63,6 +66,8 @@ export function createChildProcesses(
     },
   };
 }
+
+const OWN_OUTPUT = { write: (chunk: Buffer) => void process.stderr.write(chunk), close() {} };
 
 /** The environment of this process without the configuration file, because children have other flags. */
 function environment(): NodeJS.ProcessEnv {

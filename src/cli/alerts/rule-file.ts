@@ -24,6 +24,7 @@ import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { hostMetrics } from '../../core/host-metrics.ts';
 import { isObject } from '../../core/is-object.ts';
 import { recordingRuleKind } from '../../core/promql/recording-rule.ts';
+import type { Mount } from '../common/mounts.ts';
 import { checkWritten } from '../common/named-entries.ts';
 import { skipWarning } from '../common/neighbours.ts';
 import { fromAlertmanager } from './alertmanager-file.ts';
@@ -46,6 +47,8 @@ export interface RuleFile extends Readonly<Record<Section, Map<string, RuleJson>
   readonly imported: ImportedRule[];
   /** Present if one of the files is an alertmanager.yml. `losses` counts its parts that are not kept. */
   alertmanager?: { readonly integrations: readonly ReadIntegration[]; readonly losses: number };
+  /** Where the files are that an alertmanager.yml names, if it is written for a container. */
+  readonly mounts?: readonly Mount[];
   /** The interval of recording rules whose group has none. */
   readonly recordEveryMs: number;
   /** The files and resources with groups of Prometheus, as the stored rules name them. */
@@ -136,7 +139,9 @@ function addAlertmanager(file: RuleFile, content: RuleJson, path: string, { note
     throw invalidArgument('route', 'an earlier file has routes, too; a cluster has one tree of them');
   // Each integration that uses a field of `global` reports it.
   const losses = new Map<string, readonly [Path, string]>();
-  const read = fromAlertmanager(content, path, (place, text) => losses.set(`${place.join()} ${text}`, [place, text]));
+  const read = fromAlertmanager(content, path, file.mounts ?? [], (place, text) =>
+    losses.set(`${place.join()} ${text}`, [place, text]),
+  );
   for (const [place, text] of losses.values()) note(place, '', text);
   file.routes.set(TREE_NAME, read.tree);
   for (const [at, inhibition] of read.inhibitions.entries()) file.inhibitions.set(inhibitionName(at), inhibition);

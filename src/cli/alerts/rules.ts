@@ -92,13 +92,13 @@ function filesOf(values: Values, words: readonly string[], action: string): Rule
 }
 
 /** All rules of a kind in the files, under the names that they get. */
-function planFor(file: RuleFile, kind: Kind, stored: Stored): Naming {
+function planFor(file: RuleFile, kind: Kind, stored: Stored, exists: (path: string) => boolean = existsSync): Naming {
   const imported = file.imported.filter((rule) => rule.kind === kind);
   const naming = nameRules(imported, {
     stored,
     reserved: file[kind].keys(),
     sources: file.sources,
-    exists: (path) => path === CLUSTER_SOURCE || existsSync(path),
+    exists: (path) => path === CLUSTER_SOURCE || exists(path),
   });
   return { ...naming, named: new Map([...file[kind], ...naming.named]) };
 }
@@ -152,12 +152,16 @@ async function store(ask: AskBrokers, stored: StoredSection, name: string, body:
   };
 }
 
-export async function apply(values: Values, words: readonly string[]): Promise<number> {
-  const file = filesOf(values, words, 'apply');
-  if (file.problems.length > 0) return 1;
-  if (file.imported.length === 0 && (Object.keys(KINDS) as Section[]).every((section) => file[section].size === 0))
-    hint(`${words.join(', ')}: there is no rule and no receiver (warning)`);
-  const ask = await findBrokers(values);
+export interface ApplyOptions {
+  /** Deletes the rules that their files no longer have. */
+  readonly prunes: boolean;
+  readonly dashboardUrl: string;
+  /** Tells a file that has moved from a copy of it. */
+  readonly exists?: (path: string) => boolean;
+}
+
+/** The changes after which the cluster has what the files say, and the warnings about them. */
+export async function planChanges(ask: AskBrokers, file: RuleFile, { prunes, dashboardUrl, exists }: ApplyOptions) {
   const stored = {
     receivers: await readSection(ask, 'receivers'),
     inhibitions: await readSection(ask, 'inhibitions'),
@@ -189,12 +193,7 @@ export async function apply(values: Values, words: readonly string[]): Promise<n
     }));
   const replaced =
     file.alertmanager &&
-    planReceivers(
-      file.alertmanager.integrations,
-      stored.receivers.contents,
-      file.receivers,
-      values.text('dashboard-url'),
-    );
+    planReceivers(file.alertmanager.integrations, stored.receivers.contents, file.receivers, dashboardUrl);
   const isGone = (name: string) => replaced !== undefined && isFromInhibitRules(name) && !file.inhibitions.has(name);
   // In this order, the routes never name a receiver that is not stored.
   const steps = [
@@ -207,15 +206,26 @@ export async function apply(values: Values, words: readonly string[]): Promise<n
   const stages = [{ steps, atOnce: 1 }];
   const remarks = [...(replaced?.remarks ?? [])];
   for (const section of ['recording', 'rules'] as const) {
-    const { named, leftOver, warnings } = planFor(file, section, stored[section].contents);
+    const { named, leftOver, warnings } = planFor(file, section, stored[section].contents, exists);
     stages.push({ steps: stores(section, named), atOnce: STORED_AT_ONCE });
     remarks.push(...warnings);
-    if (values.switch('prune')) stages.push({ steps: deletions(section, leftOver), atOnce: 1 });
+    if (prunes) stages.push({ steps: deletions(section, leftOver), atOnce: 1 });
     else
       for (const name of leftOver)
         remarks.push(`${name} is no longer in its file, but is still evaluated; --prune deletes it`);
   }
-  await runSteps(values, { sections: Object.keys(stored), stages });
+  return { sections: Object.keys(stored), stages, remarks };
+}
+
+export async function apply(values: Values, words: readonly string[]): Promise<number> {
+  const file = filesOf(values, words, 'apply');
+  if (file.problems.length > 0) return 1;
+  if (file.imported.length === 0 && (Object.keys(KINDS) as Section[]).every((section) => file[section].size === 0))
+    hint(`${words.join(', ')}: there is no rule and no receiver (warning)`);
+  const ask = await findBrokers(values);
+  const options = { prunes: values.switch('prune'), dashboardUrl: values.text('dashboard-url') };
+  const { remarks, ...plan } = await planChanges(ask, file, options);
+  await runSteps(values, plan);
   if (file.receivers.size + file.rules.size > 0) await warnOfGaps(ask);
   for (const remark of remarks) hint(`warning: ${remark}`);
   if (file.imported.length > 1 || file.alertmanager) hint(`Applied: ${countsText(file)}.`);

@@ -7,6 +7,7 @@ import type { ScrapedTarget } from '../../actors/agent/scrape/running-target.ts'
 import { invalidArgument } from '../../core/errors.ts';
 import { checkGroupName } from '../../core/scrape-targets/owner.ts';
 import type { Flag, Flags, Values } from './flags.ts';
+import { mountedFiles, mountFlag, mountsOf } from './mounts.ts';
 
 export const prometheusVersionFlag: Flag = {
   value: '2|3',
@@ -22,6 +23,7 @@ export const scrapeConfigFlags: Flags = {
   'scrape-config-may-fail': {
     help: 'start even if that file has an error; the agent then measures its host, and scrapes once the file is repaired',
   },
+  'scrape-mount': mountFlag('--scrape-config and the files that it names'),
   'scrape-group': {
     value: 'NAME',
     help: 'share these targets with the other agents of this group, and take over those of one that dies',
@@ -34,7 +36,8 @@ export async function configFileOf(path: string, values: Values): Promise<Config
   const version = values.text('prometheus-version');
   if (version !== '2' && version !== '3')
     throw invalidArgument('prometheus-version', `--prometheus-version must be 2 or 3, not ${JSON.stringify(version)}`);
-  const { nodeConfigFiles: files } = await import('../../actors/transports/scrape-world.ts');
+  const { nodeConfigFiles } = await import('../../actors/transports/scrape-world.ts');
+  const files = mountedFiles(mountsOf(values, 'scrape-mount'), nodeConfigFiles);
   return { path: resolve(path), version: version === '2' ? 2 : 3, environment: process.env, files };
 }
 
@@ -86,6 +89,7 @@ export async function passScrapeConfig(values: Values): Promise<void> {
   if (file === null) return;
   if (group !== '') process.env['VEDETTE_SCRAPE_GROUP'] = group;
   if (values.switch('scrape-config-may-fail')) process.env['VEDETTE_SCRAPE_CONFIG_MAY_FAIL'] = 'true';
+  process.env['VEDETTE_SCRAPE_MOUNT'] = values.optional('scrape-mount') ?? '';
   process.env['VEDETTE_SCRAPE_CONFIG'] = file.path;
   process.env['VEDETTE_PROMETHEUS_VERSION'] = String(file.version);
 }

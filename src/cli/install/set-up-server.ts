@@ -94,7 +94,12 @@ function historyLimitText(limit: string | undefined): string {
 }
 
 /** True if certificates must be created or renewed. @throws VedetteError if they do not fit, and this host cannot make others. */
-export function needsCertificates({ certs, names, isFirst, advertised }: ServerPlan): boolean {
+export function needsCertificates({
+  certs,
+  names,
+  isFirst,
+  advertised,
+}: Pick<ServerPlan, 'certs' | 'names' | 'isFirst' | 'advertised'>): boolean {
   const hasKey = existsSync(join(certs, 'ca.key'));
   if (!existsSync(join(certs, 'broker.crt'))) {
     if (isFirst || hasKey) return true;
@@ -126,7 +131,7 @@ async function retry<T>(request: () => Promise<T>): Promise<T> {
 /** A request without an answer may have made a token that nobody has. That one is revoked before the next attempt. */
 export async function createToken(
   ask: AskBrokers,
-  role: 'agent' | 'admin' | 'dashboard',
+  role: 'agent' | 'admin' | 'dashboard' | 'viewer',
   fullName: string,
 ): Promise<string> {
   const name = fullName.slice(0, TOKEN_NAME_LENGTH_MAX);

@@ -1,164 +1,28 @@
-// `vedette prometheus check FILE`: says what the agent will make of a prometheus.yml, and which commands come next. It reads only files,
-// and connects to nothing.
-import { existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { findServer } from '../../actors/agent/kubernetes/watch.ts';
-import type { ConfigFile } from '../../actors/agent/scrape/config-ports.ts';
-import { findPaths, loadConfig, md5 } from '../../actors/agent/scrape/load-config.ts';
-import { foundInGroup } from '../../actors/agent/scrape/sources.ts';
-import { fileReader } from '../../actors/agent/scrape/target-files.ts';
+// `vedette prometheus check FILE`: prints what will work of a prometheus.yml or a Compose stack, and the commands that come next.
 import { describeError, invalidArgument } from '../../core/errors.ts';
-import { ACCOUNT_DIRECTORY } from '../../core/kubernetes/kubeconfig.ts';
-import { nodeMetricsHint } from '../../core/prometheus/node-series.ts';
-import { type Finding, findingText } from '../../core/scrape-targets/config-fields.ts';
-import type { Config } from '../../core/scrape-targets/config.ts';
-import { targetsOfJob } from '../../core/scrape-targets/job-targets.ts';
-import type { Job } from '../../core/scrape-targets/job.ts';
+import { findingText } from '../../core/scrape-targets/config-fields.ts';
 import { countText, durationText, shortList } from '../../core/units.ts';
-import { finish } from '../../core/work.ts';
-import { readRuleFiles } from '../alerts/rule-files.ts';
 import type { Command, Values } from '../common/flags.ts';
 import { jsonLine } from '../common/printable.ts';
 import { configFileOf, prometheusVersionFlag } from '../common/scrape-config.ts';
 import { cell, table } from '../common/table.ts';
+import { examine, type Examined, type JobReport, type Remark } from './examine.ts';
 
 export const checkCommand: Command = {
   name: 'prometheus check',
   summary: 'say which parts of a prometheus.yml will work, and print the commands that come next',
-  words: 'FILE',
-  flags: { 'prometheus-version': prometheusVersionFlag, json: { help: 'print JSON' } },
+  words: 'FILE…',
+  details:
+    'For the files of Docker Compose, named as for its -f, it also prints the override that puts vedette in the place of Prometheus.',
+  flags: {
+    'prometheus-version': prometheusVersionFlag,
+    write: { help: 'for Compose: save the override beside the file' },
+    image: { value: 'NAME', default: 'vedette', help: "for Compose: vedette's image" },
+    'compose-service': { value: 'NAME', help: 'for Compose: the service of Prometheus, if its image does not tell' },
+    json: { help: 'print JSON' },
+  },
   run: runCheck,
 };
-
-type Remark = Omit<Finding, 'isInJob'>;
-
-interface JobReport {
-  readonly name: string;
-  readonly intervalMs: number;
-  /** Only those of `static_configs` and of files. */
-  readonly targets: number;
-  readonly dropped: number;
-  readonly loopback: number;
-  /** The kinds of its sources, such as `static` and `dns`. */
-  readonly sources: readonly string[];
-}
-
-const NODE_EXPORTER = /^\w+:\/\/(?:[^/]*:9100|(?:node[-_]?exporter|cadvisor):\d+)\/metrics$/;
-
-async function checkJob(job: Job, file: ConfigFile, remarks: Remark[]): Promise<JobReport> {
-  const { files, version } = file;
-  function remark(kind: Remark['kind'], message: string): void {
-    if (remarks.at(-1)?.message !== message) remarks.push({ kind, ...job.place, message });
-  }
-  const found = [];
-  for (const source of job.sources) {
-    if (source.kind === 'kubernetes')
-      // The file may be checked outside the cluster in which it will be used.
-      await findServer(source.server, file).catch((error: unknown) =>
-        remark(source.server.kubeconfig === '' ? 'note' : 'unsupported', `job ${job.name}: ${describeError(error)}`),
-      );
-    if (source.kind !== 'file' && source.kind !== 'static') continue;
-    const read = source.kind === 'file' ? await fileReader(source.pattern, files)() : foundInGroup(source.group);
-    if (read.problem !== '') remark('unsupported', `job ${job.name}: ${read.problem}`);
-    found.push(read);
-  }
-  const { targets, dropped, problems } = finish(targetsOfJob(job, found, { version, md5 }));
-  for (const problem of problems) remark('unsupported', problem);
-  if (
-    targets.some(({ url }) =>
-      (job.name === 'prometheus' ? /:9090\// : /\/\/(?:localhost|127\.0\.0\.1|prometheus):9090\/metrics/).test(url),
-    )
-  )
-    remark(
-      'note',
-      `job ${job.name} seems to scrape Prometheus itself. Remove it when Prometheus is off, or target-down will fire`,
-    );
-  if (targets.some(({ url }) => NODE_EXPORTER.test(url)))
-    remark(
-      'note',
-      `job ${job.name} seems to scrape node_exporter or cAdvisor. Agents can serve their series with --node-metrics-listen, or report them with --node-metrics (docs/node-metrics.md)`,
-    );
-  return {
-    ...{ name: job.name, intervalMs: job.intervalMs, targets: targets.length, dropped: dropped.length },
-    loopback: targets.filter(({ isLoopback }) => isLoopback).length,
-    sources: [...new Set(job.sources.map(({ kind }) => kind))],
-  };
-}
-
-/** Prometheus's messages about rules begin with the file and the line, too. */
-function ruleRemark(kind: Remark['kind'], text: string, fallback: string): Remark {
-  const [, file = fallback, line = '1', message = text] = /^(.+?):(\d+): (.*)$/s.exec(text) ?? [];
-  return { kind, file, line: Number(line), message };
-}
-
-const word = (text: string): string =>
-  /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
-
-function nextCommands({ path, version }: ConfigFile, config: Config, ruleFiles: readonly string[]): string[] {
-  const receivers = config.alertmanagers.map(
-    (url, at) => `alertmanager${at === 0 ? '' : `-${at + 1}`}: { url: ${JSON.stringify(`${url}/api/v2/alerts`)} }`,
-  );
-  const interval = config.evaluationMs === 60_000 ? '' : ` --evaluation-interval ${durationText(config.evaluationMs)}`;
-  return [
-    `sudo vedette install agent --scrape-config ${word(path)}${version === 3 ? ' --prometheus-version 3' : ''}`,
-    'sudo vedette prometheus import http://localhost:9090',
-    ...(ruleFiles.length > 0 ? [`sudo vedette alerts apply${interval} ${ruleFiles.map(word).join(' ')}`] : []),
-    ...(receivers.length > 0
-      ? [`echo ${word(`receivers: { ${receivers.join(', ')} }`)} | sudo vedette alerts apply -`]
-      : []),
-    'sudo vedette prometheus compare http://localhost:9090',
-  ];
-}
-
-/** The commands that replace Alertmanager, with the file at one of its usual places. */
-function alertmanagerCommands({ path }: ConfigFile, config: Config): string[] {
-  const folders = [dirname(path), join(dirname(path), 'alertmanager'), join(dirname(path), '..', 'alertmanager')];
-  const found = folders
-    .flatMap((folder) => ['alertmanager.yml', 'alertmanager.yaml', 'config.yml'].map((name) => join(folder, name)))
-    .find((candidate) => candidate.includes('alertmanager') && existsSync(candidate));
-  if (found === undefined && config.alertmanagers.length === 0) return [];
-  const file = word(found ?? 'alertmanager.yml');
-  return [`vedette alerts check ${file}`, `sudo vedette alerts apply --dashboard-url https://DASHBOARD:8080 ${file}`];
-}
-
-async function examine(file: ConfigFile) {
-  const { config, findings, named } = await loadConfig(file);
-  const remarks: Remark[] = findings.map(({ isInJob: _, ...rest }) => rest);
-  const [jobs, ruleFiles]: [JobReport[], string[]] = [[], []];
-  const unread = new Set<string>();
-  if (config === null || findings.some(({ kind }) => kind === 'error'))
-    return { jobs, ruleFiles, remarks, unread: [], commands: [], withoutAlertmanager: [] };
-  for (const job of config.jobs) jobs.push(await checkJob(job, file, remarks));
-  for (const { path, ...place } of named) {
-    const paths = await findPaths(path, file.files).catch(describeError);
-    const problem =
-      typeof paths === 'string' ? paths : paths.length === 0 ? `no file on this host matches ${path}` : '';
-    if (problem === '') {
-      if (Array.isArray(paths) && config.ruleFiles.includes(path)) ruleFiles.push(...paths);
-      continue;
-    }
-    // Kubernetes gives these files to each pod.
-    const isOfPod = path.startsWith(`${ACCOUNT_DIRECTORY}/`);
-    remarks.push({ kind: isOfPod ? 'note' : 'unsupported', ...place, message: problem });
-    if (!isOfPod) unread.add(path);
-  }
-  const rules = readRuleFiles(ruleFiles);
-  remarks.push(...rules.problems.map((text) => ruleRemark('unsupported', text, file.path)));
-  remarks.push(...rules.warnings.map((text) => ruleRemark('unsupported', text, file.path)));
-  remarks.push(...rules.ignored.map((text) => ruleRemark('note', text, file.path)));
-  const hint = nodeMetricsHint(rules.imported.map(({ body }) => String(body['promql'])));
-  if (hint !== '')
-    remarks.push(ruleRemark('note', `if no job scrapes the series that the rules read: ${hint}`, file.path));
-  const commands = nextCommands(file, config, ruleFiles);
-  return {
-    jobs,
-    ruleFiles,
-    remarks,
-    unread: [...unread],
-    commands,
-    withoutAlertmanager: alertmanagerCommands(file, config),
-  };
-}
 
 function jobTable(jobs: readonly JobReport[]): string {
   const rows = jobs.map(({ name, intervalMs, targets, dropped, loopback, sources }) => [
@@ -173,17 +37,35 @@ function jobTable(jobs: readonly JobReport[]): string {
   return table(['JOB', 'EVERY', 'TARGETS', 'ON LOOPBACK', 'DROPPED', 'SOURCES'], rows);
 }
 
-const UNREAD = 'These files were not read. If Prometheus runs in a container, write their paths on this host:';
+const UNREAD =
+  'These files were not read. If Prometheus runs in a container, check its Compose file, or write their paths on this host:';
+const COMPOSE = /^["']?(?:services|include)["']?\s*:/m;
 
-async function runCheck(values: Values): Promise<number> {
-  const [, path, other] = values.words;
-  if (path === undefined || other !== undefined)
-    throw invalidArgument('words', 'name one file: vedette prometheus check /etc/prometheus/prometheus.yml');
+async function examineWords(values: Values): Promise<Examined> {
+  const [, path, ...others] = values.words;
+  const usage = invalidArgument('words', 'name one file: vedette prometheus check /etc/prometheus/prometheus.yml');
+  if (path === undefined) throw usage;
   const file = await configFileOf(path, values);
-  await file.files
+  const text = await file.files
     .read(file.path)
     .catch((error: unknown) => Promise.reject(invalidArgument('words', describeError(error))));
-  const { jobs, ruleFiles, remarks, unread, commands, withoutAlertmanager } = await examine(file);
+  if (COMPOSE.test(text)) return (await import('../compose/check-compose.ts')).checkCompose(values, [path, ...others]);
+  if (others.length > 0) throw usage;
+  if (values.switch('write'))
+    throw invalidArgument('write', `--write needs a Compose file, and ${path} has no services`);
+  return examine(file);
+}
+
+const remarkText = (remark: Omit<Remark, 'kind'>): string =>
+  remark.file === '' ? remark.message : findingText(remark);
+
+function overrideSection(override: Examined['override']): string[] {
+  if (override === undefined) return [];
+  return [`${override.isWritten ? 'Saved' : '--write saves this'} as ${override.path}:\n\n${override.text}`];
+}
+
+async function runCheck(values: Values): Promise<number> {
+  const { jobs, ruleFiles, remarks, unread, commands, withoutAlertmanager, override } = await examineWords(values);
   const ofKind = (kind: Remark['kind']) =>
     remarks.filter((one) => one.kind === kind).map(({ kind: _, ...rest }) => rest);
   const [errors, unsupported, notes] = [ofKind('error'), ofKind('unsupported'), ofKind('note')];
@@ -198,16 +80,20 @@ async function runCheck(values: Values): Promise<number> {
         : `The agent can use this file, but ${countText(unsupported.length, 'part')} will not work.`;
   const text = [
     ...(jobs.length > 0 ? [jobTable(jobs)] : []),
-    ...section('Errors:', errors.map(findingText)),
-    ...section('Will not work:', unsupported.map(findingText)),
-    ...section('Notes:', notes.map(findingText)),
-    ...section('Next, as in docs/from-prometheus.md, with your own addresses:', commands),
+    ...section('Errors:', errors.map(remarkText)),
+    ...section('Will not work:', unsupported.map(remarkText)),
+    ...section('Notes:', notes.map(remarkText)),
+    ...overrideSection(override),
+    ...section(
+      override ? 'Next, as in docs/compose.md:' : 'Next, as in docs/from-prometheus.md, with your own addresses:',
+      commands,
+    ),
     ...section('To switch Alertmanager off, as in docs/from-alertmanager.md:', withoutAlertmanager),
-    [`${verdict}\n`, ...section(UNREAD, unread)].join(''),
+    [`${verdict}\n`, ...section(override ? 'No mount has these files:' : UNREAD, unread)].join(''),
   ];
   process.stdout.write(
     values.switch('json')
-      ? jsonLine({ ok, jobs, errors, unsupported, notes, ruleFiles, unread, commands, withoutAlertmanager })
+      ? jsonLine({ ok, jobs, errors, unsupported, notes, ruleFiles, unread, commands, withoutAlertmanager, override })
       : text.join('\n'),
   );
   return ok ? 0 : 1;

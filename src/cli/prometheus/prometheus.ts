@@ -11,6 +11,7 @@ import { SUMMARIES } from '../summaries.ts';
 const SUBCOMMANDS: Readonly<Record<string, () => Promise<Command>>> = {
   check: async () => (await import('./check.ts')).checkCommand,
   import: async () => (await import('./import.ts')).importCommand,
+  serve: async () => (await import('../compose/serve.ts')).serveCommand,
   compare: async () => (await import('./compare/compare.ts')).compareCommand,
 };
 

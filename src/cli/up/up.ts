@@ -1,6 +1,5 @@
 // Starts a whole cluster on this host: brokers, an agent and the dashboard, each in its own process.
 import { join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { answerFaults } from '../../actors/dashboard/faults.ts';
 import { answerOverChannel, isMachineQuestion } from '../../actors/inspector/machine-channel.ts';
 import type { Disk } from '../../actors/stores/disk.ts';
@@ -37,6 +36,7 @@ import { annotateFlag } from '../common/host-changes.ts';
 import { allowedLogs, logsFlag } from '../common/logs.ts';
 import { connectionsFlag, journalFlag, programsFlag, reportsPrograms, scrapeFlag, scrapeTargets } from '../agent.ts';
 import { announce, fail, hint, randomName, stopSignal } from '../common/process.ts';
+import { ownProgram, refusal } from './children.ts';
 import { passRemoteWrite, remoteWriteFlags } from '../common/remote-write.ts';
 import { ask, watchTrouble } from './up-figures.ts';
 import { departedFounders } from './up-members.ts';
@@ -289,13 +289,10 @@ async function supervise(plan: Plan, hasLeft: (id: string) => boolean): Promise<
   const stopping = stopSignal();
   const clock = createRealClock();
   const inspector = createInspector({ clock });
-  const program = fileURLToPath(
-    new URL(import.meta.url.endsWith('.ts') ? '../main.ts' : '../../../bundle/main.cjs', import.meta.url),
-  );
   const supervisor: Supervisor = createSupervisor({
     specs: plan.specs,
     hasLeft,
-    processes: createChildProcesses(program, plan.logs, (name, question) => {
+    processes: createChildProcesses(ownProgram(), plan.logs, (name, question) => {
       if (name !== 'dashboard') return null;
       return isMachineQuestion(question)
         ? answerOverChannel(inspector, clock, question)
@@ -343,19 +340,3 @@ async function supervise(plan: Plan, hasLeft: (id: string) => boolean): Promise<
 
 const READY_CHECK_MS = 50;
 const READY_TIMEOUT_MS = 10_000;
-
-/** Resolves if a process refuses its flags before it was ever ready. That counts as wrong usage of `vedette up`. */
-function refusal(supervisor: Supervisor): Promise<{ reason: string; code: number }> {
-  return new Promise((resolve) => {
-    supervisor.failed.subscribe(({ name, message }) => {
-      resolve({ reason: `${name} cannot be started: ${reasonIn(message)}`, code: 2 });
-    });
-  });
-}
-
-/** The reason in the last lines that a process wrote, which are text or JSON. */
-function reasonIn(lines: string): string {
-  const last = lines.split('\n').at(-1) ?? '';
-  const text = last.startsWith('{') ? String((JSON.parse(last) as { message?: unknown }).message) : lines;
-  return text.split('vedette: ').at(-1) || 'no reason given';
-}

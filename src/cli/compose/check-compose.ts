@@ -1,0 +1,253 @@
+// `vedette prometheus check compose.yaml`: finds the files of a stack on this host, checks them, and makes the override.
+import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join, relative } from 'node:path';
+import { nodeConfigFiles } from '../../actors/transports/scrape-world.ts';
+import { describeError, invalidArgument } from '../../core/errors.ts';
+import { listOf, objectOf, textOf } from '../../core/loose-json.ts';
+import { countText } from '../../core/units.ts';
+import { parseUrl } from '../../core/url.ts';
+import type { Values } from '../common/flags.ts';
+import { isWithin, type Mount, mountAt, mountedFiles, realPath } from '../common/mounts.ts';
+import { readDashboards } from '../dashboards/dashboard-files.ts';
+import { examine, type Examined, type Remark, word } from '../prometheus/examine.ts';
+import { readAlertmanager } from './follow-alerts.ts';
+import { dashboardFolders, dashboardsBelow, provisioned } from './grafana-files.ts';
+import { addressesOf, configOf, OLD_ADDRESS, overrideText, pathOf, userOf, versionOf } from './override.ts';
+import { flagOf, isOurs, type Project, readProject, type Service, servicesOf } from './project.ts';
+import { createSharing, isSingleFile, mountsFor } from './sharing.ts';
+
+interface Stack {
+  readonly project: Project;
+  readonly prometheus: Service;
+  readonly sharing: ReturnType<typeof createSharing>;
+  /** Where a service's files are on this host. */
+  viewOf(service: Service): Mount[];
+  remark(kind: Remark['kind'], service: Service, message: string): void;
+}
+
+const networksOf = ({ json }: Service): string[] => [
+  ...Object.keys(objectOf(json['networks'])),
+  ...(json['network_mode'] === undefined ? [] : [textOf(json['network_mode'])]),
+];
+
+/** Returns the flags. The file is read only if nobody would then miss a message. */
+function alertmanagerFlags({ project, prometheus, sharing, viewOf, remark }: Stack): string[] {
+  const [service] = servicesOf(project, 'alertmanager');
+  if (service === undefined) return [];
+  const path = configOf(service, 'alertmanager');
+  const view = viewOf(service);
+  const { problems, ignored, alertmanager } = readAlertmanager(path, view);
+  const isPrivate = problems.length === 0 && (statSync(realPath(view, path)).mode & 0o004) === 0;
+  const [reason] = [
+    ...problems,
+    ...(alertmanager?.losses === 0 ? [] : ignored),
+    ...(isPrivate && userOf(service) !== userOf(prometheus) ? [`${path} is only for its user`] : []),
+    ...networksOf(service)
+      .filter((name) => !networksOf(prometheus).includes(name))
+      .map((name) => `${prometheus.name} is not in its network ${name}`),
+  ];
+  if (reason !== undefined) {
+    remark('note', service, `must stay. vedette sends it the alerts, as Prometheus did, because ${reason}`);
+    return [];
+  }
+  remark(
+    'note',
+    service,
+    `gets no more alerts from ${prometheus.name}: vedette notifies as ${path} says. Enter its silences again`,
+  );
+  const storage = pathOf(service, 'alertmanager', 'storage.path', '.');
+  const mounts = service.mounts.filter(({ target }) => isWithin(target, path) || !isWithin(target, storage));
+  return [`--alertmanager-config=${path}`, ...sharing.flags('alertmanager-mount', mounts)];
+}
+
+function checkDataSources({ project, prometheus, viewOf, remark }: Stack, grafana: Service, folder: string): void {
+  const aliases = Object.values(objectOf(prometheus.json['networks'])).flatMap((one) =>
+    listOf(objectOf(one)['aliases']),
+  );
+  const { isClosed } = addressesOf(project, prometheus);
+  const isBeside = networksOf(grafana).includes('host') && networksOf(prometheus).includes('host');
+  const names = isClosed
+    ? []
+    : [prometheus.name, prometheus.json['container_name'], prometheus.json['hostname'], ...aliases];
+  for (const { type, name, url, access } of provisioned(viewOf(grafana), join(folder, 'datasources'), 'datasources')) {
+    const host = parseUrl(textOf(url).replace(/^(?!\w+:\/\/)/, 'http://'))?.hostname ?? '';
+    const isReached =
+      access !== 'direct' && (names.includes(host) || (isBeside && ['localhost', '127.0.0.1'].includes(host)));
+    if (type !== 'prometheus' || isReached || textOf(url).includes('$')) continue;
+    const advice = "If it is this Prometheus, give it the dashboard's address and a token (docs/grafana.md)";
+    remark('note', grafana, `the data source ${textOf(name)} leads to ${host}, where vedette wants a login. ${advice}`);
+  }
+}
+
+function grafanaFlags(stack: Stack): string[] {
+  const { project, sharing, viewOf, remark } = stack;
+  const [service] = servicesOf(project, 'grafana');
+  if (service === undefined) return [];
+  const folder = textOf(objectOf(service.json['environment'])['GF_PATHS_PROVISIONING']) || '/etc/grafana/provisioning';
+  const view = viewOf(service);
+  try {
+    checkDataSources(stack, service, folder);
+    const folders = dashboardFolders(view, folder);
+    const files = folders.flatMap((one) => dashboardsBelow(view, one)).map((path) => realPath(view, path));
+    const { dashboards, problems } = readDashboards([...new Set(files)], () => {});
+    for (const problem of problems) remark('unsupported', service, problem);
+    const sum = (field: 'drawn' | 'panels') => dashboards.reduce((count, one) => count + one[field], 0);
+    const drawn = `vedette draws ${sum('drawn')} of ${countText(sum('panels'), 'panel')}`;
+    remark(
+      'note',
+      service,
+      dashboards.length === 0
+        ? 'has no provisioned dashboard on this host'
+        : `provisions ${countText(dashboards.length, 'dashboard')}, and ${drawn}`,
+    );
+    if (folders.length === 0) return [];
+    const mounts = [join(folder, 'dashboards'), ...folders].flatMap((path) => mountsFor(service.mounts, path));
+    return [`--grafana-provisioning=${folder}`, ...sharing.flags('grafana-mount', mounts)];
+  } catch (error) {
+    remark('unsupported', service, `its dashboards are not read: ${describeError(error)}`);
+    return [];
+  }
+}
+
+function remarkOnPrometheus({ project, prometheus, remark }: Stack): void {
+  const { listen, isClosed, url } = addressesOf(project, prometheus);
+  const who = isClosed
+    ? `only ${listen} answers queries`
+    : `the services of its networks query ${prometheus.name}:${listen.split(':')[1]}`;
+  remark('note', prometheus, `${who} without a login. Everybody else logs in at ${url}`);
+  if (flagOf(prometheus, 'web.config.file') !== undefined)
+    remark(
+      'unsupported',
+      prometheus,
+      'the users and certificates of --web.config.file are not taken over. Give its clients a token (docs/grafana.md)',
+    );
+  if (/^(?:.*\/)?(?:ba|a)?sh$|\.sh$/.test(prometheus.words[0] ?? ''))
+    remark(
+      'unsupported',
+      prometheus,
+      'its script no longer runs. If that writes the configuration, let another service do it, in a volume',
+    );
+}
+
+function choosePrometheus(project: Project, wanted: string | undefined): Service {
+  const found =
+    wanted === undefined ? servicesOf(project, 'prometheus') : project.services.filter(({ name }) => name === wanted);
+  const [first] = found;
+  if (first !== undefined && (found.length === 1 || first.name === 'prometheus')) return first;
+  const names = (found.length > 0 ? found : project.services).map(({ name }) => name).join(', ');
+  throw invalidArgument('compose-service', `name the service of Prometheus with --compose-service: one of ${names}`);
+}
+
+function commandsFor({ project, prometheus: { name } }: Stack, again: string | null): string[] {
+  const files = project.isFound
+    ? []
+    : [...project.files, project.override].map((path) => `-f ${word(relative('.', path))}`);
+  const compose = ['docker compose', ...files].join(' ');
+  return [
+    ...(again === null ? [] : [again]),
+    ...(project.isFound && project.directory !== process.cwd() ? [`cd ${word(project.directory)}`] : []),
+    `${compose} up -d`,
+    `${compose} exec ${name} vedette tokens create --role admin`,
+    `${compose} up -d ${name}-old`,
+    `${compose} exec ${name} vedette prometheus import http://${OLD_ADDRESS}`,
+    `${compose} rm -sf ${name}-old`,
+  ];
+}
+
+/** @param empty a folder for the files that the Compose file has itself. It also stands for all that only an image or a volume has. */
+async function checkStack(values: Values, paths: readonly string[], empty: string) {
+  const project = readProject(paths);
+  const prometheus = choosePrometheus(project, values.optional('compose-service'));
+  const remarks: Remark[] = [];
+  const stack: Stack = {
+    project,
+    prometheus,
+    sharing: createSharing(project.directory),
+    remark: (kind, { name }, message) => remarks.push({ kind, file: '', line: 0, message: `${name}: ${message}` }),
+    viewOf: ({ name, mounts }) => [
+      { target: '/', source: join(empty, name) },
+      // The authorities of the image.
+      { target: '/etc/ssl/certs', source: '/etc/ssl/certs' },
+      ...mounts.map(({ kind, source, target, text }) => {
+        if (kind === 'bind' || kind === 'copy') return { source, target };
+        const path = join(empty, name, target);
+        if (text !== undefined) mkdirSync(dirname(path), { recursive: true });
+        if (text !== undefined) writeFileSync(path, text);
+        return { source: path, target };
+      }),
+    ],
+  };
+  const path = configOf(prometheus, 'prometheus');
+  const mounts = stack.viewOf(prometheus);
+  const isHidden = (file: string): boolean => {
+    const { kind = 'bind', text } = mountAt(prometheus.mounts, file) ?? {};
+    return kind !== 'bind' && kind !== 'copy' && text === undefined;
+  };
+  if (!isHidden(path) && !existsSync(realPath(mounts, path)))
+    throw invalidArgument(
+      'words',
+      `${prometheus.name} reads ${path}, but none of its mounts has that file. Mount it, and run this again`,
+    );
+  const file = { path, version: versionOf(prometheus), environment: {}, files: mountedFiles(mounts, nodeConfigFiles) };
+  if (isHidden(path)) stack.remark('note', prometheus, `${path} is not checked, because only its container has it`);
+  const examined: Partial<Examined> = isHidden(path) ? {} : await examine(file, { mounts, isHidden });
+  remarkOnPrometheus(stack);
+  const moved = prometheus.mounts.filter((mount) => mount.kind === 'copy' || isSingleFile(mount));
+  const flags = [
+    `--scrape-config=${path}`,
+    ...stack.sharing.flags('scrape-mount', moved),
+    ...alertmanagerFlags(stack),
+    ...grafanaFlags(stack),
+  ];
+  for (const one of stack.sharing.unfollowed)
+    stack.remark(
+      'note',
+      prometheus,
+      `restart it after ${one} was replaced, because the folder of that file is private`,
+    );
+  const text = overrideText(project, prometheus, {
+    image: values.text('image'),
+    flags,
+    shared: stack.sharing.fields(),
+  });
+  const writes = values.switch('write');
+  if (writes && existsSync(project.override) && !isOurs(project.override))
+    throw invalidArgument(
+      'write',
+      `--write would replace ${project.override}, which it has not written. Move that file away`,
+    );
+  if (writes) writeFileSync(project.override, text);
+  const again = [
+    'vedette prometheus check --write',
+    ...paths.map(word),
+    ...(prometheus.name === 'prometheus' ? [] : ['--compose-service', prometheus.name]),
+    ...(values.text('image') === 'vedette' ? [] : ['--image', word(values.text('image'))]),
+  ];
+  const shown = (message: string) => message.replaceAll(new RegExp(`${empty}/[^/]+`, 'g'), '');
+  // The remarks about rules have their paths on this host already.
+  const onHost = ({ file: named }: Remark) =>
+    shown(named === '' || examined.ruleFiles?.includes(named) ? named : realPath(mounts, named));
+  return {
+    jobs: examined.jobs ?? [],
+    ruleFiles: (examined.ruleFiles ?? []).map(shown),
+    unread: examined.unread ?? [],
+    withoutAlertmanager: [],
+    remarks: [...(examined.remarks ?? []), ...remarks].map((one) => ({
+      ...one,
+      file: onHost(one),
+      message: shown(one.message),
+    })),
+    commands: commandsFor(stack, writes ? null : again.join(' ')),
+    override: { path: project.override, text, isWritten: writes },
+  };
+}
+
+export async function checkCompose(values: Values, paths: readonly string[]): Promise<Examined> {
+  const empty = mkdtempSync(join(tmpdir(), 'vedette-compose-'));
+  try {
+    return await checkStack(values, paths, empty);
+  } finally {
+    rmSync(empty, { recursive: true });
+  }
+}

@@ -1,0 +1,186 @@
+// The rule files of prometheus.yml, and where alerts go: as alertmanager.yml says, or else to the Alertmanagers of prometheus.yml.
+import type { ConfigFile } from '../../actors/agent/scrape/config-ports.ts';
+import {
+  type LoadedConfig,
+  loadConfig,
+  readMatching,
+  readTexts,
+  type Texts,
+} from '../../actors/agent/scrape/load-config.ts';
+import { routeTreeKind, TREE_NAME } from '../../core/alerts/alertmanager/route-tree.ts';
+import { receiverKind } from '../../core/alerts/kinds.ts';
+import type { ServedKind } from '../../core/control/document-kind.ts';
+import { describeError, VedetteError } from '../../core/errors.ts';
+import type { Config } from '../../core/scrape-targets/config.ts';
+import { emptyRuleFile, parseRuleFile, type RuleFile } from '../alerts/rule-file.ts';
+import { type ApplyOptions, planChanges } from '../alerts/rules.ts';
+import type { AskBrokers } from '../common/ask-brokers.ts';
+import { say, warn } from '../common/log.ts';
+import { type Mount, realPath } from '../common/mounts.ts';
+import { readTextFile } from '../common/read-file.ts';
+import { askAbout } from '../common/stored-documents.ts';
+import type { Applied, Part } from './follow.ts';
+
+/** A file or a folder of another service. Without a path, the stack has none. */
+export interface Neighbour {
+  readonly path: string | undefined;
+  readonly mounts: readonly Mount[];
+}
+
+const STAYS = '(the last good file stays in use)';
+
+/** Its mistakes are in `problems`. */
+export function readAlertmanager(path: string, mounts: readonly Mount[]): RuleFile {
+  const file: RuleFile = { ...emptyRuleFile(), mounts };
+  try {
+    parseRuleFile(readTextFile(realPath(mounts, path)), path, file);
+  } catch (error) {
+    file.problems.push(describeError(error));
+  }
+  if (file.alertmanager === undefined && file.problems.length === 0)
+    file.problems.push(`${path}:1: it has no route and no receivers`);
+  return file;
+}
+
+export async function deleteDocument(ask: AskBrokers, kind: ServedKind<unknown>, name: string): Promise<void> {
+  await askAbout(ask, kind, 'DELETE', name).then(
+    () => say(`${name} is deleted`),
+    (error: unknown) => {
+      if (!(error instanceof VedetteError && error.code === 'NOT_FOUND')) throw error;
+    },
+  );
+}
+
+/** Logs what changes. @throws the first error; with `goesOn`, only after all other steps. */
+async function change(ask: AskBrokers, file: RuleFile, options: Omit<ApplyOptions, 'prunes'>, goesOn: boolean) {
+  const { stages, remarks } = await planChanges(ask, file, { ...options, prunes: true });
+  const errors: unknown[] = [];
+  for (const { name, run } of stages.flatMap(({ steps }) => steps))
+    try {
+      const { outcome, hints = [] } = await run();
+      if (outcome === 'stored already') continue;
+      say(`${name} is ${outcome}`);
+      for (const text of hints) say(text);
+    } catch (error) {
+      if (!goesOn) throw error;
+      errors.push(error);
+    }
+  for (const text of [...file.ignored, ...remarks]) warn(text);
+  if (errors.length > 0) throw errors[0];
+}
+
+/** Returns a function that gives the last good prometheus.yml; null before there is one. The agent logs its mistakes. */
+function configReader(file: ConfigFile): () => Promise<{ config: Config | null; isBroken: boolean }> {
+  let loaded: LoadedConfig | null = null;
+  let config: Config | null = null;
+  return async () => {
+    const texts = await readTexts(file, loaded?.config?.jobFiles ?? []);
+    if (loaded === null || JSON.stringify(texts) !== JSON.stringify(loaded.texts)) loaded = await loadConfig(file);
+    const [[, text] = []] = loaded.texts;
+    // A template that fails leaves an empty file.
+    const isBroken =
+      typeof text !== 'string' || text.trim() === '' || loaded.findings.some(({ kind }) => kind === 'error');
+    if (!isBroken) config = loaded.config;
+    return { config, isBroken };
+  };
+}
+
+async function applyRules(ask: AskBrokers, applied: Applied, texts: Texts, everyMs: number): Promise<string[]> {
+  const file = emptyRuleFile(everyMs);
+  const problems: string[] = [];
+  for (const [path, text] of new Map(texts)) {
+    const own =
+      typeof text === 'string' ? parseRuleFile(text, path, emptyRuleFile(everyMs), path, 'in a folder') : null;
+    const mistakes = typeof text === 'string' ? (own?.problems ?? []) : [text.problem];
+    problems.push(...mistakes.map((mistake) => `${mistake} ${STAYS}`));
+    if (own === null || mistakes.length > 0) continue;
+    // The file itself counts even if it has no group left.
+    for (const source of [path, ...own.sources]) file.sources.add(source);
+    for (const rule of own.imported) file.imported.push(rule);
+    file.ignored.push(...own.ignored);
+  }
+  const paths = texts.map(([path]) => path);
+  // A pattern stands for its files if their folder cannot be read.
+  const isUnknown = texts.some(([path, text]) => typeof text !== 'string' && /[*?[]/.test(path));
+  const gone = isUnknown ? [] : applied.ruleFiles.filter((path) => !paths.includes(path));
+  applied.ruleFiles = [...new Set([...applied.ruleFiles, ...file.sources])];
+  applied.save();
+  const options = { dashboardUrl: '', exists: (path: string) => !gone.includes(path) };
+  try {
+    await change(ask, file, options, true);
+  } finally {
+    // This comes second, so that the rules of a renamed file keep their names and their alerts.
+    if (gone.length > 0) await change(ask, { ...emptyRuleFile(), sources: new Set(gone) }, options, true);
+    applied.ruleFiles = applied.ruleFiles.filter((path) => !gone.includes(path));
+    applied.save();
+  }
+  return problems;
+}
+
+/** Replaces the earlier way of alerts, so that nobody is told twice. */
+async function applyReceivers(
+  ask: AskBrokers,
+  applied: Applied,
+  file: RuleFile,
+  dashboardUrl: string,
+): Promise<string[]> {
+  if (file.problems.length > 0) return file.problems.map((problem) => `${problem} ${STAYS}`);
+  for (const name of applied.receivers) if (!file.receivers.has(name)) await deleteDocument(ask, receiverKind, name);
+  if (applied.hasRoutes && file.alertmanager === undefined) {
+    await deleteDocument(ask, routeTreeKind, TREE_NAME);
+    await change(ask, { ...emptyRuleFile(), alertmanager: { integrations: [], losses: 0 } }, { dashboardUrl }, false);
+  }
+  applied.receivers = [...file.receivers.keys()];
+  applied.hasRoutes = file.alertmanager !== undefined;
+  applied.save();
+  await change(ask, file, { dashboardUrl }, false);
+  return [];
+}
+
+function forwarding({ alertmanagers }: Config, dashboard: string): RuleFile {
+  const receivers = alertmanagers.map((url, at) => [
+    at === 0 ? 'to-alertmanager' : `to-alertmanager-${at + 1}`,
+    { url: `${url}/api/v2/alerts`, dashboard },
+  ]);
+  return parseRuleFile(JSON.stringify({ receivers: Object.fromEntries(receivers) }), 'alerting');
+}
+
+export function alertParts(
+  ask: AskBrokers,
+  applied: Applied,
+  {
+    config: file,
+    alertmanager,
+    url,
+  }: { readonly config: ConfigFile; readonly alertmanager: Neighbour; readonly url: string },
+): Part[] {
+  const readConfig = configReader(file);
+  const receivers: Part = {
+    name: 'the receivers',
+    async read() {
+      const { config } = await readConfig();
+      const { path, mounts } = alertmanager;
+      const read = path === undefined ? config && forwarding(config, url) : readAlertmanager(path, mounts);
+      return {
+        key: JSON.stringify(read, (_, value: unknown) => (value instanceof Map ? [...value] : value)),
+        apply: async () => (read === null ? [] : applyReceivers(ask, applied, read, url)),
+      };
+    },
+  };
+  const rules: Part = {
+    name: 'the rules',
+    async read() {
+      const { config, isBroken } = await readConfig();
+      const texts = await readMatching(config?.ruleFiles ?? [], file.files);
+      return {
+        key: JSON.stringify([isBroken, config?.evaluationMs, texts]),
+        apply: async () => [
+          ...(isBroken ? [`${file.path} has a mistake, so its rule_files are not read anew`] : []),
+          ...(config === null ? [] : await applyRules(ask, applied, texts, config.evaluationMs)),
+        ],
+      };
+    },
+  };
+  // The receivers come first, so that no alert fires before it can be sent.
+  return [receivers, rules];
+}

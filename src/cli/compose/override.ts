@@ -1,0 +1,164 @@
+// Writes the Compose file that puts vedette in the place of Prometheus. Compose merges it with the service, so all that it does not name
+// stays: the name, the networks, the mounts, the labels, and what depends on it.
+import { hostname } from 'node:os';
+import { resolve } from 'node:path';
+import { Document, isNode, Scalar } from 'yaml';
+import { isLoopback } from '../../actors/transports/loopback.ts';
+import { objectOf, objectsOf, textOf } from '../../core/loose-json.ts';
+import { promqlDuration } from '../../core/promql/literals.ts';
+import { DAY_MS, sizeOf } from '../../core/units.ts';
+import { parseUrl } from '../../core/url.ts';
+import { mountAt } from '../common/mounts.ts';
+import { DASHBOARD_PORT, DATA, VOLUME } from './places.ts';
+import { FIRST_LINE, flagOf, type Project, type Service } from './project.ts';
+import type { createSharing } from './sharing.ts';
+
+export const OLD_ADDRESS = '127.0.0.1:9099';
+const MEMORY_MIN = 1024 ** 3;
+const ROLLUP_DAYS = 400;
+
+const isBitnami = ({ image }: Service): boolean => image.includes('bitnami');
+/** The files of a stack may be only for this user. Debian, on which our image is built, has no group `nobody`. */
+export const userOf = (service: Service): string =>
+  (service.user || (isBitnami(service) ? '1001' : 'nobody:nobody')).replaceAll('nobody', '65534');
+
+/** The path that a flag of Prometheus or Alertmanager names. @param usual that in the command of its image. */
+export function pathOf(service: Service, program: string, flag: string, usual: string): string {
+  const home = isBitnami(service) ? `/opt/bitnami/${program}/data` : `/${program}`;
+  return resolve(textOf(service.json['working_dir']) || home, flagOf(service, flag) || usual);
+}
+
+export function configOf(service: Service, program: string): string {
+  const bitnami = `/opt/bitnami/${program}/conf/${program === 'prometheus' ? program : 'config'}.yml`;
+  return pathOf(service, program, 'config.file', isBitnami(service) ? bitnami : `/etc/${program}/${program}.yml`);
+}
+
+/** With a command of its own, Prometheus has lost the image's flag, and uses its default. */
+export const storageOf = (service: Service): string =>
+  pathOf(service, 'prometheus', 'storage.tsdb.path', service.words.length > 0 ? 'data' : '.');
+
+export const versionOf = ({ image }: Service): 2 | 3 => (/:v?2(?:[.-]|$)/.test(image) ? 2 : 3);
+
+/** Where Prometheus's clients and the browsers will connect. */
+export function addressesOf({ services }: Project, service: Service) {
+  const [, host = '', port = '9090'] = /^(.*):(\d+)$/.exec(flagOf(service, 'web.listen-address') ?? '') ?? [];
+  const mode = textOf(service.json['network_mode']);
+  const published = objectsOf(service.json['ports']).filter(({ target }) => textOf(target) === port);
+  // In another's network, the port may be open to the world. And a login that Prometheus had must not be lost.
+  const isClosed =
+    (mode !== '' && mode !== 'bridge') ||
+    flagOf(service, 'web.config.file') !== undefined ||
+    host === 'localhost' ||
+    isLoopback(host);
+  const taken = services.flatMap(({ json }) => objectsOf(json['ports'])).map((one) => textOf(one['published']));
+  let free = DASHBOARD_PORT;
+  while (taken.includes(String(free))) free++;
+  const hasPorts = mode === '' || mode === 'bridge';
+  const places = published.flatMap((one) =>
+    one['published'] ? { ip: textOf(one['host_ip']), port: textOf(one['published']) } : [],
+  );
+  if (places.length === 0)
+    places.push(hasPorts ? { ip: '127.0.0.1', port: String(free) } : { ip: '', port: String(DASHBOARD_PORT) });
+  const bracketed = (ip: string) => (ip.includes(':') ? `[${ip}]` : ip);
+  const { ip = '', port: outer = '' } = places[0] ?? {};
+  const name = ['', '0.0.0.0', '::'].includes(ip)
+    ? parseUrl(flagOf(service, 'web.external-url') ?? '')?.hostname || hostname()
+    : bracketed(ip);
+  return {
+    listen: `${isClosed ? '127.0.0.1' : '0.0.0.0'}:${port}`,
+    isClosed,
+    url: `https://${name}:${outer}`,
+    ports: hasPorts ? places.map((one) => `${one.ip && `${bracketed(one.ip)}:`}${one.port}:${DASHBOARD_PORT}`) : [],
+  };
+}
+
+/** The import refuses what is older than the retention, and Prometheus keeps up to a tenth more than it is told. */
+function retentionOf(service: Service): Record<string, string> {
+  const time = flagOf(service, 'storage.tsdb.retention.time') ?? flagOf(service, 'storage.tsdb.retention');
+  const size = flagOf(service, 'storage.tsdb.retention.size')?.replace(/(?<=[KMGT])i?B$/, '') ?? '';
+  const hasSize = (sizeOf(size) ?? 0) > 0;
+  const ms = promqlDuration(time ?? '') || (hasSize ? ROLLUP_DAYS : 15) * DAY_MS;
+  const days = Math.ceil((1.1 * ms) / DAY_MS) + 1;
+  return {
+    VEDETTE_RETENTION: `${days}d`,
+    ...(days > ROLLUP_DAYS && { VEDETTE_RETENTION_ROLLUPS: `${days}d` }),
+    ...(hasSize && { VEDETTE_RETENTION_BYTES: size }),
+  };
+}
+
+function memoryOf({ json }: Service) {
+  const isLow = (limit: unknown) => Number(limit) < MEMORY_MIN;
+  const { memory } = objectOf(objectOf(objectOf(json['deploy'])['resources'])['limits']);
+  return {
+    ...(isLow(json['mem_limit']) && { mem_limit: '1g' }),
+    ...(isLow(json['memswap_limit']) && { memswap_limit: '1g' }),
+    ...(isLow(memory) && { deploy: { resources: { limits: { memory: '1g' } } } }),
+  };
+}
+
+/** With no configuration and no end of retention, it scrapes, sends and deletes nothing. */
+const oldService = (project: Project, service: Service) => ({
+  image: textOf(service.json['image']) || `${project.name}-${service.name}`,
+  profiles: ['import'],
+  ...(service.user !== '' && { user: service.user }),
+  network_mode: `service:${service.name}`,
+  volumes_from: [service.name],
+  entrypoint: ['prometheus'],
+  command: [
+    '--config.file=/dev/null',
+    `--storage.tsdb.path=${storageOf(service)}`,
+    '--storage.tsdb.retention.time=100y',
+    `--web.listen-address=${OLD_ADDRESS}`,
+  ],
+});
+
+export interface Choices {
+  readonly image: string;
+  /** Those that name files. */
+  readonly flags: readonly string[];
+  readonly shared: ReturnType<ReturnType<typeof createSharing>['fields']>;
+}
+
+export function overrideText(project: Project, service: Service, { image, flags, shared }: Choices): string {
+  const { name, json } = service;
+  const { listen, url, ports } = addressesOf(project, service);
+  const features = service.words.join(' ');
+  // Compose hands an unnamed volume on to the new container only if that mounts the same path.
+  const unnamed = mountAt(service.mounts, storageOf(service)) === undefined ? ['/prometheus'] : [];
+  const own = {
+    image,
+    // No registry has this image, and one with its name would be a stranger's.
+    pull_policy: image.includes('/') ? 'missing' : 'never',
+    user: userOf(service),
+    working_dir: VOLUME,
+    entrypoint: ['vedette', 'prometheus', 'serve'],
+    command: [
+      ...flags,
+      `--prometheus-version=${versionOf(service)}`,
+      `--prometheus-listen=${listen}`,
+      ...(/remote-write-receiver|otlp-(?:write-)?receiver/.test(features) ? ['--accept-writes'] : []),
+      `--dashboard-url=${url}`,
+      ...(name === 'prometheus' ? [] : [`--compose-service=${name}`]),
+    ],
+    environment: { VEDETTE_CERTS: `${DATA}/certs`, XDG_STATE_HOME: DATA, ...retentionOf(service) },
+    ...(ports.length > 0 && { ports }),
+    volumes: [`vedette:${VOLUME}`, ...unnamed, ...shared.volumes],
+    ...(shared.configs.length > 0 && { configs: shared.configs }),
+    ...(shared.secrets.length > 0 && { secrets: shared.secrets }),
+    ...(json['healthcheck'] !== undefined && {
+      healthcheck: { test: ['CMD', 'vedette', 'api', '/readyz'], interval: '15s', start_period: '2m' },
+    }),
+    ...memoryOf(service),
+    stop_grace_period: '1m',
+  };
+  const model = { services: { [name]: own, [`${name}-old`]: oldService(project, service) }, volumes: { vedette: {} } };
+  // Compose would take a $ for the start of a variable.
+  const document = new Document(JSON.parse(JSON.stringify(model).replaceAll('$', '$$$$')), { version: '1.1' });
+  for (const field of ['ports', 'healthcheck']) {
+    const node = document.getIn(['services', name, field], true);
+    if (isNode(node)) node.tag = '!override';
+  }
+  if (json['build'] !== undefined)
+    document.setIn(['services', name, 'build'], Object.assign(new Scalar(null), { tag: '!reset' }));
+  return `${FIRST_LINE}\n${document.toString({ lineWidth: 0, directives: false })}`;
+}
