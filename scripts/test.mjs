@@ -7,6 +7,7 @@ import { accessSync, constants, existsSync } from 'fs';
 import { delimiter, dirname, join } from 'path';
 import { fileURLToPath } from 'url';
 import { provideGrafana } from './grafana-libraries.mjs';
+import { provideCompose } from './compose-program.mjs';
 import { provideKubernetes } from './kubernetes-programs.mjs';
 import { compileTests } from './setup.mjs';
 import { checkArguments, chooseTests } from './test-files.mjs';
@@ -141,6 +142,7 @@ function install(names) {
 
 checkArguments(root, join(root, 'test'), words);
 const needed = new Set(chooseTests(root, join(root, 'test'), words).flatMap((file) => file.needs));
+if (needed.delete('compose')) process.env.VEDETTE_COMPOSE = provideCompose(root);
 if (needed.delete('kubernetes')) process.env.VEDETTE_KUBERNETES = provideKubernetes(root);
 if (needed.delete('grafana')) provideGrafana(root);
 const missing = Array.from(needed).filter((name) => !locate(name));

@@ -1,5 +1,5 @@
 // `vedette prometheus check compose.yaml`: finds the files of a stack on this host, checks them, and makes the override.
-import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { nodeConfigFiles } from '../../actors/transports/scrape-world.ts';
@@ -14,7 +14,7 @@ import { examine, type Examined, type Remark, word } from '../prometheus/examine
 import { readAlertmanager } from './follow-alerts.ts';
 import { dashboardFolders, dashboardsBelow, provisioned } from './grafana-files.ts';
 import { addressesOf, configOf, OLD_ADDRESS, overrideText, pathOf, userOf, versionOf } from './override.ts';
-import { flagOf, isOurs, type Project, readProject, type Service, servicesOf } from './project.ts';
+import { flagOf, isOurs, type Project, readProject, type Service, servicesOf, variableOf } from './project.ts';
 import { createSharing, isSingleFile, mountsFor } from './sharing.ts';
 
 interface Stack {
@@ -34,6 +34,9 @@ const networksOf = ({ json }: Service): string[] => [
 /** Returns the flags. The file is read only if nobody would then miss a message. */
 function alertmanagerFlags({ project, prometheus, sharing, viewOf, remark }: Stack): string[] {
   const [service] = servicesOf(project, 'alertmanager');
+  const wasRead = isOurs(project.override) && readFileSync(project.override, 'utf8').includes('--alertmanager-config');
+  if (service === undefined && wasRead)
+    throw invalidArgument('words', `${project.override} reads the file of an Alertmanager that is gone, and a new override would end all notifications. Keep that service with "scale: 0"`);
   if (service === undefined) return [];
   const path = configOf(service, 'alertmanager');
   const view = viewOf(service);
@@ -47,6 +50,8 @@ function alertmanagerFlags({ project, prometheus, sharing, viewOf, remark }: Sta
       .filter((name) => !networksOf(prometheus).includes(name))
       .map((name) => `${prometheus.name} is not in its network ${name}`),
   ];
+  if (reason !== undefined && Number(service.json['scale'] ?? 1) === 0)
+    throw invalidArgument('words', `${service.name} has "scale: 0", but vedette cannot notify in its place: ${reason}`);
   if (reason !== undefined) {
     remark('note', service, `must stay. vedette sends it the alerts, as Prometheus did, because ${reason}`);
     return [];
@@ -84,7 +89,7 @@ function grafanaFlags(stack: Stack): string[] {
   const { project, sharing, viewOf, remark } = stack;
   const [service] = servicesOf(project, 'grafana');
   if (service === undefined) return [];
-  const folder = textOf(objectOf(service.json['environment'])['GF_PATHS_PROVISIONING']) || '/etc/grafana/provisioning';
+  const folder = variableOf(service, 'GF_PATHS_PROVISIONING') || '/etc/grafana/provisioning';
   const view = viewOf(service);
   try {
     checkDataSources(stack, service, folder);

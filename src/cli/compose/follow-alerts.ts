@@ -57,10 +57,9 @@ async function change(ask: AskBrokers, file: RuleFile, options: Omit<ApplyOption
   const errors: unknown[] = [];
   for (const { name, run } of stages.flatMap(({ steps }) => steps))
     try {
-      const { outcome, hints = [] } = await run();
-      if (outcome === 'stored already') continue;
-      say(`${name} is ${outcome}`);
-      for (const text of hints) say(text);
+      // The broker's hints are left out: at the first start, it has none of the metrics that the rules read.
+      const { outcome } = await run();
+      if (outcome !== 'stored already') say(`${name} is ${outcome}`);
     } catch (error) {
       if (!goesOn) throw error;
       errors.push(error);
@@ -97,7 +96,7 @@ async function applyRules(ask: AskBrokers, applied: Applied, texts: Texts, every
     // The file itself counts even if it has no group left.
     for (const source of [path, ...own.sources]) file.sources.add(source);
     for (const rule of own.imported) file.imported.push(rule);
-    file.ignored.push(...own.ignored);
+    file.ignored.push(...own.ignored, ...own.warnings);
   }
   const paths = texts.map(([path]) => path);
   // A pattern stands for its files if their folder cannot be read.

@@ -10,7 +10,7 @@ import { DAY_MS, sizeOf } from '../../core/units.ts';
 import { parseUrl } from '../../core/url.ts';
 import { mountAt } from '../common/mounts.ts';
 import { DASHBOARD_PORT, DATA, VOLUME } from './places.ts';
-import { FIRST_LINE, flagOf, type Project, type Service } from './project.ts';
+import { FIRST_LINE, flagOf, type Project, type Service, variableOf } from './project.ts';
 import type { createSharing } from './sharing.ts';
 
 export const OLD_ADDRESS = '127.0.0.1:9099';
@@ -37,7 +37,10 @@ export function configOf(service: Service, program: string): string {
 export const storageOf = (service: Service): string =>
   pathOf(service, 'prometheus', 'storage.tsdb.path', service.words.length > 0 ? 'data' : '.');
 
-export const versionOf = ({ image }: Service): 2 | 3 => (/:v?2(?:[.-]|$)/.test(image) ? 2 : 3);
+export function versionOf(service: Service): 2 | 3 {
+  const version = variableOf(service, 'VEDETTE_PROMETHEUS_VERSION') || /:v?(\d+)(?:[.-]|$)/.exec(service.image)?.[1];
+  return version === '2' ? 2 : 3;
+}
 
 /** Where Prometheus's clients and the browsers will connect. */
 export function addressesOf({ services }: Project, service: Service) {
@@ -50,6 +53,7 @@ export function addressesOf({ services }: Project, service: Service) {
     flagOf(service, 'web.config.file') !== undefined ||
     host === 'localhost' ||
     isLoopback(host);
+  const listen = variableOf(service, 'VEDETTE_PROMETHEUS_LISTEN') || `${isClosed ? '127.0.0.1' : '0.0.0.0'}:${port}`;
   const taken = services.flatMap(({ json }) => objectsOf(json['ports'])).map((one) => textOf(one['published']));
   let free = DASHBOARD_PORT;
   while (taken.includes(String(free))) free++;
@@ -65,9 +69,9 @@ export function addressesOf({ services }: Project, service: Service) {
     ? parseUrl(flagOf(service, 'web.external-url') ?? '')?.hostname || hostname()
     : bracketed(ip);
   return {
-    listen: `${isClosed ? '127.0.0.1' : '0.0.0.0'}:${port}`,
-    isClosed,
-    url: `https://${name}:${outer}`,
+    listen,
+    isClosed: listen.startsWith('127.'),
+    url: variableOf(service, 'VEDETTE_DASHBOARD_URL') || `https://${name}:${outer}`,
     ports: hasPorts ? places.map((one) => `${one.ip && `${bracketed(one.ip)}:`}${one.port}:${DASHBOARD_PORT}`) : [],
   };
 }
@@ -125,6 +129,15 @@ export function overrideText(project: Project, service: Service, { image, flags,
   const features = service.words.join(' ');
   // Compose hands an unnamed volume on to the new container only if that mounts the same path.
   const unnamed = mountAt(service.mounts, storageOf(service)) === undefined ? ['/prometheus'] : [];
+  const variables = {
+    VEDETTE_PROMETHEUS_VERSION: String(versionOf(service)),
+    VEDETTE_PROMETHEUS_LISTEN: listen,
+    VEDETTE_DASHBOARD_URL: url,
+    ...retentionOf(service),
+    // These two are for the commands that people run in the container.
+    VEDETTE_CERTS: `${DATA}/certs`,
+    XDG_STATE_HOME: DATA,
+  };
   const own = {
     image,
     // No registry has this image, and one with its name would be a stranger's.
@@ -134,13 +147,10 @@ export function overrideText(project: Project, service: Service, { image, flags,
     entrypoint: ['vedette', 'prometheus', 'serve'],
     command: [
       ...flags,
-      `--prometheus-version=${versionOf(service)}`,
-      `--prometheus-listen=${listen}`,
       ...(/remote-write-receiver|otlp-(?:write-)?receiver/.test(features) ? ['--accept-writes'] : []),
-      `--dashboard-url=${url}`,
       ...(name === 'prometheus' ? [] : [`--compose-service=${name}`]),
     ],
-    environment: { VEDETTE_CERTS: `${DATA}/certs`, XDG_STATE_HOME: DATA, ...retentionOf(service) },
+    environment: Object.fromEntries(Object.entries(variables).filter(([key]) => variableOf(service, key) === '')),
     ...(ports.length > 0 && { ports }),
     volumes: [`vedette:${VOLUME}`, ...unnamed, ...shared.volumes],
     ...(shared.configs.length > 0 && { configs: shared.configs }),

@@ -41,6 +41,7 @@ import { openPrometheusPort } from './prometheus-port.ts';
 export const serveCommand: Command = {
   name: 'prometheus serve',
   summary: 'take the place of Prometheus in a container: run a server, and follow the files of its stack',
+  words: '',
   details:
     '"vedette prometheus check compose.yaml" finds the flags. The broker, the agent and the dashboard take further flags from the environment, such as VEDETTE_RETENTION.',
   flags: {
@@ -84,6 +85,8 @@ const RETRY_MS = 200;
 
 /** @throws VedetteError INVALID_ARGUMENT */
 async function settingsOf(values: Values) {
+  const [, extra] = values.words;
+  if (extra !== undefined) throw invalidArgument('words', `vedette prometheus serve takes no ${JSON.stringify(extra)}`);
   const url = values.text('dashboard-url').replace(/\/$/, '');
   const host = parseUrl(url)?.hostname.replace(/^\[|\]$/g, '') ?? '';
   if (!isCertificateName(host))
