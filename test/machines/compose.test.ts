@@ -245,7 +245,8 @@ test('check finds the files of a service that is built, on the network of its ho
   write(
     {
       'docker-compose.yml': 'include: [parts/prometheus.yml]',
-      'docker-compose.override.yml': 'services: { prometheus: { network_mode: host, mem_limit: 200m, environment: [VEDETTE_RETENTION=30d] } }',
+      'docker-compose.override.yml':
+        'services: { prometheus: { network_mode: host, mem_limit: 200m, environment: [VEDETTE_RETENTION=30d] } }',
       'parts/prometheus.yml': `
 services:
   prometheus: { build: ../image, configs: [{ source: own, target: /etc/own.yml }] }
@@ -261,7 +262,15 @@ configs:
   assert.match(readFileSync(join(folder, 'docker-compose.override.yml'), 'utf8'), /^services/);
   const [, files] = /docker compose (.*) up -d\n/.exec(output) ?? [];
   const merged = JSON.parse(await run(`docker-compose ${files} config --format json`, folder)) as {
-    services: { prometheus: { build?: object; ports?: object; mem_limit: string; command: string[]; environment: Record<string, string> } };
+    services: {
+      prometheus: {
+        build?: object;
+        ports?: object;
+        mem_limit: string;
+        command: string[];
+        environment: Record<string, string>;
+      };
+    };
   };
   const { build, ports, mem_limit: memory, command, environment } = merged.services.prometheus;
   assert.equal([build, ports, Number(memory)], [undefined, undefined, 2 ** 30]);

@@ -36,7 +36,10 @@ function alertmanagerFlags({ project, prometheus, sharing, viewOf, remark }: Sta
   const [service] = servicesOf(project, 'alertmanager');
   const wasRead = isOurs(project.override) && readFileSync(project.override, 'utf8').includes('--alertmanager-config');
   if (service === undefined && wasRead)
-    throw invalidArgument('words', `${project.override} reads the file of an Alertmanager that is gone, and a new override would end all notifications. Keep that service with "scale: 0"`);
+    throw invalidArgument(
+      'words',
+      `${project.override} reads the file of an Alertmanager that is gone, and a new override would end all notifications. Keep that service with "scale: 0"`,
+    );
   if (service === undefined) return [];
   const path = configOf(service, 'alertmanager');
   const view = viewOf(service);
@@ -49,6 +52,9 @@ function alertmanagerFlags({ project, prometheus, sharing, viewOf, remark }: Sta
     ...networksOf(service)
       .filter((name) => !networksOf(prometheus).includes(name))
       .map((name) => `${prometheus.name} is not in its network ${name}`),
+    ...listOf(service.json['extra_hosts'])
+      .filter((host) => !listOf(prometheus.json['extra_hosts']).includes(host))
+      .map((host) => `${prometheus.name} lacks its extra host ${textOf(host)}`),
   ];
   if (reason !== undefined && Number(service.json['scale'] ?? 1) === 0)
     throw invalidArgument('words', `${service.name} has "scale: 0", but vedette cannot notify in its place: ${reason}`);
@@ -144,11 +150,14 @@ function choosePrometheus(project: Project, wanted: string | undefined): Service
   throw invalidArgument('compose-service', `name the service of Prometheus with --compose-service: one of ${names}`);
 }
 
-function commandsFor({ project, prometheus: { name } }: Stack, again: string | null): string[] {
+function commandsFor({ project, prometheus: { name, json } }: Stack, again: string | null): string[] {
   const files = project.isFound
     ? []
     : [...project.files, project.override].map((path) => `-f ${word(relative('.', path))}`);
-  const compose = ['docker compose', ...files].join(' ');
+  const profile = listOf(json['profiles'])
+    .slice(0, 1)
+    .map((one) => `--profile ${word(textOf(one))}`);
+  const compose = ['docker compose', ...files, ...profile].join(' ');
   return [
     ...(again === null ? [] : [again]),
     ...(project.isFound && project.directory !== process.cwd() ? [`cd ${word(project.directory)}`] : []),

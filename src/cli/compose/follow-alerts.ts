@@ -1,4 +1,5 @@
 // The rule files of prometheus.yml, and where alerts go: as alertmanager.yml says, or else to the Alertmanagers of prometheus.yml.
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ConfigFile } from '../../actors/agent/scrape/config-ports.ts';
 import {
   type LoadedConfig,
@@ -11,7 +12,9 @@ import { routeTreeKind, TREE_NAME } from '../../core/alerts/alertmanager/route-t
 import { receiverKind } from '../../core/alerts/kinds.ts';
 import type { ServedKind } from '../../core/control/document-kind.ts';
 import { describeError, VedetteError } from '../../core/errors.ts';
+import { limits } from '../../core/limits.ts';
 import type { Config } from '../../core/scrape-targets/config.ts';
+import { ageText, MINUTE_MS } from '../../core/units.ts';
 import { emptyRuleFile, parseRuleFile, type RuleFile } from '../alerts/rule-file.ts';
 import { type ApplyOptions, planChanges } from '../alerts/rules.ts';
 import type { AskBrokers } from '../common/ask-brokers.ts';
@@ -27,6 +30,8 @@ export interface Neighbour {
   readonly mounts: readonly Mount[];
 }
 
+const LABELS_MS = 22_000;
+const FIRST_WAIT_MAX_MS = 2 * MINUTE_MS;
 const STAYS = '(the last good file stays in use)';
 
 /** Its mistakes are in `problems`. */
@@ -144,6 +149,18 @@ function forwarding({ alertmanagers }: Config, dashboard: string): RuleFile {
   return parseRuleFile(JSON.stringify({ receivers: Object.fromEntries(receivers) }), 'alerting');
 }
 
+/**
+ * A new server has no samples, so `absent(up{job="shop"})` would fire. And its first alerts would lack the external labels: the agent
+ * reports them, and the broker reads them, only every few seconds.
+ */
+async function awaitFirstScrapes({ jobs, externalLabels }: Config): Promise<void> {
+  const labelsMs = Object.keys(externalLabels).length > 0 ? LABELS_MS : 0;
+  const scrapesMs = Math.max(0, ...jobs.map(({ intervalMs }) => intervalMs)) + limits.scrape.filesEveryMs;
+  const ms = Math.min(Math.max(labelsMs, scrapesMs), FIRST_WAIT_MAX_MS);
+  say(`the rules begin in ${ageText(ms)}, when the targets have been scraped`);
+  await sleep(ms);
+}
+
 export function alertParts(
   ask: AskBrokers,
   applied: Applied,
@@ -154,6 +171,7 @@ export function alertParts(
   }: { readonly config: ConfigFile; readonly alertmanager: Neighbour; readonly url: string },
 ): Part[] {
   const readConfig = configReader(file);
+  let isNew = applied.ruleFiles.length === 0;
   const receivers: Part = {
     name: 'the receivers',
     async read() {
@@ -170,6 +188,8 @@ export function alertParts(
     name: 'the rules',
     async read() {
       const { config, isBroken } = await readConfig();
+      if (isNew && config !== null && config.ruleFiles.length > 0) await awaitFirstScrapes(config);
+      isNew &&= config === null;
       const texts = await readMatching(config?.ruleFiles ?? [], file.files);
       return {
         key: JSON.stringify([isBroken, config?.evaluationMs, texts]),

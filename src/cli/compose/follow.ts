@@ -3,11 +3,13 @@
 // Invariants
 //   1. A file that is broken or unreadable changes nothing: what it last stored stays, and the other files are still followed.
 //   2. Only what came from these files is deleted. `Applied` knows that, also after a restart.
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describeError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { say, warn } from '../common/log.ts';
+
+const MOUNTS = '/proc/self/mountinfo';
 
 export interface Reading {
   /** Changes when the files do. */
@@ -54,8 +56,18 @@ export function openApplied(path: string): Applied {
 
 const { filesEveryMs, settleMs } = limits.scrape;
 
+/** Git may delete a folder and make it anew. Its mount then stays empty, which would look as if all its files were gone. */
+function checkMounts(): void {
+  const table = existsSync(MOUNTS) ? readFileSync(MOUNTS, 'utf8') : '';
+  for (const [, point = ''] of table.matchAll(/\/\/deleted (\S+)/g)) {
+    const path = point.replaceAll('\\040', ' ');
+    if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true)
+      throw new Error(`the folder that is mounted at ${path} was deleted on the host. Restart this service`);
+  }
+}
+
 /** Returns a function that applies what has changed, and gives the current mistakes. It logs each of them once. */
-export function follower({ name, read }: Part): () => Promise<readonly string[]> {
+function follower({ name, read }: Part): () => Promise<readonly string[]> {
   let appliedKey: string | null = null;
   let problems: readonly string[] = [];
   return async () => {
@@ -67,6 +79,7 @@ export function follower({ name, read }: Part): () => Promise<readonly string[]>
       await sleep(settleMs);
       const reading = await read();
       if (reading.key !== key) return problems;
+      checkMounts();
       problems = await reading.apply();
       appliedKey = key;
     } catch (error) {

@@ -36,7 +36,7 @@ const WRITES: Readonly<Record<string, string>> = {
 const PASSED_HEADER = /^(?:accept(?:-encoding)?|content-(?:type|length|encoding)|x-prometheus-.*)$/;
 const RELOAD_METRIC = 'prometheus_config_last_reload_successful';
 
-export async function openPrometheusPort(settings: PortSettings): Promise<() => void> {
+export async function openPrometheusPort(settings: PortSettings): Promise<void> {
   const { broker, agentToken, viewerToken } = settings;
   const agent = new Agent({ ...POOL, ca: readFileSync(join(settings.certs, 'ca.crt')) });
 
@@ -78,5 +78,4 @@ export async function openPrometheusPort(settings: PortSettings): Promise<() => 
   const { host, port } = splitAddress(settings.listen);
   // A job may scrape `localhost` by either version of IP. Without a host, Node.js listens for both.
   await once(server.listen(host === '0.0.0.0' ? { port } : { host, port }), 'listening');
-  return () => void server.close();
 }

@@ -207,17 +207,18 @@ async function runServe(values: Values): Promise<number> {
     const { ask, ...tokens } = await reachBroker(values, settings);
     if (isStopping) return;
     const others = start(children.agent, children.dashboard);
-    const applied = openApplied(join(data, 'applied.json'));
-    const alerts = follow(alertParts(ask, applied, settings));
-    follow([dashboardsPart(ask, applied, settings.grafana)]);
+    let alerts = { isLoaded: () => true };
     await openPrometheusPort({
       ...settings,
       broker: HTTP,
       viewerToken: tokens.viewer,
       agentToken: values.switch('accept-writes') ? tokens.agent : null,
-      isLoaded: alerts.isLoaded,
+      isLoaded: () => alerts.isLoaded(),
     });
     while (!others.allReady) await sleep(limits.scrape.settleMs);
+    const applied = openApplied(join(data, 'applied.json'));
+    alerts = follow(alertParts(ask, applied, settings));
+    follow([dashboardsPart(ask, applied, settings.grafana)]);
     const command = `docker compose exec ${values.text('compose-service')} vedette tokens create --role admin`;
     say(`vedette is ready at ${url}/. To log in, make a token: ${command}`);
   }
