@@ -149,6 +149,9 @@ function childrenOf(values: Values, { certs, data, dashboard, config }: Settings
   // The name of a container changes when it is made anew, and the old one would count as a host that is offline.
   process.env['VEDETTE_HOST_ID'] ||= 'vedette';
   process.env['VEDETTE_SERVICES'] ||= 'off';
+  // Docker asks the outside for the name of a stopped service, which can take seconds. Each such look-up holds a thread, and with the
+  // usual number, the names of the other targets would wait.
+  process.env['UV_THREADPOOL_SIZE'] ||= '128';
   const child = (name: string, flags: string, ...others: string[]): ChildSpec => ({
     name,
     args: [name, `--certs=${certs}`, ...flags.split(' '), ...others],

@@ -68,6 +68,7 @@ agent:
   - scrape-header
   - scrape-config
   - scrape-config-may-fail
+  - scrape-mount
   - scrape-group
   - prometheus-version
   - textfile
