@@ -34,7 +34,7 @@ export function configOf(service: Service, program: string): string {
 }
 
 /** With a command of its own, Prometheus has lost the image's flag, and uses its default. */
-export const storageOf = (service: Service): string =>
+const storageOf = (service: Service): string =>
   pathOf(service, 'prometheus', 'storage.tsdb.path', service.words.length > 0 ? 'data' : '.');
 
 export function versionOf(service: Service): 2 | 3 {
