@@ -46,6 +46,7 @@ export default ({ production = false }) => ({
   ignoreBinaries: [
     'cc',
     'ip',
+    'docker-compose',
     'dpkg-deb',
     'taskset',
     'journalctl',
