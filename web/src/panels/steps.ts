@@ -29,7 +29,7 @@ const endingAt = (from: number, end: number, step: number): Grid => ({
 });
 
 /** The last step is at most `lateSeconds` before the end. */
-export function gridOf([from, to]: Range, step: number, lateSeconds = 60): Grid {
+function gridOf([from, to]: Range, step: number, lateSeconds = 60): Grid {
   const grain = Math.min(step, lateSeconds);
   return endingAt(from, Math.floor(to / grain) * grain, step);
 }
