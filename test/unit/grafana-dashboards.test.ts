@@ -187,6 +187,14 @@ test('a panel that is not drawn keeps its unit and its valid queries of Promethe
   assert.equal(panelOf({ datasource: { type: 'loki' } })?.queries, []);
 });
 
+test('the name of a data source counts only if it has that of another product as a word', () => {
+  const names = ['TemporalMetrics', 'Tempo', 'my-tempo-2', 'LokiProd', 'PostgreSQL', 'postgresql'];
+  assert.equal(
+    names.map((datasource) => panelOf({ datasource })?.undrawn),
+    [undefined, 'asks Tempo', 'asks Tempo', 'asks Loki', 'asks Postgres', 'asks Postgres'],
+  );
+});
+
 test('the last value of a minute is the current one, and a line keeps its colour', () => {
   const stat = (calc: string) =>
     panelOf({ type: 'stat', timeFrom: '1m', options: { reduceOptions: { calcs: [calc] } } });

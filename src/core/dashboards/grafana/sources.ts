@@ -43,11 +43,17 @@ export function sourcesOf(dashboard: Json): SourceOf {
   };
 }
 
+/** "Temporal" is not Tempo, but "PostgreSQL" is Postgres. */
+function hasWord(text: string, word: string): boolean {
+  const at = text.toLowerCase().indexOf(word.toLowerCase());
+  return at >= 0 && !/^(?!ql)[a-z]/.test(text.slice(at + word.length));
+}
+
 /** Refuses any source but Prometheus. If the file has only the name of a source, that name decides. */
 export function checkSource({ id, type }: Source): void {
   if (type === 'expression') refuse('computes with an expression of Grafana');
   if (PROMETHEUS.test(type || id.toLowerCase())) return;
-  const name = NAMES.find((known) => (type || id).toLowerCase().includes(known.toLowerCase()));
+  const name = NAMES.find((known) => hasWord(type || id, known));
   if (type === 'grafana') refuse('asks Grafana itself');
   if (name !== undefined || type !== '') refuse(`asks ${name ?? `the data source ${shortened(type, 100)}`}`);
 }
