@@ -107,7 +107,8 @@ async function applyRules(ask: AskBrokers, applied: Applied, texts: Texts, every
   // A pattern stands for its files if their folder cannot be read.
   const isUnknown = texts.some(([path, text]) => typeof text !== 'string' && /[*?[]/.test(path));
   const gone = isUnknown ? [] : applied.ruleFiles.filter((path) => !paths.includes(path));
-  applied.ruleFiles = [...new Set([...applied.ruleFiles, ...file.sources])];
+  // A source may also be `FILE#NAMESPACE/NAME`. That is no path, so it would count as gone.
+  applied.ruleFiles = [...new Set([...applied.ruleFiles, ...paths.filter((path) => file.sources.has(path))])];
   applied.save();
   const options = { dashboardUrl: '', exists: (path: string) => !gone.includes(path) };
   try {
