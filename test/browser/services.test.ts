@@ -213,8 +213,9 @@ test('a flag is a band, and an info metric is a list, unless its values say othe
     await parts.first().waitFor();
     return parts.allTextContents();
   }
-  assert.equal(await textsOf('up', '.state-bands b'), ['up']);
-  assert.equal(await textsOf('probe_success', '.state-bands > :is(span, b)'), ['b', 'no', 'a', 'yes']);
+  assert.equal(await textsOf('up', '.states-key span'), ['up']);
+  assert.equal(await textsOf('probe_success', '.states span'), ['b', 'a']);
+  await page.locator('[role="slider"][aria-label="b"][aria-valuetext^="no for "]').waitFor();
   assert.equal(await textsOf('shop_build_info', 'li'), ['version 2.1 ']);
   assert.equal(await textsOf('shop_queue_state', '.legend b'), ['3']);
   assert.equal(await textsOf('shop_orders', '.legend b'), ['1']);

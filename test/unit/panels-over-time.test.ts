@@ -2,6 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parsePanel } from '../../src/core/dashboards/parse.ts';
+import { keyOf } from '../../web/src/charts/bands.ts';
 import type { Range, TimeView } from '../../web/src/charts/time-view.ts';
 import { framesOf } from '../../web/src/panels/frames.ts';
 import { legendFigures } from '../../web/src/panels/legend-figures.ts';
@@ -9,7 +10,7 @@ import { ownRange, ownView, rangeProblems, rangeText } from '../../web/src/panel
 import type { PanelSettings } from '../../web/src/panels/panel-spec.ts';
 import type { Result } from '../../web/src/panels/results.ts';
 import { seriesOf } from '../../web/src/panels/series.ts';
-import { bandsOf, keyOf } from '../../web/src/panels/states.ts';
+import { bandsOf } from '../../web/src/panels/states.ts';
 
 process.env['TZ'] = 'Europe/Berlin';
 const at = (time: string): number => new Date(`2026-${time}`).getTime() / 1000;

@@ -3,6 +3,7 @@ import { createMemo, Index, type JSX, Match, Show, Switch } from 'solid-js';
 import { Dynamic } from 'solid-js/web';
 import { isOverTime } from '../../../src/core/dashboards/model.ts';
 import type { AlertMark } from '../charts/line-marks.ts';
+import { StateBands } from '../charts/state-bands.tsx';
 import type { TimeView } from '../charts/time-view.ts';
 import { dayAndSecond } from '../parts/format.ts';
 import { ExploreLink, whenOf } from './explore-link.tsx';
@@ -11,16 +12,16 @@ import { framesOf, joinedFrame, lengthOf } from './frames.ts';
 import { patternProblems, show } from './look.ts';
 import { type Note, notesOf } from './notes.ts';
 import { rangeProblems } from './own-range.ts';
-import { PanelChart, type Threshold } from './panel-chart.tsx';
+import { type OverTime, PanelChart, type Threshold } from './panel-chart.tsx';
 import type { PanelAnswer } from './panel-data.ts';
 import { PanelBars, PanelGauges, PanelNumbers, PanelPie, ToneMark } from './panel-figures.tsx';
 import { PanelHeat } from './panel-heat.tsx';
 import { asWritten, KINDS, type PanelSettings, type PanelSpec } from './panel-spec.ts';
-import { PanelStates } from './panel-states.tsx';
 import { PanelTable } from './panel-table.tsx';
 import { Description, Markdown } from './panel-text.tsx';
 import { labelOf, type Result } from './results.ts';
 import { repeatsTime, seriesOf } from './series.ts';
+import { bandsOf } from './states.ts';
 import { titleWithMacros } from './steps.ts';
 import { transform } from './transform.ts';
 import { scaleOf } from './units.ts';
@@ -40,6 +41,8 @@ export interface PanelProps extends PanelSettings {
   readonly hidesProblems?: boolean;
   readonly isInExplore?: boolean;
 }
+
+const PanelStates = (props: OverTime) => <StateBands {...props} bands={bandsOf(props.series, props.grid)} />;
 
 const FIGURES = { number: PanelNumbers, gauge: PanelGauges, bars: PanelBars, pie: PanelPie };
 const OVER_TIME = { chart: PanelChart, heatmap: PanelHeat, states: PanelStates };

@@ -1,32 +1,13 @@
 // Turns series into bands of states. A state is the text of a mapping, else the range of the thresholds, else the value.
 import { cached } from '../../../src/core/cached.ts';
-import { show, type Tone } from './look.ts';
+import type { Band, Period, State } from '../charts/bands.ts';
+import { show } from './look.ts';
 import { reduce } from './reduce.ts';
 import type { Grid } from './results.ts';
 import type { Series } from './series.ts';
 
 /** A state without a tone has one of these shades, by its value. */
 const SHADES = 5;
-
-export interface State {
-  readonly text: string;
-  readonly fill: Tone | `shade-${number}`;
-  /** One of its values, which orders the states. */
-  readonly value: number;
-}
-
-/** A value holds until the next step. Times are in seconds since 1970. */
-export interface Period {
-  /** Null while the series has no value, unless a mapping names that. */
-  readonly state: State | null;
-  readonly from: number;
-  to: number;
-}
-
-export interface Band {
-  readonly name: string;
-  readonly periods: readonly Period[];
-}
 
 export function bandsOf(series: readonly Series[], { start, step }: Grid): Band[] {
   const values = series.flatMap(({ points }) => points);
@@ -51,15 +32,4 @@ export function bandsOf(series: readonly Series[], { start, step }: Grid): Band[
     });
     return { name, periods };
   });
-}
-
-/** The fills that occur, each with its states, or with the lowest and the highest of many. */
-export function keyOf(bands: readonly Band[]): Omit<State, 'value'>[] {
-  const states = bands.flatMap(({ periods }) => periods.flatMap(({ state }) => state ?? []));
-  const fills = new Map<State['fill'], Set<string>>();
-  for (const { fill, text } of states.sort((a, b) => a.value - b.value)) cached(fills, fill, () => new Set()).add(text);
-  return [...fills].map(([fill, [...texts]]) => ({
-    fill,
-    text: texts.length > 3 ? `${texts[0]} to ${texts.at(-1)}` : texts.join(', '),
-  }));
 }

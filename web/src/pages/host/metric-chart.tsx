@@ -5,7 +5,7 @@ import { isDerived } from '../../store/agent-series.ts';
 import { marksOfMetric } from './alert-marks.ts';
 import { type MetricFacts, metricScale } from './metric-lines.ts';
 import { askFacts, type PastRange } from './past.ts';
-import { FactList, StateBands } from './state-figure.tsx';
+import { FactList, FlagBands } from './state-figure.tsx';
 import { FACTS, fits, stateKindOf, TIMES } from './state-metrics.ts';
 import { askLines, type Drawn, NO_TABLE, SteppedChart, type SteppedLines } from './stepped-chart.tsx';
 
@@ -28,7 +28,7 @@ export function MetricChart(props: {
   const figure = createMemo(() => {
     const kind = state();
     if (kind === null) return undefined;
-    const Figure = kind === FACTS || kind === TIMES ? FactList : StateBands;
+    const Figure = kind === FACTS || kind === TIMES ? FactList : FlagBands;
     return (drawn: Drawn) => <Figure {...drawn} kind={kind} />;
   });
   async function ask(asked: PastRange): Promise<SteppedLines> {

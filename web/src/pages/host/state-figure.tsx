@@ -1,79 +1,29 @@
 // A metric that is a state, as a band for each series; or one that holds facts or a time, as a list.
-import { createMemo, createSignal, For, Index, onCleanup, onMount, Show } from 'solid-js';
-import { AXIS_WIDTH, ChartFrame } from '../../charts/chart-frame.tsx';
-import { timeMarks } from '../../charts/time-axis.ts';
+import { createMemo, For, Index, Show } from 'solid-js';
+import { StateBands } from '../../charts/state-bands.tsx';
 import { ExploreLink, whenOf } from '../../panels/explore-link.tsx';
 import { inOrder } from '../../parts/format.ts';
 import { byDifferingLabels } from './metric-lines.ts';
-import { type Spell, spellsOf, type StateKind, TIMES } from './state-metrics.ts';
+import { periodsOf, type StateKind, TIMES } from './state-metrics.ts';
 import type { Drawn } from './stepped-chart.tsx';
 
 const ROWS_MAX = 8;
 
 const titleOf = (title: string, all: number): string => (all > ROWS_MAX ? `${title} · ${ROWS_MAX} of ${all}` : title);
 
-export function StateBands(props: Drawn & { kind: StateKind }) {
-  let axis!: HTMLDivElement;
-  const [width, setWidth] = createSignal(0);
-  onMount(() => {
-    const resized = new ResizeObserver(() => setWidth(axis.clientWidth));
-    resized.observe(axis);
-    onCleanup(() => resized.disconnect());
-  });
-  const rows = createMemo(() => {
+export function FlagBands(props: Drawn & { kind: StateKind }) {
+  const bands = createMemo(() => {
     const nameOf = byDifferingLabels(props.columns);
     const notable = props.kind.fn === 'min' ? 0 : 1;
     return props.columns
       .map(({ series, values }) => ({
         name: props.columns.length > 1 ? nameOf(series) : '',
-        spells: spellsOf(props.times, values, props.end, props.step),
+        periods: periodsOf(props.kind, props, values),
         rank: values.includes(notable) ? 0 : 1,
       }))
       .sort((a, b) => a.rank - b.rank || inOrder(a.name, b.name));
   });
-  function share(time: number): number {
-    const [from, to] = props.view.range();
-    return 100 * Math.min(1, Math.max(0, (time - from) / (to - from)));
-  }
-  function wordOf(spells: readonly Spell[]): string {
-    const time = props.view.cursor() ?? Math.min(props.end, props.view.range()[1]);
-    return props.kind.words[spells.findLast(({ from, to }) => from <= time && time <= to)?.value ?? -1] ?? '–';
-  }
-  return (
-    <ChartFrame
-      title={titleOf(props.title, rows().length)}
-      view={props.view}
-      explore={props.explore}
-      onAlert={props.onAlert}
-      legend={null}
-    >
-      <div class="state-bands" style={{ 'grid-template-columns': `${AXIS_WIDTH}px minmax(0, 1fr)` }}>
-        <Index each={rows().slice(0, ROWS_MAX)}>
-          {(row) => (
-            <>
-              <span class="muted small">{row().name}</span>
-              <b>{wordOf(row().spells)}</b>
-              <div class="band">
-                <Index each={row().spells.filter(({ from, to }) => share(to) > share(from))}>
-                  {(spell) => (
-                    <i
-                      data-shade={props.kind.tones[spell().value]}
-                      style={{ left: `${share(spell().from)}%`, right: `${100 - share(spell().to)}%` }}
-                    />
-                  )}
-                </Index>
-              </div>
-            </>
-          )}
-        </Index>
-        <div class="axis" ref={axis} aria-hidden="true">
-          <Index each={timeMarks(...props.view.range(), width())}>
-            {(mark) => <span style={{ left: `${share(mark().time)}%` }}>{mark().text}</span>}
-          </Index>
-        </div>
-      </div>
-    </ChartFrame>
-  );
+  return <StateBands {...props} title={titleOf(props.title, bands().length)} bands={bands().slice(0, ROWS_MAX)} />;
 }
 
 const timeText = (seconds = 0): string =>
@@ -85,7 +35,7 @@ export function FactList(props: Drawn & { kind: StateKind }) {
     const all = props.columns.map(({ series, values }) => ({
       labels: Object.entries(series.labels).filter(([name]) => name !== 'job'),
       time: props.kind === TIMES ? timeText(values.findLast((value) => !Number.isNaN(value))) : '',
-      isOver: (spellsOf(props.times, values, props.end, props.step).at(-1)?.to ?? 0) < props.end,
+      isOver: !periodsOf(props.kind, props, values).at(-1)?.state,
     }));
     return all.sort((a, b) => Number(a.isOver) - Number(b.isOver));
   });

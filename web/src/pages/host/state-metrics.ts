@@ -1,19 +1,23 @@
 // Tells which metrics without a chart of their own are states, facts or times. The name must say so, because a count may also stay at 0 or 1.
+import type { Period, State } from '../../charts/bands.ts';
 import type { Column } from '../../store/host-rows.ts';
 import { gapsIn, usualStep } from '../../store/gaps.ts';
+import type { Drawn } from './stepped-chart.tsx';
 
 export interface StateKind {
   /** Keeps the notable value of a step, so that a short outage shows in a long range. */
   readonly fn: 'min' | 'max';
   /** For 0 and 1. */
-  readonly words: readonly [string, string];
-  readonly tones: readonly [string, string];
+  readonly states: readonly [State, State];
 }
 
-const UP: StateKind = { fn: 'min', words: ['down', 'up'], tones: ['bad', 'ok'] };
-const GOOD: StateKind = { fn: 'min', words: ['no', 'yes'], tones: ['bad', 'ok'] };
-const BAD: StateKind = { fn: 'max', words: ['no', 'yes'], tones: ['ok', 'bad'] };
-const PLAIN: StateKind = { fn: 'max', words: ['0', '1'], tones: ['off', 'on'] };
+const off = (text: string, fill: State['fill']): State => ({ text, fill, value: 0 });
+const on = (text: string, fill: State['fill']): State => ({ text, fill, value: 1 });
+
+const UP: StateKind = { fn: 'min', states: [off('down', 'bad'), on('up', 'ok')] };
+const GOOD: StateKind = { fn: 'min', states: [off('no', 'bad'), on('yes', 'ok')] };
+const BAD: StateKind = { fn: 'max', states: [off('no', 'ok'), on('yes', 'bad')] };
+const PLAIN: StateKind = { fn: 'max', states: [off('0', 'shade-0'), on('1', 'shade-4')] };
 /** Its labels are the content, and its value is always 1. */
 export const FACTS: StateKind = { ...PLAIN };
 /** Its value is a time in seconds since 1970, or 0 for never. */
@@ -45,24 +49,21 @@ export function fits(kind: StateKind, columns: Iterable<Column>): boolean {
   return [...columns].every(({ values }) => values.every((value) => Number.isNaN(value) || isAllowed(value)));
 }
 
-export interface Spell {
-  readonly from: number;
-  to: number;
-  readonly value: number;
-}
-
 /** The times in which a series kept its value, oldest first. A value lasts until the next one, but not through a gap. */
-export function spellsOf(times: readonly number[], values: readonly number[], end: number, step: number): Spell[] {
+export function periodsOf({ states }: StateKind, { times, end, step }: Drawn, values: readonly number[]): Period[] {
   const samples = times.flatMap((time, at) => (Number.isNaN(values[at] ?? Number.NaN) ? [] : { time, at }));
   const own = samples.map(({ time }) => time);
   const lastBeforeGap = new Set(gapsIn(own, end, { start: own[0] ?? 0, step }).map(([from]) => from));
   const usual = usualStep(own, step);
-  const spells: Spell[] = [];
+  const periods: Period[] = [];
   samples.forEach(({ time, at }, index) => {
-    const to = lastBeforeGap.has(time) ? time + usual : (own[index + 1] ?? Math.max(end, time + step));
-    const before = spells.at(-1);
-    if (before?.to === time && before.value === values[at]) before.to = to;
-    else spells.push({ from: time, to, value: values[at] ?? 0 });
+    const state = states[values[at] === 0 ? 0 : 1];
+    const next = own[index + 1] ?? Math.max(end, time + step);
+    const to = lastBeforeGap.has(time) ? time + usual : next;
+    const before = periods.at(-1);
+    if (before?.state === state) before.to = to;
+    else periods.push({ state, from: time, to });
+    if (to < next) periods.push({ state: null, from: to, to: next });
   });
-  return spells;
+  return periods;
 }

@@ -1,12 +1,11 @@
 // A band for each series, which shows its states over time. Each band is a slider: ← and → go from change to change, ↑ and ↓ to other bands.
-import { createEffect, createMemo, createSignal, Index, onCleanup, onMount, Show } from 'solid-js';
-import { ChartFrame } from '../charts/chart-frame.tsx';
-import { timeMarks } from '../charts/time-axis.ts';
-import type { Range, TimeView } from '../charts/time-view.ts';
+import { type ComponentProps, createEffect, createMemo, createSignal, Index, onCleanup, onMount, Show } from 'solid-js';
 import { dayAndSecond, longDuration } from '../parts/format.ts';
-import type { OverTime } from './panel-chart.tsx';
-import { type Band, bandsOf, keyOf } from './states.ts';
-import './states.css';
+import { type Band, keyOf } from './bands.ts';
+import { ChartFrame } from './chart-frame.tsx';
+import './state-bands.css';
+import { timeMarks } from './time-axis.ts';
+import type { Range, TimeView } from './time-view.ts';
 
 /** The width of a character of a label, in CSS pixels. */
 const CHARACTER = 6.6;
@@ -39,7 +38,8 @@ const Key = (props: { states: ReturnType<typeof keyOf>; band: Band | undefined; 
     <Show when={props.band}>
       {(band) => (
         <p>
-          <b>{textAt(band(), props.view)}</b> · {band().name}
+          <b>{textAt(band(), props.view)}</b>
+          {band().name && ` · ${band().name}`}
         </p>
       )}
     </Show>
@@ -79,14 +79,16 @@ function Periods(props: { band: Band; range: Range; width: number }) {
   );
 }
 
-export function PanelStates(props: OverTime) {
+type Frame = Pick<ComponentProps<typeof ChartFrame>, 'title' | 'view' | 'explore' | 'about' | 'notes' | 'onAlert'>;
+
+export function StateBands(props: Frame & { bands: readonly Band[] }) {
   let axis!: HTMLDivElement;
   const { view } = props;
   const [width, setWidth] = createSignal(0);
   /** The band that has the pointer or the focus, and the one that the key Tab stops at. */
   const [pointed, setPointed] = createSignal(-1);
   const [chosen, setChosen] = createSignal(0);
-  const bands = createMemo(() => bandsOf(props.series, props.grid));
+  const bands = createMemo(() => props.bands);
   const key = createMemo(() => keyOf(bands()));
 
   function press(event: KeyboardEvent & { currentTarget: HTMLElement }, band: Band): void {
@@ -109,6 +111,7 @@ export function PanelStates(props: OverTime) {
     onCleanup(() => resized.disconnect());
     const longest = () => Math.max(...bands().map(({ name }) => name.length));
     createEffect(() => axis.parentElement?.style.setProperty('--names', `${CHARACTER * longest() + 8}px`));
+    createEffect(() => axis.parentElement?.style.setProperty('--bands', String(bands().length)));
   });
 
   return (
@@ -116,6 +119,7 @@ export function PanelStates(props: OverTime) {
       title={props.title}
       view={view}
       explore={props.explore}
+      onAlert={props.onAlert}
       legend={<Key states={key()} band={bands()[pointed()]} view={view} />}
       about={props.about}
       notes={props.notes}
@@ -126,7 +130,7 @@ export function PanelStates(props: OverTime) {
             <div
               role="slider"
               tabIndex={at === Math.min(chosen(), bands().length - 1) ? 0 : -1}
-              aria-label={band().name}
+              aria-label={band().name || props.title}
               aria-valuemin={0}
               aria-valuemax={band().periods.length - 1}
               aria-valuenow={placeIn(band(), view)}
