@@ -92,7 +92,7 @@ scrape:
 rules: {}
 
 prometheusRules:
-  # The PrometheusRules of these namespaces become rules. Whoever can write one there can query all series, and raise alerts.
+  # The PrometheusRules of these namespaces become rules. Whoever can write one there can query all series, store series, and raise alerts.
   namespaces: []
 
 # The jobs that fill the secrets and apply the rules, and the pod that follows PrometheusRules.

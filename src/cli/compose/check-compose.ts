@@ -31,7 +31,7 @@ const networksOf = ({ json }: Service): string[] => [
   ...(json['network_mode'] === undefined ? [] : [textOf(json['network_mode'])]),
 ];
 
-/** Returns the flags. The file is read only if nobody would then miss a message. */
+/** Returns no flags unless vedette can send every notification that Alertmanager would. */
 function alertmanagerFlags({ project, prometheus, sharing, viewOf, remark }: Stack): string[] {
   const [service] = servicesOf(project, 'alertmanager');
   const wasRead = isOurs(project.override) && readFileSync(project.override, 'utf8').includes('--alertmanager-config');
@@ -87,7 +87,11 @@ function checkDataSources({ project, prometheus, viewOf, remark }: Stack, grafan
       access !== 'direct' && (names.includes(host) || (isBeside && ['localhost', '127.0.0.1'].includes(host)));
     if (type !== 'prometheus' || isReached || textOf(url).includes('$')) continue;
     const advice = "If it is this Prometheus, give it the dashboard's address and a token (docs/grafana.md)";
-    remark('note', grafana, `the data source ${textOf(name)} leads to ${host}, where vedette wants a login. ${advice}`);
+    remark(
+      'note',
+      grafana,
+      `the data source ${textOf(name)} points to ${host}, where vedette needs a login. ${advice}`,
+    );
   }
 }
 

@@ -22,7 +22,7 @@ function freeName(title: string, file: string, isFree: (name: string) => boolean
   return name;
 }
 
-/** @param files by their paths in Grafana, where they really are. */
+/** @param files maps each path in Grafana's container to the real one. */
 async function applyDashboards(
   ask: AskBrokers,
   applied: Applied,

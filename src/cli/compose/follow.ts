@@ -84,10 +84,10 @@ function follower({ name, read }: Part): () => Promise<readonly string[]> {
       appliedKey = key;
     } catch (error) {
       appliedKey = null;
-      problems = [`${name} may not be as in their files: ${describeError(error)}`];
+      problems = [`${name} may differ from their files: ${describeError(error)}`];
     }
     for (const problem of problems) if (!before.includes(problem)) warn(problem);
-    if (before.length > 0 && problems.length === 0) say(`${name} are as in their files again`);
+    if (before.length > 0 && problems.length === 0) say(`${name} match their files again`);
     return problems;
   };
 }

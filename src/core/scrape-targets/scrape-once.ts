@@ -29,7 +29,10 @@ const droppedFor = ({ job, discoveredLabels }: Candidate, winner: string): Dropp
 /** So `shop` comes before `shop-headless`. */
 const rankOf = ({ labels, key }: Candidate): string => `${labels['service'] ?? ''} ${key}`;
 
-/** A monitor with a wrong password or without a token, or one that drops series, must not take the target of another job. */
+/**
+ * True if `own` leaves a URL to the earlier job `other`. A monitor leaves it to another one only if both get the same samples, so one with a
+ * wrong password or that drops series costs only itself. A default job leaves it to any monitor, unless only the default job logs in.
+ */
 function leavesTo(own: Job, other: Job): boolean {
   if (own.yields !== true) return false;
   if (other.reading === undefined) return true;

@@ -12,7 +12,7 @@ export function legendOf(panel: Json, note: Note): object {
   const lost = asked.filter((id) => !legend.includes(id));
   if (lost.length > 0) note(`Its legend lacks the calculation "${lost.join('", "').slice(0, 100)}".`);
   if (legend.includes('sum') || legend.includes('count'))
-    note('Its legend adds up the points, so that figure depends on their distance, as in Grafana.');
+    note('Its legend adds up the points, so that figure depends on the step, as in Grafana.');
   const column = legend.find((id) => titleOf(id) === sortBy || id === currentReducer(textIn(sortBy)));
   return {
     legend,

@@ -102,7 +102,7 @@ function targetsOf(panel: Json, around: Surroundings, isShared = false): Json[] 
     return source.type === 'mixed' ? own.id : '';
   });
   if (new Set(sources.filter((id) => id !== '')).size > 1)
-    refuse('compares several data sources, and vedette is only one');
+    refuse('compares several data sources, and vedette is a single source');
   return shown.filter(({ expr }) => textIn(expr).trim() !== '');
 }
 

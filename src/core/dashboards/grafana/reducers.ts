@@ -17,8 +17,12 @@ export function reducerOf(written: string): string {
 
 /** Grafana names a column after its reducer. */
 const TITLES = new Map([
-  ...Object.entries({ lastNotNull: 'Last *', firstNotNull: 'First *', sum: 'Total', diff: 'Difference' }),
-  ...Object.entries({ changeCount: 'Change Count', distinctCount: 'Distinct Count' }),
+  ['lastNotNull', 'Last *'],
+  ['firstNotNull', 'First *'],
+  ['sum', 'Total'],
+  ['diff', 'Difference'],
+  ['changeCount', 'Change Count'],
+  ['distinctCount', 'Distinct Count'],
 ]);
 export const titleOf = (reducer: string): string =>
   TITLES.get(reducer) ?? reducer.charAt(0).toUpperCase() + reducer.slice(1);

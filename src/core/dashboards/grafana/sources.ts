@@ -72,7 +72,7 @@ function askedSources(panels: readonly Json[], sourceOf: SourceOf): string[] {
   return [...new Set(ids)].map((id) => shortened(id, 50) || 'the default');
 }
 
-/** Says where it matters that vedette is only one source. @param repeats the variables for which panels and rows are repeated. */
+/** Says where it matters that vedette is a single source. @param repeats the variables for which panels and rows are repeated. */
 export function sourceNotes(
   json: Json,
   drawn: readonly Json[],
@@ -94,7 +94,7 @@ export function sourceNotes(
     if (type !== 'datasource' || typeof name !== 'string' || name === '') continue;
     const [value = ''] = variables.find((one) => one.name === name)?.selected ?? [];
     if (repeats.includes(name))
-      notes.push(`Nothing is repeated for the data sources of $${shortName(name)}: vedette is only one.`);
+      notes.push(`Nothing is repeated for the data sources of $${shortName(name)}: vedette is a single source.`);
     if (inQueries.includes(name))
       notes.push(`In queries, the data source $${shortName(name)} is always "${shortName(value)}".`);
   }

@@ -55,7 +55,7 @@ export function stepsOfPanel(panel: Json, targets: readonly Json[], names: Names
     panel['type'] !== 'timeseries' &&
     targets.some((target) => addsUp(panel, target) && !uses(target, /^__interval$/))
   )
-    note('Its figure adds up the points, so it depends on their distance, as in Grafana.');
+    note('Its figure adds up the points, so it depends on the step, as in Grafana.');
   if (
     objectAt(panel, 'options')['reduceOptions'] &&
     targets.some(({ instant, range }) => instant === true && range === true)
