@@ -290,4 +290,16 @@ server('streams and connections have large flow-control windows', () =>
   }),
 );
 
+server('a client says that a broker cannot be reached, also if another client has found that out', async () => {
+  const closed = createServer().listen(0, '127.0.0.1');
+  await once(closed, 'listening');
+  const address = `127.0.0.1:${(closed.address() as AddressInfo).port}`;
+  await once(closed.close(), 'close');
+  const both = [createMonitorClients(), createMonitorClients()];
+  const problems: string[] = [];
+  for (const clients of both) problems.push(await clients.get(address).listBrokers({}).then(String, String));
+  for (const clients of both) clients.close();
+  for (const problem of problems) assert.match(problem, /nothing listens|cannot be reached/);
+});
+
 server.run();

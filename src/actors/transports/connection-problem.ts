@@ -12,6 +12,8 @@ const PROBLEMS: readonly (readonly [words: RegExp, problem: string])[] = [
   [/ECONNREFUSED/, NOTHING_LISTENS],
   [/ENOTFOUND|^Name resolution failed/, UNKNOWN_HOST],
   [/EHOSTUNREACH|ENETUNREACH/, NO_ROUTE],
+  // The clients of a process share their connections, and grpc-js does not tell a new client why one has failed.
+  [/^null$/, 'it cannot be reached'],
   [/wrong version number|packet length too long/, 'it uses no certificates, but this process has --certs'],
   [
     /no application protocol|^Protocol error/,
