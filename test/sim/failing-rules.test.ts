@@ -4,10 +4,14 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createReadings } from '../../src/actors/alerts/readings.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
+import { readRuleObject } from '../../src/cli/alerts/cluster-rules.ts';
 import { builtInRules } from '../../src/core/alerts/built-in.ts';
 import { present } from '../../src/core/assert.ts';
 import { createClusterEvents } from '../../src/core/control/cluster-events.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
+import { FOLLOWER_HOST, sourceOf } from '../../src/core/kubernetes/rule-source.ts';
+import { vedette } from '../../src/core/proto.ts';
+import { joinProblems } from '../../src/core/scrape-targets/problem-lines.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { answerOf, started } from '../support/scenes.ts';
 
@@ -63,6 +67,52 @@ test('every kind of rule shows its error at every broker, and has one alert acro
   assert.match((body as Json<'RuleAnswer'>).errorUnknown ?? '', 'leader');
 });
 
+test('a PrometheusRule with a mistake and a dead follower are told, but not a warning or a restart', async () => {
+  const cluster = await started(1, 1, 1);
+  const broker = cluster.broker('broker-1' as BrokerId);
+  const done = <T>(call: Promise<T>) => answerOf(cluster, 'it is done', call);
+  const firing = () =>
+    broker.alerts.list().alerts.filter(({ rule, firedMs }) => rule === 'rule-failing' && firedMs > 0);
+  const told = () => firing().map(({ text }) => text);
+  const problemOf = (name: string, expr: string, more = {}) => {
+    const spec = { groups: [{ name, rules: [{ alert: 'A', expr }] }], ...more };
+    return readRuleObject({ metadata: { namespace: 'shop', name }, spec }, 30_000).problem;
+  };
+  let sequence = 0;
+  async function follows(seconds: number, ...problems: string[]): Promise<void> {
+    for (let at = 0; at < seconds; at += 10) {
+      const call = { hostId: FOLLOWER_HOST, agentId: 'a', sequence: ++sequence, problem: joinProblems('', problems) };
+      const request = vedette.v1.SyncTargetsRequest.create(call);
+      await done(broker.service.syncTargets(request, { forwarded: false, remoteAddress: '' }));
+      await cluster.advance(10_000);
+    }
+  }
+  await follows(10);
+  const stored = { promql: 'up == 2', prometheus: { name: 'A', file: sourceOf('shop/good') } };
+  await done(broker.alerts.putRule('A', stored, undefined));
+  await cluster.advance(60_000);
+  assert.equal(told(), []);
+  await follows(70, problemOf('odd', 'up', { unknown: 1 }));
+  assert.equal(told(), []);
+
+  const bad = problemOf('bad', 'up ==');
+  await follows(70, bad);
+  assert.match(told().join(), /^Rule shop\/bad fails: PrometheusRule shop\/bad is not applied: spec.groups\[0\]/);
+  const id = firing()[0]?.id;
+  // A new follower reports before it has read the objects.
+  await follows(10);
+  await follows(70, bad, problemOf('worse', 'up >'));
+  assert.is(told().length, 2);
+  assert.ok(firing().some((alert) => alert.id === id));
+  await follows(70);
+  assert.equal(told(), []);
+
+  await cluster.advance(100_000);
+  assert.match(told().join(), /^Rule prometheus-rules fails: "vedette alerts follow" is silent/);
+  await done(broker.alerts.deleteRule('A'));
+  await cluster.until('the alert ends', () => told().length === 0, 75_000);
+});
+
 test('if the hosts cannot be listed, the rules about them fail, and the log says why', async () => {
   const clock = createVirtualClock({ startMs: 1_700_000_000_000 });
   const warnings: string[] = [];
@@ -72,6 +122,7 @@ test('if the hosts cannot be listed, the rules about them fail, and the log says
     state: { brokers: new Map(), events: createClusterEvents() },
     externalLabels: () => Promise.resolve({}),
     recordingRules: { all: () => [] },
+    followerProblems: () => null,
     ...{ leaderlessShards: () => 0, overloadedBrokers: () => 0, clocks: () => ({ heard: [], doubtedClocks: [] }) },
     ...{ others: () => [], runs: () => [], receivers: () => new Map(), outcomes: () => new Map() },
     ...{

@@ -93,6 +93,7 @@ async function firedIn(samples: Samples, { hasTooManySeries = false, points = 13
     excuses: { refresh() {}, isExcused: () => false, mayLackRows: () => false },
     readings: createReadings({
       recordingRules: { all: () => [] },
+      followerProblems: () => null,
       promql: {
         query(text) {
           // The rules about services are queries, and no host here has a service.

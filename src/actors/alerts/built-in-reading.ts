@@ -17,12 +17,13 @@ import type { UpkeepState } from '../upkeep/upkeep.ts';
 import { type BlindPorts, createBlindReading } from './blind-rules.ts';
 import { certificateReading, downReading, notRunReading } from './check-readings.ts';
 import type { ClusterTrouble } from './excuses.ts';
+import { followerErrors, type FollowerPorts } from './follower-errors.ts';
 import type { HostList } from './host-list.ts';
 import type { Reading } from './readings.ts';
 import { createTargetReadings, selectorOf, type TargetReadingsPorts } from './target-readings.ts';
 import { backupReading, dashboardCertificateReading, dashboardReading, outageReading } from './upkeep-readings.ts';
 
-export interface BuiltInPorts extends TargetReadingsPorts, BlindPorts {
+export interface BuiltInPorts extends TargetReadingsPorts, BlindPorts, FollowerPorts {
   readonly clock: Clock;
   readonly state: Pick<ControlState, 'brokers' | 'events'>;
   /** The number of shards whose leader this broker does not know. */
@@ -79,9 +80,9 @@ function receiverReading(ports: BuiltInPorts): Reading {
 }
 
 /** A rule that has not been evaluated yet has no value, so its alert outlasts a change of the leader. Rules with one name share an alert. */
-function ruleReading(kinds: readonly RuleRuns[]): Reading {
-  const errors = new Map<string, string | null>();
-  for (const [name, error] of kinds.flatMap((runs) => [...runs.errors()]))
+function ruleReading(ports: BuiltInPorts, alerted: ReadonlySet<string>): Reading {
+  const errors = followerErrors(ports, alerted);
+  for (const [name, error] of ports.runs().flatMap((runs) => [...runs.errors()]))
     if (error || !errors.has(name) || errors.get(name) === '') errors.set(name, error);
   const known = [...errors].flatMap(([name, error]) => (error === null ? [] : [[name, error] as const]));
   return {
@@ -211,7 +212,7 @@ export function createBuiltInReading(
       case 'vedette.receiver.failing':
         return receiverReading(ports);
       case 'vedette.rule.failing':
-        return ruleReading(ports.runs());
+        return ruleReading(ports, alerted);
       case 'vedette.rule.blind':
         return blindReading(alerted);
       case 'vedette.check.down':

@@ -46,7 +46,7 @@ import { createWaits } from './waits.ts';
 const UNACKED_MS: Millis = 5_000;
 
 export interface AlertsPorts
-  extends Pick<ReadingsPorts, 'leaderlessShards' | 'others' | 'promql' | 'verdicts' | 'upkeep'> {
+  extends Pick<ReadingsPorts, 'followerProblems' | 'leaderlessShards' | 'others' | 'promql' | 'verdicts' | 'upkeep'> {
   /** The time for which agents have been sending batches to this broker, but none was acknowledged. */
   readonly unackedForMs: () => Millis;
   readonly slackMs: () => Millis;

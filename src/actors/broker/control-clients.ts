@@ -1,5 +1,6 @@
 // The features that keep their settings or their progress in the state of the control group: alerts, checks, recording rules, access and remote write.
 import { merge } from 'rxjs';
+import { FOLLOWER_HOST } from '../../core/kubernetes/rule-source.ts';
 import type { TokenHosts } from '../../core/spare-room.ts';
 import { consume } from '../../streams/channel.ts';
 import type { Stops } from '../../streams/stops.ts';
@@ -108,6 +109,7 @@ export function createControlClients(ports: ControlClientPorts) {
     upkeep,
     ruleErrors,
     recordingRules,
+    followerProblems: () => targets.objectProblemsOf(FOLLOWER_HOST),
     promql: parts.promql,
     reachesLeader,
     others: () =>

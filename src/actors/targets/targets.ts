@@ -5,7 +5,7 @@ import { hostIdFrom } from '../../core/instances.ts';
 import { vedette } from '../../core/proto.ts';
 import { checkGroupName } from '../../core/scrape-targets/owner.ts';
 import { listTargets } from '../../core/scrape-targets/target-list.ts';
-import { TargetRoster } from '../../core/scrape-targets/target-roster.ts';
+import { isAlive, TargetRoster } from '../../core/scrape-targets/target-roster.ts';
 import type { TokenHosts } from '../../core/spare-room.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { runWork } from '../../streams/run-work.ts';
@@ -18,6 +18,8 @@ export const TARGETS_PATH = 'targets';
 export interface Targets extends LeaderHandlers<'syncTargets'> {
   /** Answers a request for `TARGETS_PATH`, at the leader. */
   readonly list: PrometheusApi;
+  /** Returns null if that agent is silent, or if this broker does not lead. */
+  readonly objectProblemsOf: (hostId: string) => readonly string[] | null;
   /** Call this when this broker may have begun or ceased to lead. */
   readonly noteLeader: () => void;
 }
@@ -37,6 +39,10 @@ export function createTargets({ isLeading, tokenHosts, clock }: TargetsPorts): T
   return {
     noteLeader() {
       kept = isLeading() ? roster() : null;
+    },
+    objectProblemsOf(hostId) {
+      const at = clock.monotonic();
+      return kept?.scrapers(at).find((one) => one.hostId === hostId && isAlive(one, at))?.objectProblems ?? null;
     },
     syncTargets: {
       async admit(stated, { hosts = [] }, next) {

@@ -2,7 +2,7 @@
 // agent's token never writes rules.
 //
 //   watches ─▶ every second: a change, or time for a comparison? ─▶ brokers (cluster-rules.ts)
-//                                                problems ─▶ the log, and the page Targets
+//                                                problems ─▶ the log, the page Targets, and `rule-failing`
 import { watchObjects } from '../../actors/agent/kubernetes/watch.ts';
 import { ownServer } from '../../actors/agent/kubernetes/own-node.ts';
 import { createProblemLog, LASTING_MS } from '../../actors/agent/problem-log.ts';
