@@ -178,6 +178,7 @@ test('an old graph keeps the ends of both axes, and a single stat its unit betwe
   assert.equal([graph?.max, graph?.overrides], [100, [{ name: 'wait', unit: 'ms', min: 1, ownAxis: true }]]);
   const stat = panelOf({ type: 'singlestat', format: 'bytes', prefix: '~', postfix: '/day' });
   assert.equal([stat?.prefix, stat?.unit, stat?.suffix], ['~', 'bytes', '/day']);
+  assert.not(panelOf({ type: 'singlestat', format: 's', postfix: 's' })?.suffix, 'an uptime is not "24.7 hs"');
 });
 
 test('a panel that is not drawn keeps its unit and its valid queries of Prometheus', () => {

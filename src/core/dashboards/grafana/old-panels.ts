@@ -109,7 +109,9 @@ function singlestat(panel: Json): Json {
         calcs: [valueName === 'name' ? 'current' : textIn(valueName) || 'avg'],
         fields: isTable && textIn(tableColumn) !== '' ? escaped(textIn(tableColumn)) : '',
       },
-      ...{ prefix, suffix: postfix },
+      prefix,
+      // This makes a plural of Grafana's "day". Our units of time are abbreviations.
+      suffix: format === 's' && postfix === 's' ? undefined : postfix,
       textMode: valueName === 'name' ? 'name' : 'auto',
       colorMode: colorValue || colorBackground ? 'value' : 'none',
       graphMode: objectAt(panel, 'sparkline')['show'] ? 'area' : 'none',
