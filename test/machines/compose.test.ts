@@ -40,7 +40,7 @@ global: { scrape_interval: 1s, evaluation_interval: 1s, external_labels: { site:
 rule_files: [main.yml, rules/*.yml]
 alerting: { alertmanagers: [{ static_configs: [{ targets: ['alertmanager:9093'] }] }] }
 scrape_configs:
-  - { job_name: prometheus, static_configs: [{ targets: ['localhost:9090'] }] }
+  - { job_name: prometheus, static_configs: [{ targets: ['localhost:9090', 'metrics:9090'] }] }
 ${jobs.map((job) => `  - { job_name: ${job}, static_configs: [{ targets: ['shop:80'] }] }`).join('\n')}`;
 
 // The images are nearly empty, and get their programs from this host.
@@ -69,6 +69,7 @@ services:
     extends: { file: base.yaml, service: base }
     image: ${IMAGE}-host
     stop_signal: SIGKILL
+    environment: { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://metrics:9090/api/v1/otlp' }
     command:
       - node
       - -e
@@ -145,10 +146,11 @@ test.after(() => machine.stop());
 test("vedette takes the place of Prometheus, and Grafana's address still answers", async () => {
   await run('docker-compose up -d');
   await untilAnswer('orders', '3');
-  assert.match(
-    await run('vedette prometheus check compose.yaml'),
-    /entrypoint:[^]*Everything in this file is supported/,
-  );
+  const output = await run('vedette prometheus check compose.yaml');
+  assert.match(output, /entrypoint:[^]*Everything in this file is supported/);
+  assert.match(output, /read all series at metrics:9090 without a login.* for grafana.*VEDETTE_OPEN_QUERIES=false/);
+  assert.match(output, /send samples to metrics:9090 without a login.* for shop.*VEDETTE_ACCEPT_WRITES=false/);
+  assert.match(output, /can read all of \S+\/stack, .*prometheus.yml/);
   await run('vedette prometheus check --write compose.yaml && docker-compose up -d');
   const LOGIN = /To log in, make a token: docker compose (.*)/;
   await until('the log says how to log in', async () => LOGIN.test(await log()), WAIT_MS);
@@ -182,7 +184,7 @@ test('an alert goes where alertmanager.yml says, and the job for Prometheus itse
     async () => /\/hook .*"alertname":"Orders".*"site":"berlin"/.test(await log('shop')),
     WAIT_MS,
   );
-  await untilAnswer('up{job="prometheus"}', '1');
+  await untilAnswer('up{job="prometheus"}', '1,1');
   await untilAnswer('count(ALERTS{alertstate="firing", alertname=~"Gone|target-down"}) or vector(0)', '0');
 });
 
@@ -238,6 +240,67 @@ test("Prometheus's samples are still there for the import, although their volume
     async () => (await run(old).catch(() => '')).includes('["prometheus","shop"]'),
     WAIT_MS,
   );
+});
+
+test('the port closes as check says, and the job for Prometheus itself stays up', async () => {
+  write({
+    'closed.yaml': 'services: { metrics: { environment: [VEDETTE_OPEN_QUERIES=false, VEDETTE_ACCEPT_WRITES=0] } }',
+  });
+  const output = await run('vedette prometheus check --write compose.yaml closed.yaml');
+  assert.match(output, /metrics: answers no query without a login/);
+  await run('docker-compose -f compose.yaml -f closed.yaml -f compose.vedette.yaml up -d metrics');
+  const since = Date.now() / 1000;
+  const up = encodeURIComponent(`count(up{job="prometheus"} == 1 and timestamp(up) > ${since})`);
+  const count = async () => JSON.stringify(await api(`/prometheus/api/v1/query?query=${up}`).catch(() => ''));
+  await until('both targets are up', async () => (await count()).includes('"2"]'), WAIT_MS);
+  for (const path of ['/api/v1/query?query=up', '/federate', '/api/v1/status/config', '/api/v1/write'])
+    assert.match(await fromGrafana(path).catch(String), '403');
+  assert.match(await log(), /WARN .*refused a query.*VEDETTE_OPEN_QUERIES=true/);
+});
+
+/** The flags that check gives a Prometheus with these neighbours, other than those for files. */
+async function flagsBeside(others: object, prometheus: object = {}): Promise<string> {
+  const folder = join(machine.directory, 'beside');
+  const source = (url: string) => JSON.stringify({ datasources: [{ name: 'a', type: 'prometheus', url }] });
+  const volumes = ['./prometheus.yml:/etc/prometheus/prometheus.yml'];
+  const command = ['--config.file=/etc/prometheus/prometheus.yml', '--web.enable-remote-write-receiver'];
+  const services = { prometheus: { image: 'prom/prometheus', volumes, command, ...prometheus }, ...others };
+  const files = {
+    'compose.yaml': JSON.stringify({ services }),
+    'prometheus.yml': '{}',
+    'here/datasources/a.yml': source('prometheus:9090'),
+    'elsewhere/datasources/a.yml': source('http://mimir:9009'),
+    'tempo/tempo.yml': 'remote_write: [{ url: "http://prometheus:9090/api/v1/write" }]',
+  };
+  write(files, folder);
+  const output = await run('vedette prometheus check compose.yaml || true', folder);
+  return [...output.matchAll(/^ +- (--(?:open|accept|dashboard).*)/gm)].map(([, flag]) => flag).join(' ');
+}
+
+test('check opens the port only for a service that needs it', async () => {
+  const grafana = (folder: string, more = {}) => ({
+    grafana: { image: 'grafana/grafana', volumes: [`./${folder}:/etc/grafana/provisioning`], ...more },
+  });
+  assert.is(await flagsBeside({}), '');
+  assert.is(await flagsBeside(grafana('here')), '--open-queries');
+  assert.is(await flagsBeside(grafana('elsewhere')), '');
+  assert.is(await flagsBeside(grafana('here', { scale: 0 })), '');
+  assert.is(
+    await flagsBeside(grafana('here'), {
+      command: ['--web.config.file=/web.yml', '--config.file=/etc/prometheus/prometheus.yml'],
+    }),
+    '',
+  );
+  assert.is(await flagsBeside({ tempo: { image: 'tempo', volumes: ['./tempo:/etc/tempo'] } }), '--accept-writes');
+  const linked = { image: 'app', links: ['prometheus:db'], command: ['--source=http://db:9090'] };
+  assert.is(await flagsBeside({ linked }), '--open-queries');
+});
+
+test('a Prometheus that only its host could reach gets a dashboard that only its host can reach', async () => {
+  const command = ['--config.file=/etc/prometheus/prometheus.yml', '--web.listen-address=127.0.0.1:9090'];
+  const grafana = { image: 'grafana/grafana', network_mode: 'host' };
+  const flags = await flagsBeside({ grafana }, { network_mode: 'host', command });
+  assert.is(flags, '--open-queries --dashboard=127.0.0.1:9443');
 });
 
 test('check finds the files of a service that is built, on the network of its host, beside an override of its user', async () => {

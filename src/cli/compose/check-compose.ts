@@ -4,35 +4,25 @@ import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { nodeConfigFiles } from '../../actors/transports/scrape-world.ts';
 import { describeError, invalidArgument } from '../../core/errors.ts';
-import { listOf, objectOf, textOf } from '../../core/loose-json.ts';
+import { listOf, textOf } from '../../core/loose-json.ts';
 import { countText } from '../../core/units.ts';
-import { parseUrl } from '../../core/url.ts';
 import type { Values } from '../common/flags.ts';
-import { isWithin, type Mount, mountAt, mountedFiles, realPath } from '../common/mounts.ts';
+import { isWithin, mountAt, mountedFiles, realPath } from '../common/mounts.ts';
 import { readDashboards } from '../dashboards/dashboard-files.ts';
 import { examine, type Examined, type Remark, word } from '../prometheus/examine.ts';
+import { portFlags, type Stack } from './clients.ts';
 import { readAlertmanager } from './follow-alerts.ts';
-import { dashboardFolders, dashboardsBelow, provisioned } from './grafana-files.ts';
+import { dashboardFolders, dashboardsBelow, provisioningOf } from './grafana-files.ts';
 import { addressesOf, configOf, OLD_ADDRESS, overrideText, pathOf, userOf, versionOf } from './override.ts';
-import { flagOf, isOurs, type Project, readProject, type Service, servicesOf, variableOf } from './project.ts';
+import { flagOf, isOurs, networksOf, type Project, readProject, type Service, servicesOf } from './project.ts';
 import { createSharing, isSingleFile, mountsFor } from './sharing.ts';
 
-interface Stack {
-  readonly project: Project;
-  readonly prometheus: Service;
+interface SharingStack extends Stack {
   readonly sharing: ReturnType<typeof createSharing>;
-  /** Where a service's files are on this host. */
-  viewOf(service: Service): Mount[];
-  remark(kind: Remark['kind'], service: Service, message: string): void;
 }
 
-const networksOf = ({ json }: Service): string[] => [
-  ...Object.keys(objectOf(json['networks'])),
-  ...(json['network_mode'] === undefined ? [] : [textOf(json['network_mode'])]),
-];
-
 /** Returns no flags unless vedette can send every notification that Alertmanager would. */
-function alertmanagerFlags({ project, prometheus, sharing, viewOf, remark }: Stack): string[] {
+function alertmanagerFlags({ project, prometheus, sharing, viewOf, remark }: SharingStack): string[] {
   const [service] = servicesOf(project, 'alertmanager');
   const wasRead = isOurs(project.override) && readFileSync(project.override, 'utf8').includes('--alertmanager-config');
   if (service === undefined && wasRead)
@@ -46,7 +36,7 @@ function alertmanagerFlags({ project, prometheus, sharing, viewOf, remark }: Sta
   const { problems, ignored, alertmanager } = readAlertmanager(path, view);
   const isPrivate = problems.length === 0 && (statSync(realPath(view, path)).mode & 0o004) === 0;
   const [reason] = [
-    ...problems,
+    ...(existsSync(realPath(view, path)) ? problems : [`no mount has ${path}`]),
     ...(alertmanager?.losses === 0 ? [] : ignored),
     ...(isPrivate && userOf(service) !== userOf(prometheus) ? [`${path} is only for its user`] : []),
     ...networksOf(service)
@@ -65,44 +55,19 @@ function alertmanagerFlags({ project, prometheus, sharing, viewOf, remark }: Sta
   remark(
     'note',
     service,
-    `gets no more alerts from ${prometheus.name}: vedette notifies as ${path} says. Enter its silences again`,
+    `gets no more alerts from ${prometheus.name}: vedette notifies as ${path} says, also of its built-in alerts. Enter the silences again`,
   );
   const storage = pathOf(service, 'alertmanager', 'storage.path', '.');
   const mounts = service.mounts.filter(({ target }) => isWithin(target, path) || !isWithin(target, storage));
   return [`--alertmanager-config=${path}`, ...sharing.flags('alertmanager-mount', mounts)];
 }
 
-function checkDataSources({ project, prometheus, viewOf, remark }: Stack, grafana: Service, folder: string): void {
-  const aliases = Object.values(objectOf(prometheus.json['networks'])).flatMap((one) =>
-    listOf(objectOf(one)['aliases']),
-  );
-  const { isClosed } = addressesOf(project, prometheus);
-  const isBeside = networksOf(grafana).includes('host') && networksOf(prometheus).includes('host');
-  const names = isClosed
-    ? []
-    : [prometheus.name, prometheus.json['container_name'], prometheus.json['hostname'], ...aliases];
-  for (const { type, name, url, access } of provisioned(viewOf(grafana), join(folder, 'datasources'), 'datasources')) {
-    const host = parseUrl(textOf(url).replace(/^(?!\w+:\/\/)/, 'http://'))?.hostname ?? '';
-    const isReached =
-      access !== 'direct' && (names.includes(host) || (isBeside && ['localhost', '127.0.0.1'].includes(host)));
-    if (type !== 'prometheus' || isReached || textOf(url).includes('$')) continue;
-    const advice = "If it is this Prometheus, give it the dashboard's address and a token (docs/grafana.md)";
-    remark(
-      'note',
-      grafana,
-      `the data source ${textOf(name)} points to ${host}, where vedette needs a login. ${advice}`,
-    );
-  }
-}
-
-function grafanaFlags(stack: Stack): string[] {
-  const { project, sharing, viewOf, remark } = stack;
+function grafanaFlags({ project, sharing, viewOf, remark }: SharingStack): string[] {
   const [service] = servicesOf(project, 'grafana');
   if (service === undefined) return [];
-  const folder = variableOf(service, 'GF_PATHS_PROVISIONING') || '/etc/grafana/provisioning';
+  const folder = provisioningOf(service);
   const view = viewOf(service);
   try {
-    checkDataSources(stack, service, folder);
     const folders = dashboardFolders(view, folder);
     const files = folders.flatMap((one) => dashboardsBelow(view, one)).map((path) => realPath(view, path));
     const { dashboards, problems } = readDashboards([...new Set(files)], () => {});
@@ -126,11 +91,7 @@ function grafanaFlags(stack: Stack): string[] {
 }
 
 function remarkOnPrometheus({ project, prometheus, remark }: Stack): void {
-  const { listen, isClosed, url } = addressesOf(project, prometheus);
-  const who = isClosed
-    ? `only ${listen} answers queries`
-    : `the services of its networks query ${prometheus.name}:${listen.split(':')[1]}`;
-  remark('note', prometheus, `${who} without a login. Everybody else logs in at ${url}`);
+  remark('note', prometheus, `people log in at ${addressesOf(project, prometheus).url}`);
   if (flagOf(prometheus, 'web.config.file') !== undefined)
     remark(
       'unsupported',
@@ -178,7 +139,7 @@ async function checkStack(values: Values, paths: readonly string[], empty: strin
   const project = readProject(paths);
   const prometheus = choosePrometheus(project, values.optional('compose-service'));
   const remarks: Remark[] = [];
-  const stack: Stack = {
+  const stack: SharingStack = {
     project,
     prometheus,
     sharing: createSharing(project.directory),
@@ -211,19 +172,16 @@ async function checkStack(values: Values, paths: readonly string[], empty: strin
   if (isHidden(path)) stack.remark('note', prometheus, `${path} is not checked, because only its container has it`);
   const examined: Partial<Examined> = isHidden(path) ? {} : await examine(file, { mounts, isHidden });
   remarkOnPrometheus(stack);
+  const opened = portFlags(stack);
   const moved = prometheus.mounts.filter((mount) => mount.kind === 'copy' || isSingleFile(mount));
   const flags = [
     `--scrape-config=${path}`,
     ...stack.sharing.flags('scrape-mount', moved),
     ...alertmanagerFlags(stack),
     ...grafanaFlags(stack),
+    ...opened,
   ];
-  for (const one of stack.sharing.unfollowed)
-    stack.remark(
-      'note',
-      prometheus,
-      `restart it after ${one} was replaced, because the folder of that file is private`,
-    );
+  for (const note of stack.sharing.notes()) stack.remark('note', prometheus, note);
   const text = overrideText(project, prometheus, {
     image: values.text('image'),
     flags,

@@ -6,9 +6,13 @@ import { invalidArgument } from '../../core/errors.ts';
 import { type Json, objectOf, objectsOf, textOf } from '../../core/loose-json.ts';
 import { type Mount, mountedNames, realPath } from '../common/mounts.ts';
 import { readTextFile } from '../common/read-file.ts';
+import { type Service, variableOf } from './project.ts';
 
 /** Grafana's working directory. */
 const HOME = '/usr/share/grafana';
+
+export const provisioningOf = (grafana: Service): string =>
+  variableOf(grafana, 'GF_PATHS_PROVISIONING') || '/etc/grafana/provisioning';
 
 /** The items of one list in all files of a folder. @throws VedetteError if a file is broken. */
 export function provisioned(mounts: readonly Mount[], folder: string, list: string): Json[] {

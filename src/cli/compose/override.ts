@@ -47,22 +47,21 @@ export function addressesOf({ services }: Project, service: Service) {
   const [, host = '', port = '9090'] = /^(.*):(\d+)$/.exec(flagOf(service, 'web.listen-address') ?? '') ?? [];
   const mode = textOf(service.json['network_mode']);
   const published = objectsOf(service.json['ports']).filter(({ target }) => textOf(target) === port);
-  // In another's network, the port may be open to the world. And a login that Prometheus had must not be lost.
-  const isClosed =
-    (mode !== '' && mode !== 'bridge') ||
-    flagOf(service, 'web.config.file') !== undefined ||
-    host === 'localhost' ||
-    isLoopback(host);
-  const listen = variableOf(service, 'VEDETTE_PROMETHEUS_LISTEN') || `${isClosed ? '127.0.0.1' : '0.0.0.0'}:${port}`;
+  const hasPorts = mode === '' || mode === 'bridge';
+  const wasLocal = host === 'localhost' || isLoopback(host);
+  // In another's network, the port may be open to the world.
+  const listen =
+    variableOf(service, 'VEDETTE_PROMETHEUS_LISTEN') || `${hasPorts && !wasLocal ? '0.0.0.0' : '127.0.0.1'}:${port}`;
+  // There, no published port limits who reaches the dashboard.
+  const staysLocal = !hasPorts && wasLocal && variableOf(service, 'VEDETTE_DASHBOARD') === '';
   const taken = services.flatMap(({ json }) => objectsOf(json['ports'])).map((one) => textOf(one['published']));
   let free = DASHBOARD_PORT;
   while (taken.includes(String(free))) free++;
-  const hasPorts = mode === '' || mode === 'bridge';
   const places = published.flatMap((one) =>
     one['published'] ? { ip: textOf(one['host_ip']), port: textOf(one['published']) } : [],
   );
   if (places.length === 0)
-    places.push(hasPorts ? { ip: '127.0.0.1', port: String(free) } : { ip: '', port: String(DASHBOARD_PORT) });
+    places.push({ ip: hasPorts || staysLocal ? '127.0.0.1' : '', port: String(hasPorts ? free : DASHBOARD_PORT) });
   const bracketed = (ip: string) => (ip.includes(':') ? `[${ip}]` : ip);
   const { ip = '', port: outer = '' } = places[0] ?? {};
   const name = ['', '0.0.0.0', '::'].includes(ip)
@@ -70,7 +69,8 @@ export function addressesOf({ services }: Project, service: Service) {
     : bracketed(ip);
   return {
     listen,
-    isClosed: listen.startsWith('127.'),
+    isLocal: listen.startsWith('127.'),
+    dashboardFlags: staysLocal ? [`--dashboard=127.0.0.1:${DASHBOARD_PORT}`] : [],
     url: variableOf(service, 'VEDETTE_DASHBOARD_URL') || `https://${name}:${outer}`,
     ports: hasPorts ? places.map((one) => `${one.ip && `${bracketed(one.ip)}:`}${one.port}:${DASHBOARD_PORT}`) : [],
   };
@@ -118,15 +118,14 @@ const oldService = (project: Project, service: Service) => ({
 
 export interface Choices {
   readonly image: string;
-  /** Those that name files. */
+  /** Those that name files, or open the port. */
   readonly flags: readonly string[];
   readonly shared: ReturnType<ReturnType<typeof createSharing>['fields']>;
 }
 
 export function overrideText(project: Project, service: Service, { image, flags, shared }: Choices): string {
   const { name, json } = service;
-  const { listen, url, ports } = addressesOf(project, service);
-  const features = service.words.join(' ');
+  const { listen, url, ports, dashboardFlags } = addressesOf(project, service);
   // Compose hands an unnamed volume on to the new container only if that mounts the same path.
   const unnamed = mountAt(service.mounts, storageOf(service)) === undefined ? ['/prometheus'] : [];
   const variables = {
@@ -145,11 +144,7 @@ export function overrideText(project: Project, service: Service, { image, flags,
     user: userOf(service),
     working_dir: VOLUME,
     entrypoint: ['vedette', 'prometheus', 'serve'],
-    command: [
-      ...flags,
-      ...(/remote-write-receiver|otlp-(?:write-)?receiver/.test(features) ? ['--accept-writes'] : []),
-      ...(name === 'prometheus' ? [] : [`--compose-service=${name}`]),
-    ],
+    command: [...flags, ...dashboardFlags, ...(name === 'prometheus' ? [] : [`--compose-service=${name}`])],
     environment: Object.fromEntries(Object.entries(variables).filter(([key]) => variableOf(service, key) === '')),
     ...(ports.length > 0 && { ports }),
     volumes: [`vedette:${VOLUME}`, ...unnamed, ...shared.volumes],

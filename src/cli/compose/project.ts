@@ -159,6 +159,11 @@ export function readProject(named: readonly string[]): Project {
 
 export const variableOf = ({ json }: Service, name: string): string => textOf(objectOf(json['environment'])[name]);
 
+export const networksOf = ({ json }: Service): string[] => [
+  ...Object.keys(objectOf(json['networks'])),
+  ...(json['network_mode'] === undefined ? [] : [textOf(json['network_mode'])]),
+];
+
 /** The value of a flag, written as `--name=value` or `--name value`; '' for a switch. */
 export function flagOf({ words }: Service, name: string): string | undefined {
   const at = words.findLastIndex((word) => word.replace(/^--?/, '').split('=')[0] === name);

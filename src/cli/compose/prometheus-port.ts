@@ -1,6 +1,7 @@
 // Answers at the address that Prometheus had, for Grafana and the other services of a stack. They have no token.
 //
-// Invariant: a request reaches only Prometheus's API, and only with the token of a viewer, or for writes that of an agent.
+// Invariant: no series is read or written here unless a flag allows it. A request then reaches only Prometheus's API, and only with the token
+// of a viewer, or for writes that of an agent.
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -12,6 +13,7 @@ import { describeError } from '../../core/errors.ts';
 import { splitAddress } from '../../core/units.ts';
 import { parseUrl } from '../../core/url.ts';
 import { POOL } from '../common/fetch-json.ts';
+import { warn } from '../common/log.ts';
 
 export interface PortSettings {
   readonly listen: string;
@@ -21,6 +23,7 @@ export interface PortSettings {
   /** That of the dashboard. */
   readonly url: string;
   readonly viewerToken: string;
+  readonly opensQueries: boolean;
   /** Null refuses writes. */
   readonly agentToken: string | null;
   /** False while a file has a mistake. */
@@ -45,6 +48,12 @@ export async function openPrometheusPort(settings: PortSettings): Promise<void> 
       if (response.headersSent) response.destroy();
       else response.writeHead(status, { 'content-type': 'text/plain; version=0.0.4' }).end(`${text}\n`);
     }
+    /** The client may show the answer to nobody, so the log has it, too. */
+    function refuse(what: string, variable: string): void {
+      const message = `${settings.listen} has refused ${what} without a login. Use ${settings.url}/ with a token, or set ${variable}=true`;
+      warn(message);
+      answer(403, message);
+    }
     function pass(path: string, token: string): void {
       const passed = Object.entries(request.headers).filter(([name]) => PASSED_HEADER.test(name));
       const headers = { ...Object.fromEntries(passed), authorization: `Bearer ${token}` };
@@ -62,15 +71,16 @@ export async function openPrometheusPort(settings: PortSettings): Promise<void> 
     if (path === undefined)
       return answer(
         pathname === '/' ? 200 : 404,
-        `This port answers Prometheus's queries. vedette is at ${settings.url}/`,
+        `vedette has taken the place of Prometheus, and is at ${settings.url}/`,
       );
     if (path === '/metrics')
       return answer(200, `# TYPE ${RELOAD_METRIC} gauge\n${RELOAD_METRIC} ${Number(settings.isLoaded())}`);
     if (path === '/-/reload') return answer(200, 'vedette reads the files every few seconds. Its log names mistakes.');
     if (path.startsWith('/-/')) return pass(path === '/-/ready' ? '/readyz' : '/healthz', viewerToken);
     const write = WRITES[path];
+    if (write === undefined && !settings.opensQueries) return refuse('a query', 'VEDETTE_OPEN_QUERIES');
     if (write === undefined) return pass(`/prometheus${path}${search}`, viewerToken);
-    if (agentToken === null) return answer(403, 'This port takes no samples. Start vedette with --accept-writes.');
+    if (agentToken === null) return refuse('samples', 'VEDETTE_ACCEPT_WRITES');
     pass(write, agentToken);
   }
 

@@ -58,9 +58,12 @@ export const serveCommand: Command = {
     'prometheus-listen': {
       value: 'ADDR',
       default: '127.0.0.1:9090',
-      help: "address for Prometheus's queries; whoever reaches it may read all series without a login",
+      help: 'the address that Prometheus had; it answers health checks, and the job that scraped Prometheus',
     },
-    'accept-writes': { help: 'also take remote write and OTLP at that address, without a login' },
+    'open-queries': {
+      help: "answer Prometheus's queries at that address: whoever reaches it reads all series without a login",
+    },
+    'accept-writes': { help: 'take remote write and OTLP at that address, without a login' },
     dashboard: { value: 'ADDR', default: `0.0.0.0:${DASHBOARD_PORT}`, help: 'address of the dashboard' },
     'dashboard-url': {
       value: 'URL',
@@ -101,6 +104,8 @@ async function settingsOf(values: Values) {
     data,
     certs: join(data, 'certs'),
     listen: parseAddress(values.text('prometheus-listen'), 'prometheus-listen'),
+    opensQueries: values.switch('open-queries'),
+    acceptsWrites: values.switch('accept-writes'),
     dashboard: parseAddress(values.text('dashboard'), 'dashboard'),
     config: await configFileOf(values.text('scrape-config'), values),
     alertmanager: { path: values.optional('alertmanager-config'), mounts: mountsOf(values, 'alertmanager-mount') },
@@ -215,7 +220,7 @@ async function runServe(values: Values): Promise<number> {
       ...settings,
       broker: HTTP,
       viewerToken: tokens.viewer,
-      agentToken: values.switch('accept-writes') ? tokens.agent : null,
+      agentToken: settings.acceptsWrites ? tokens.agent : null,
       isLoaded: () => alerts.isLoaded(),
     });
     while (!others.allReady) await sleep(limits.scrape.settleMs);

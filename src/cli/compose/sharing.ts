@@ -3,7 +3,8 @@
 // A mount of one file goes on showing the old content after an editor or Git has replaced the file. So its folder is mounted instead.
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { dirname, join, relative } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
+import { shortList } from '../../core/units.ts';
 import { isWithin, type Mount, mountAt } from '../common/mounts.ts';
 import type { ServiceMount } from './project.ts';
 
@@ -33,6 +34,8 @@ export function createSharing(directory: string) {
   const folders = new Set<string>();
   const named = new Map<string, ServiceMount>();
   const unfollowed = new Set<string>();
+  /** The files whose folder is mounted in their place. */
+  const widened = new Set<string>();
   const inside = (path: string): string =>
     isWithin(project, path) ? join('/stack', relative(project, path)) : join('/host', path);
 
@@ -48,15 +51,32 @@ export function createSharing(directory: string) {
     const parent = dirname(path);
     const isOpen = !['/', '/etc', homedir()].includes(parent) && (statSync(parent).mode & OPEN_TO_ALL) === OPEN_TO_ALL;
     folders.add(isSingleFile(mount) && isOpen ? parent : path);
-    if (isSingleFile(mount) && !isOpen) unfollowed.add(path);
+    if (isSingleFile(mount)) (isOpen ? widened : unfollowed).add(path);
     return [{ target, source: inside(path) }];
   }
 
   const namedOf = (wanted: ServiceMount['kind']) =>
     [...named].flatMap(([target, { kind, source }]) => (kind === wanted ? { source, target } : []));
 
+  const outermost = (): string[] =>
+    [...folders].filter(
+      (path) => ![...folders].some((other) => other !== path && isWithin(inside(other), inside(path))),
+    );
+
+  function notes(): string[] {
+    const wide = outermost().flatMap((folder) => {
+      const names = [...widened].filter((path) => dirname(path) === folder).map((path) => basename(path));
+      if (names.length === 0) return [];
+      return `can read all of ${folder}, which the override mounts read-only to follow edits of ${shortList(names, 3)}. Keep secrets out of that folder`;
+    });
+    const restart = (path: string) =>
+      `restart it after ${path} was replaced, because the folder of that file is private`;
+    return [...wide, ...[...unfollowed].map(restart)];
+  }
+
   return {
-    unfollowed,
+    /** What the user must know about the mounts, after the last call of `flags`. */
+    notes,
     /** Returns the flags that tell the service where these mounts are. */
     flags: (flag: string, mounts: readonly ServiceMount[]): string[] => [
       ...new Set(mounts.flatMap(share).map(({ target, source }) => `--${flag}=${target}=${source}`)),
@@ -64,9 +84,9 @@ export function createSharing(directory: string) {
     /** Returns the fields of the service, after the last call of `flags`. */
     fields: () => ({
       volumes: [
-        ...[...folders]
-          .filter((path) => ![...folders].some((other) => other !== path && isWithin(inside(other), inside(path))))
-          .map((path) => `${isWithin(project, path) ? `./${relative(project, path)}` : path}:${inside(path)}:ro`),
+        ...outermost().map(
+          (path) => `${isWithin(project, path) ? `./${relative(project, path)}` : path}:${inside(path)}:ro`,
+        ),
         ...namedOf('volume').map(({ source, target }) => `${source}:${target}:ro`),
       ],
       configs: namedOf('configs'),
