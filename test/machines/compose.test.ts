@@ -204,7 +204,7 @@ test('edits are followed, and a broken one costs only its own file', async () =>
   });
   await untilStored('Late Many Mine Mine (mine) More None Orders Shop');
   await untilAnswer('count(orders)', '2');
-  await untilAnswer('prometheus_config_last_reload_successful', '0');
+  await untilAnswer('prometheus_config_last_reload_successful', '0,0');
   for (const name of ['rules/a.yml', 'alertmanager.yml', 'shop.json'])
     assert.match(await log(), new RegExp(`WARN .*${name}`));
   await api('/api/v1/alerts/receivers/team');
@@ -250,8 +250,9 @@ test('the port closes as check says, and the job for Prometheus itself stays up'
   assert.match(output, /metrics: answers no query without a login/);
   await run('docker-compose -f compose.yaml -f closed.yaml -f compose.vedette.yaml up -d metrics');
   const since = Date.now() / 1000;
-  const up = encodeURIComponent(`count(up{job="prometheus"} == 1 and timestamp(up) > ${since})`);
-  const count = async () => JSON.stringify(await api(`/prometheus/api/v1/query?query=${up}`).catch(() => ''));
+  const up = quoted(`query=count(up{job="prometheus"} == 1 and timestamp(up) > ${since})`);
+  const count = async () =>
+    JSON.stringify(await api('/prometheus/api/v1/query', `--data-urlencode ${up}`).catch(() => ''));
   await until('both targets are up', async () => (await count()).includes('"2"]'), WAIT_MS);
   for (const path of ['/api/v1/query?query=up', '/federate', '/api/v1/status/config', '/api/v1/write'])
     assert.match(await fromGrafana(path).catch(String), '403');
@@ -266,7 +267,7 @@ async function flagsBeside(others: object, prometheus: object = {}): Promise<str
   const command = ['--config.file=/etc/prometheus/prometheus.yml', '--web.enable-remote-write-receiver'];
   const services = { prometheus: { image: 'prom/prometheus', volumes, command, ...prometheus }, ...others };
   const files = {
-    'compose.yaml': JSON.stringify({ services }),
+    'compose.yaml': `services: ${JSON.stringify(services)}`,
     'prometheus.yml': '{}',
     'here/datasources/a.yml': source('prometheus:9090'),
     'elsewhere/datasources/a.yml': source('http://mimir:9009'),
@@ -274,6 +275,7 @@ async function flagsBeside(others: object, prometheus: object = {}): Promise<str
   };
   write(files, folder);
   const output = await run('vedette prometheus check compose.yaml || true', folder);
+  assert.match(output, 'entrypoint:');
   return [...output.matchAll(/^ +- (--(?:open|accept|dashboard).*)/gm)].map(([, flag]) => flag).join(' ');
 }
 

@@ -84,7 +84,7 @@ function dataSourcesOf({ viewOf }: Stack, grafana: Service) {
   }
 }
 
-/** Returns this Grafana's name if it queries the port. Makes a note about each data source that leads elsewhere. */
+/** Returns this Grafana's name if it queries the port. Makes a note about each data source that points elsewhere. */
 function grafanaAsReader(stack: Stack, grafana: Service): string[] {
   const hosts = hostsFor(stack, grafana);
   const sources = dataSourcesOf(stack, grafana);
@@ -92,7 +92,7 @@ function grafanaAsReader(stack: Stack, grafana: Service): string[] {
     const host = parseUrl(textOf(url).replace(/^(?!\w+:\/\/)/, 'http://'))?.hostname ?? '';
     if (textOf(url).includes('$') || (access !== 'direct' && hosts.includes(host))) return false;
     const advice = "If it is this Prometheus, give it the dashboard's address and a token (docs/grafana.md)";
-    const message = `the data source ${textOf(name)} leads to ${host}, where vedette wants a login. ${advice}`;
+    const message = `the data source ${textOf(name)} points to ${host}, where vedette needs a login. ${advice}`;
     stack.remark('note', grafana, message);
     return true;
   });
@@ -138,11 +138,11 @@ function opening(stack: Stack, flag: keyof typeof OPENINGS, clients: readonly st
   const isAdded = own === '' && clients.length > 0 && flagOf(prometheus, 'web.config.file') === undefined;
   const who = isLocal
     ? `every program that reaches ${listen} can ${allows} that address`
-    : `every container in its networks, and this host, can ${allows} ${prometheus.name}:${portOf(stack)}`;
+    : `this host and every container in its networks can ${allows} ${prometheus.name}:${portOf(stack)}`;
   const set = (value: boolean) => `put ${variable}=${value} into the environment of ${prometheus.name}`;
   const token = 'a token (docs/grafana.md)';
   if (isAdded) {
-    const close = `To close the port, use ${token} there, ${set(false)}, and run this again`;
+    const close = `To close the port, give each client ${token}, ${set(false)}, and run this again`;
     remark(
       'note',
       prometheus,
