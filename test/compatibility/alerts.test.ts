@@ -1,4 +1,5 @@
 // Upgrades a broker while its alerts fire. Each release wrote its files (record-alerts.ts).
+// The alerts must keep their ids and silences, and must not be sent again.
 // level: slow
 // compile: never
 // watchdog: 120s

@@ -1,4 +1,8 @@
 // What a release has stored opens whole: this version reads from its fixtures what the release itself read (docs/compatibility.md).
+// The fixtures are a broker's directory, a backup, an agent's directory, a recording and a scenario file. They are
+// opened with the clock set to the day of the data, and compared with `contents.json`. Rows and series are in the log,
+// in snapshots and in files, with their marks. Some series are imported, and the loss of some files is accepted. Each
+// kind of document is in the log and in a snapshot.
 // level: slow
 // watchdog: 300s
 import { strict as assert } from 'node:assert';

@@ -1,4 +1,6 @@
 // A program that was written against a release keeps working: every name in the release's list still exists (docs/compatibility.md).
+// The survey calls the routes, commands and client of `vedette up`. It also reads --help, the protos, the OpenAPI
+// document and the schema of scenario files. A name must keep its type. A new name needs no change.
 // needs: redis-server prometheus
 // level: slow
 // retry: never

@@ -1,5 +1,10 @@
 // Marks are the samples that only PromQL sees: NaN, stale markers, and values that replace one in an earlier file. They are not rows, but are
-// in the metadata of a file of samples. So no SQL counts them, and they go wherever the file goes. docs/compatibility.md has the format.
+// in the metadata of a file of samples. So no SQL counts them, and they go wherever the file goes.
+//
+// The value of KEY is a JSON list of `[metric, packed]`, in the order of the log. `packed` is Base64 of zlib of a JSON
+// list of `[labels, unit, kind, host, steps, values]`. Each step is the time since the sample before, in milliseconds;
+// the first counts from 1970. Values are text, such as "NaN". A stale marker is "-1.7976931348e+308". A file may have
+// marks and no rows.
 //
 // Invariant: of the samples of a series with one time, a mark wins over a row, and a later mark over an earlier one.
 import { basename } from 'node:path';

@@ -19,7 +19,7 @@ import { shortened } from './short-values.ts';
  * programs have much more text and rollups for each sample, and level 9 makes them only 1 % smaller than level 3.
  */
 const ZSTD = { small: 18, quick: 3 } as const;
-/** The key in the metadata of files with the quick level. */
+/** The key in the metadata of files with the quick level. Merging keeps that level. */
 export const QUICK_KEY = 'vedette.quick';
 
 export async function writeFiles(
