@@ -22,7 +22,7 @@ export const SUMMARIES = {
   why: 'show what has changed on a host, and since when',
   logs: 'search the logs of hosts, and follow them',
   alerts: 'list and acknowledge alerts, check and test rules, silence hosts, send test messages',
-  checks: 'list, add, export, apply and delete checks of services and jobs',
+  checks: 'list, add, export, apply and delete checks of services and scheduled jobs',
   'status-pages': 'publish the state of some checks, and notes about incidents',
   dashboards: 'list, export, apply and delete saved dashboards',
   annotate: 'add a line of text, such as a deploy, to the charts of some hosts',

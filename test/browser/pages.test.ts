@@ -680,7 +680,7 @@ test('a check is added from an address, changed and deleted, and a job gets its 
   await site.waitFor({ state: 'detached' });
   agent.kill('SIGKILL');
 
-  await page.getByRole('button', { name: 'Watch a job' }).click();
+  await page.getByRole('button', { name: 'Watch a scheduled job' }).click();
   await page.getByLabel('Name').fill('backup');
   await expectAccessible(page);
   await page.getByRole('button', { name: 'Save check' }).click();

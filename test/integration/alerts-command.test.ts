@@ -303,7 +303,7 @@ test('`checks` adds, applies, lists and deletes checks, and prints no secret', a
   const { output } = await checks();
   assert.match(
     output,
-    /\nunknown +127.0.0.1-1 +Echo +http:\/\/…@127.*\nunknown +backup +– +job, due every 25h.*first call.*\n$/,
+    /\nunknown +127.0.0.1-1 +Echo +http:\/\/…@127.*\nunknown +backup +– +scheduled job, due every 25h.*first call.*\n$/,
   );
   assert.not.match(output, 'secret');
 });

@@ -430,7 +430,7 @@ test('after an outage of the brokers, a job has time for its next call', async (
   await ping('alive');
   await cluster.advance(15_000);
   assert.deepEqual(
-    told.map((text) => text.split(': the job')[0]),
+    told.map((text) => text.split(': the scheduled job')[0]),
     ['ops firing: Check dead is down'],
   );
 });
@@ -447,7 +447,7 @@ test("a job's last call outlives all brokers, and a late job is one alert", asyn
   const { state, lastPingMs } = await put('backup', { heartbeat: '15s' });
   assert.ok(state === 'up' && Math.abs((lastPingMs ?? 0) - atMs) < 100);
   await cluster.advance(22_000);
-  const reason = 'the job is late: no call within 15s, the last was at 2026-01-01 12:00 UTC';
+  const reason = 'the scheduled job is late: no call within 15s, the last was at 2026-01-01 12:00 UTC';
   assert.deepEqual(told, [`ops firing: Check backup is down: ${reason}`]);
   await ping('backup');
   await cluster.advance(7_000);
@@ -467,18 +467,18 @@ test('a job with a schedule is late after its grace time, and down from a failur
   assert.equal(dueMs, NOW + 70_000);
   await cluster.advance(80_000);
   assert.deepEqual(told, [
-    'ops firing: Check backup is down: the job has never called, and was due within 10s of 2026-01-01 12:01 UTC',
+    'ops firing: Check backup is down: the scheduled job has never called, and was due within 10s of 2026-01-01 12:01 UTC',
   ]);
   const after = (end: string) => call(pingUrl + end).then(() => get('backup'));
   assert.equal((await after('')).dueMs, NOW + DAY_MS + 70_000);
-  assert.equal((await after('/2')).reason, 'the job has failed with exit code 2 at 2026-01-01 12:01 UTC');
+  assert.equal((await after('/2')).reason, 'the scheduled job has failed with exit code 2 at 2026-01-01 12:01 UTC');
   assert.deepEqual([(await after('/0')).state, (await after('/fail')).state], ['up', 'down']);
-  await assert.rejects(after('/start'), /only the end of a job is recorded/);
+  await assert.rejects(after('/start'), /only the end of a scheduled job is recorded/);
   assert.equal((await put('backup', { heartbeat: '1h' })).pingUrl, pingUrl);
   await call('/api/v1/checks/backup', 'DELETE');
   await cluster.advance(10);
   await put('backup', { heartbeat: '1h' });
-  await assert.rejects(after(''), /no job has this URL/);
+  await assert.rejects(after(''), /no scheduled job has this URL/);
 });
 
 for (const hasElection of [false, true])
@@ -493,7 +493,7 @@ for (const hasElection of [false, true])
     if (hasElection) cluster.crash(first);
     await cluster.advance(20_000);
     const ofJob = () => told.filter((text) => text.includes('backup'));
-    const text = 'Check backup is down: the job has failed with exit code 3 at 2026-01-01 12:00 UTC';
+    const text = 'Check backup is down: the scheduled job has failed with exit code 3 at 2026-01-01 12:00 UTC';
     assert.deepEqual(ofJob(), [`ops firing: ${text}`, `ops ended: ${text}`]);
 
     if (hasElection) cluster.start(first);
@@ -631,7 +631,7 @@ test('a job lists its last runs, with a duration only if the start is clear', as
       false,
       [
         [undefined, undefined],
-        [5, 'the job has failed with exit code 3'],
+        [5, 'the scheduled job has failed with exit code 3'],
         [undefined, undefined],
         [12, undefined],
       ],

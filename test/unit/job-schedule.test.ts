@@ -42,7 +42,7 @@ test('a mistake in a schedule is named', () => {
     [{ cron: '@daily', zone: 'Berlin' }, /did you mean Europe\/Berlin/],
     [{ cron: '@daily', zone: 'BST' }, /write Europe\/London/],
     [{ cron: '@daily', heartbeat: '1h' }, /leave out cron/],
-    [{ url: 'https://shop.test', grace: '1h' }, /grace is for a job with cron/],
+    [{ url: 'https://shop.test', grace: '1h' }, /grace is for a scheduled job with cron/],
   ] as const)
     assert.throws(() => newCheckFormat.parse('backup', written), message);
 });

@@ -120,9 +120,13 @@ test('the headline says how many alerts are like the one that it names', () => {
 });
 
 test('it says why the state of a check is not known', () => {
-  const backup = check('backup', { url: '', state: 'unknown', reason: 'waiting for the first call of the job' });
+  const backup = check('backup', {
+    url: '',
+    state: 'unknown',
+    reason: 'waiting for the first call of the scheduled job',
+  });
   assert.equal(verdictIn({ checks: [backup] }).lines, [
-    'Reason: waiting for the first call of the job.',
+    'Reason: waiting for the first call of the scheduled job.',
     'No alert has fired for it.',
   ]);
 });

@@ -64,7 +64,10 @@ export const checkRoutes = (checks: Checks): Route[] => [
   ),
   route('POST /api/v1/checks/{name}/ping-url', async ({ params: { name }, serverUrl = '' }) => {
     await checks.jobs.replaceUrl(name);
-    return changed({ name, pingUrl: serverUrl + checks.jobs.pingPath(name) }, `replaced the URL of the job ${name}`);
+    return changed(
+      { name, pingUrl: serverUrl + checks.jobs.pingPath(name) },
+      `replaced the URL of the scheduled job ${name}`,
+    );
   }),
   route('GET /api/v1/availability', ({ query, signal }) => {
     const over = query.get('over') || 'day';

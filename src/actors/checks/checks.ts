@@ -45,7 +45,7 @@ export interface ChecksPorts
 
 const NEW = waitingFor('its agents');
 const PAUSED = undecided('paused');
-const EXCUSED = waitingFor('the next call of the job');
+const EXCUSED = waitingFor('the next call of the scheduled job');
 
 type Named = readonly [name: string, stored: StoredCheck];
 const servicesIn = (some: readonly Named[]): string[] =>

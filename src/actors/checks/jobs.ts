@@ -81,7 +81,9 @@ export function createJobs(ports: JobsPorts, checks: () => ReadonlyMap<string, S
   function checkSecret(name: string, secret: string): void {
     const [given, right] = [Buffer.from(secret), Buffer.from(secretOf(name) ?? '')];
     if (right.length > 0 && given.length === right.length && timingSafeEqual(given, right)) return;
-    throw new VedetteError('NOT_FOUND', 'no job has this URL; it may have been replaced', { field: 'secret' });
+    throw new VedetteError('NOT_FOUND', 'no scheduled job has this URL; it may have been replaced', {
+      field: 'secret',
+    });
   }
 
   function jobNamed(name: string): readonly [StoredCheck, JobCheck] {

@@ -105,7 +105,7 @@ export const TOOLS: readonly Tool[] = [
     },
   }),
   tool('checks', 'GET /api/v1/checks', {
-    hint: 'A check probes a URL, or waits for a job to report. Those that are down come first.',
+    hint: 'A check probes a URL, or waits for a scheduled job to report. Those that are down come first.',
     takes: [],
     narrow: 'Use search, such as "state=down" or a name.',
     view: (list) => ({

@@ -128,7 +128,7 @@ function watchToken(
 /** A job may report by GET, which any link or picture makes a browser send. So neither its cookie nor its address may admit it. */
 function withoutBrowser(call: Call): Call {
   if (String(call.headers['sec-fetch-site']).endsWith('-site'))
-    throw denied('Sec-Fetch-Site', 'the page of another site cannot report a job');
+    throw denied('Sec-Fetch-Site', 'the page of another site cannot report a scheduled job');
   return { ...call, headers: { ...call.headers, cookie: undefined } };
 }
 

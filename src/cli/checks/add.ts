@@ -31,10 +31,10 @@ const FLAGS: Flags = {
   header: { value: 'NAME:VALUE', repeats: true, help: 'add: a header to send' },
   ca: { value: 'FILE', help: 'add: the authority to trust instead of the usual ones, as PEM' },
   insecure: { help: 'add: up even with an invalid certificate' },
-  heartbeat: { value: 'DURATION', help: 'add: watch a job, which must call at least this often' },
-  cron: { value: 'SCHEDULE', help: 'add: watch a job that starts at these times, such as "0 3 * * *"' },
+  heartbeat: { value: 'DURATION', help: 'add: watch a scheduled job, which must call at least this often' },
+  cron: { value: 'SCHEDULE', help: 'add: watch a scheduled job that starts at these times, such as "0 3 * * *"' },
   zone: { value: 'ZONE', help: 'add: the time zone of --cron; UTC by default' },
-  grace: { value: 'DURATION', help: 'add: the time that the job has after each start; 1h by default' },
+  grace: { value: 'DURATION', help: 'add: the time that the scheduled job has after each start; 1h by default' },
 };
 
 /** VEDETTE_INSECURE and others mean something else to other commands. */
@@ -94,7 +94,10 @@ export async function add(values: Values, words: readonly string[]): Promise<num
   if (words.length === 0 && !isJob)
     throw invalidArgument('words', 'vedette checks add takes a URL, such as example.com');
   if (isJob ? all.length !== 1 : all.length > 2)
-    throw invalidArgument('words', 'write vedette checks add [NAME] URL, or for a job: add NAME --heartbeat 25h');
+    throw invalidArgument(
+      'words',
+      'write vedette checks add [NAME] URL, or for a scheduled job: add NAME --heartbeat 25h',
+    );
   if (values.switch('detached') && values.optional('host') !== undefined)
     throw invalidArgument('detached', '--detached means no host: leave out either it or --host');
   const url = isJob ? undefined : completeUrl(all.pop() ?? '');
@@ -124,7 +127,7 @@ export async function add(values: Values, words: readonly string[]): Promise<num
   const check = await withSuggestedTitle(title, (fields) =>
     ask('PUT /api/v1/checks/{name}', { params: { name }, body: { ...body, ...fields } }),
   );
-  const what = isJob ? `a job, ${dueText(check)}` : `${check.url}, every ${check.every}`;
+  const what = isJob ? `a scheduled job, ${dueText(check)}` : `${check.url}, every ${check.every}`;
   print(values.switch('json') ? jsonLine(check) : `${printable(`${name} is stored: ${what}`)}\n`);
   for (const warning of check.warnings ?? []) hint(`warning: ${warning}`);
   if (isJob && !values.switch('json')) hint(howToCall(check, values));

@@ -57,7 +57,7 @@ export async function importMonitors(values: Values, [path, extra]: readonly str
     const { name, check, notes } = monitor;
     const shown = shownCheck(check);
     const lines = notes.map((note) => `  ${note}`);
-    const told = { rest: `: ${shown.url || 'a job'}`, lines, fields: { check: shown, notes } };
+    const told = { rest: `: ${shown.url || 'a scheduled job'}`, lines, fields: { check: shown, notes } };
     if (ask === null || list === null) return { ...told, outcome: 'valid' };
     const stored = list.items.get(name);
     if (stored && isDeepStrictEqual(contentOf(kind, stored), shown)) return { ...told, outcome: 'stored already' };

@@ -23,7 +23,7 @@ export function howToCall({ name, pingUrl }: Json<'Check'>, values: Values): str
   const copy =
     certs === undefined ? '' : '\nOn another host, the job needs a copy of ca.crt. An installed agent has one.';
   if (pingUrl === undefined)
-    return `Let the job run this when it has succeeded, with the address of your dashboard, and with an agent's token if the cluster has tokens:\n  ${curl} -X POST ${certs === undefined ? 'http' : 'https'}://DASHBOARD/api/v1/checks/${name}/ping${copy}`;
+    return `Let the scheduled job run this when it has succeeded, with the address of your dashboard, and with an agent's token if the cluster has tokens:\n  ${curl} -X POST ${certs === undefined ? 'http' : 'https'}://DASHBOARD/api/v1/checks/${name}/ping${copy}`;
   const note = dashboard === null ? ' It names one broker; with the address of your dashboard, it reaches any:' : '';
-  return `Run this right after the job. The URL is a secret.${note}\n  ${curl} -o /dev/null ${urlToCall(pingUrl, values)}/$?${copy}`;
+  return `Run this right after the scheduled job. The URL is a secret.${note}\n  ${curl} -o /dev/null ${urlToCall(pingUrl, values)}/$?${copy}`;
 }

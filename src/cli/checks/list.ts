@@ -20,7 +20,7 @@ const styleOf = ({ state, reason }: Json<'Check'>): Style =>
 function targetText(check: Json<'Check'>): string {
   const { url, lastPingMs } = check;
   if (url !== '') return shorten(url, URL_WIDTH);
-  return `job, ${dueText(check)}${lastPingMs === null ? '' : `, called ${ageText(Date.now() - lastPingMs)} ago`}`;
+  return `scheduled job, ${dueText(check)}${lastPingMs === null ? '' : `, called ${ageText(Date.now() - lastPingMs)} ago`}`;
 }
 
 function certificateText(endMs: number | null): string {

@@ -64,7 +64,7 @@ async function runImport(values: Values, client: AdminClient) {
   const isKept = values.switch('keep-external-labels');
   if (isKept)
     hint(
-      'warning: agents do not add external labels, so their series continue the imported ones only if the jobs set these labels.',
+      'warning: agents do not add external labels, so their series continue the imported ones only if the scrape jobs set these labels.',
     );
   const passes = await passesWithout(isKept ? {} : (await settingsOf(from)).external, from);
   const fromMs = (await startOfData(from, values, now)) ?? now;

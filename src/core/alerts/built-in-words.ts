@@ -10,7 +10,7 @@ import { THING_RULES } from './things/all.ts';
 const WORDS: Readonly<Record<string, string>> = {
   'host-offline': 'A host has missed three heartbeats, or its exporters fail',
   'target-down': 'The scrape of a target fails',
-  'job-silent': 'A job has stopped reporting',
+  'job-silent': 'A scrape job has stopped reporting',
   'cpu-high': 'The CPU is more than {share} busy',
   'memory-high': 'More than {share} of the memory is in use',
   'disk-full': 'A file system is more than {share} full',
@@ -36,7 +36,7 @@ const WORDS: Readonly<Record<string, string>> = {
   'scrape-config-failing':
     'The scrape configuration has an error, a source of targets fails, or samples of a target are left out',
   'samples-dropped': 'An agent leaves out samples, or its queue has lost some',
-  'check-down': 'A check is down, or a job has not called in time',
+  'check-down': 'A check is down, or a scheduled job has not called in time',
   'check-not-run': 'No agent can run a check',
   'certificate-expires': 'The certificate of a check expires within {n} days',
   'clock-skew': 'A clock is wrong by more than {n} s',

@@ -73,7 +73,7 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     metric: JOB_SILENT_METRIC,
     threshold: 0.5,
     message: 'No samples arrive from the {reason}',
-    why: 'The sender, such as Prometheus, is down or cut off, so no other alert about these jobs can fire. If a job is gone on purpose, end this alert.',
+    why: 'The sender, such as Prometheus, is down or cut off, so no other alert about these scrape jobs can fire. If a job is gone on purpose, end this alert.',
   },
   ...HOST_RULES,
   ...Object.fromEntries(

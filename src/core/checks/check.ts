@@ -78,7 +78,7 @@ function parseService(json: Fields): ServiceCheck {
   if (typeof json['url'] !== 'string' || json['url'].trim() === '')
     throw invalidArgument(
       'url',
-      'url is missing: write one such as https://example.com, or heartbeat or cron for a job',
+      'url is missing: write one such as https://example.com, or heartbeat or cron for a scheduled job',
     );
   const url = json['url'].trim();
   const { protocol } = parseTarget(url);

@@ -29,7 +29,7 @@ export function outagesNote({ knownMs, outages, moreOutages, complete }: History
 }
 
 export function runsNote({ runs, moreRuns }: History): string {
-  if (runs.length === 0) return 'The job has not called yet.';
+  if (runs.length === 0) return 'The scheduled job has not called yet.';
   const duration = runs.some(({ durationMs }) => durationMs !== undefined)
     ? 'A duration is an estimate: the time from the start in the schedule to the call.'
     : 'A duration is known only for a run that has started by a schedule.';

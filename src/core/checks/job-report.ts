@@ -82,7 +82,7 @@ function refusalOf([field, text]: Field): VedetteError {
     return refuse('the exit code is empty: check the variable at the end of the URL, or remove the last slash');
   if (word === '') return refuse(`${field} is empty: check the variable that should fill it`);
   const is = `${field} is ${quoted(text)}`;
-  if (STARTS.has(word)) return refuse(`${is}, but only the end of a job is recorded: remove this call`);
+  if (STARTS.has(word)) return refuse(`${is}, but only the end of a scheduled job is recorded: remove this call`);
   if (word === 'exited') return refuse(`${is}, which does not tell how the job ended: send $EXIT_STATUS`);
   if (/^[$%]/.test(word)) return refuse(`${is}: the variable has not been replaced, so check the quotes around it`);
   if (isFlag(field)) return refuse(`${is}; it must be true or false`);
@@ -130,9 +130,9 @@ export function failureIn({ result, query, body }: JobRequest): JobFailure | und
 }
 
 function causeText(cause: string): string {
-  if (isExitCode(cause)) return `the job has failed with exit code ${cause}`;
-  if (SIGNAL.test(cause)) return `the job was ended by the signal ${cause}`;
-  return `the job has reported a failure${cause === 'fail' ? '' : ` (${cause})`}`;
+  if (isExitCode(cause)) return `the scheduled job has failed with exit code ${cause}`;
+  if (SIGNAL.test(cause)) return `the scheduled job was ended by the signal ${cause}`;
+  return `the scheduled job has reported a failure${cause === 'fail' ? '' : ` (${cause})`}`;
 }
 
 export const failureText = ({ cause, message }: JobFailure): string =>

@@ -47,14 +47,17 @@ export function parseJob(json: Fields, others: readonly string[]): JobCheck {
   if (first !== 'heartbeat' && first !== 'cron')
     throw invalidArgument(
       first,
-      `${first} is for a job with cron, such as "0 3 * * *": add cron, or leave out ${first}`,
+      `${first} is for a scheduled job with cron, such as "0 3 * * *": add cron, or leave out ${first}`,
     );
   const refused = first === 'cron' ? others : [...others, ...JOB_FIELDS.slice(1)];
   const other = refused.find((field) => (json[field] ?? '') !== '');
   if (other === 'grace')
-    throw invalidArgument(other, 'grace is for a job with cron: add its time to heartbeat, and leave out grace');
+    throw invalidArgument(
+      other,
+      'grace is for a scheduled job with cron: add its time to heartbeat, and leave out grace',
+    );
   if (other !== undefined)
-    throw invalidArgument(other, `a check with ${first} waits for the calls of a job: leave out ${other}`);
+    throw invalidArgument(other, `a check with ${first} waits for the calls of a scheduled job: leave out ${other}`);
   if (first === 'heartbeat')
     return { kind: 'job', schedule: null, withinMs: spanWithin(json, 'heartbeat', 0, 1_000, heartbeatMaxMs) };
   const cron = textOf(json, 'cron').trim().replaceAll(/\s+/g, ' ');
@@ -122,11 +125,11 @@ export function jobVerdict(
 ): Verdict {
   if (last?.failure !== undefined) return failedVerdict({ atMs: last.atMs, failure: last.failure });
   if (now <= ofCallMs) return { ...undecided(''), state: 'up' };
-  if (now <= dueMs) return waitingFor(`the ${last === undefined ? 'first' : 'next'} call of the job`);
+  if (now <= dueMs) return waitingFor(`the ${last === undefined ? 'first' : 'next'} call of the scheduled job`);
   const within = durationText(job.withinMs) + (job.schedule === null ? '' : ` of ${minuteText(dueMs - job.withinMs)}`);
   return down(
     last === undefined
-      ? `the job has never called, and was due within ${within}`
-      : `the job is late: no call within ${within}, the last was at ${minuteText(last.atMs)}`,
+      ? `the scheduled job has never called, and was due within ${within}`
+      : `the scheduled job is late: no call within ${within}, the last was at ${minuteText(last.atMs)}`,
   );
 }

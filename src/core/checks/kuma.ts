@@ -115,7 +115,7 @@ function definitionOf(monitor: Monitor, note: Note): object {
   const retries = Number(monitor('maxretries'));
   const apartMs = msOf('retryinterval') || msOf('interval');
   if (monitor('type') === 'push') {
-    note('The job must call a new URL, which "vedette checks url NAME" prints.');
+    note('The scheduled job must call a new URL, which "vedette checks url NAME" prints.');
     // Kuma waits one second more than its interval, and then for its retries.
     return { heartbeat: durationText(msOf('interval') + 1000 + retries * apartMs) };
   }

@@ -154,5 +154,5 @@ export const pingKind: StoredKind<Ping> = {
     ...(has('release-0.4') && { startMs, untold, history }),
   }),
   formats: ({ failure }) =>
-    failure === undefined ? [] : [{ feature: 'cron', field: 'result', what: 'the failure of a job' }],
+    failure === undefined ? [] : [{ feature: 'cron', field: 'result', what: 'the failure of a scheduled job' }],
 };

@@ -108,7 +108,7 @@ export const alerts = {
     eagerMs: 2 * 60_000,
     /** A source that keeps having gaps puts off the end of an alert by at most so many ranges, and five minutes. */
     rangesMax: 3,
-    /** A new instance of a job replaces a silent one if it appeared at most this long before that one's last sample. */
+    /** A new instance of a scrape job replaces a silent one if it appeared at most this long before that one's last sample. */
     successorMs: 5 * 60_000,
     /** Gaps within this time before an alert would fire, or within a longer range of its rule, do not count toward `for`. */
     pendingMaxMs: 60 * 60_000,

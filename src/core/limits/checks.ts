@@ -82,21 +82,21 @@ export const checks = {
   queueMs: 1_000,
   /** The same while earlier samples wait there. */
   queueBehindMs: 15_000,
-  /** The shortest time between two recorded calls of a job, or a tenth of its `heartbeat` or `grace` if that is less. */
+  /** The shortest time between two recorded calls of a scheduled job, or a tenth of its `heartbeat` or `grace` if that is less. */
   pingMs: 1_000,
   /** A broker may need this much longer than usual to list the outages of a check. */
   historyWaitMs: 20_000,
-  /** The runs that a job lists. It forgets earlier ones. */
+  /** The runs that a scheduled job lists. It forgets earlier ones. */
   runsKept: 30,
   /** If a success has replaced a failure before any alert began, the rules see that failure for at most this time. */
   untoldMaxMs: 60_000,
-  /** A call that comes this much before a start by `cron` counts for that start, because the job's clock may be ahead. */
+  /** A call that comes this much before a start by `cron` counts for that start, because the scheduled job's clock may be ahead. */
   earlyCallMs: 2_000,
   /** The same if the start before has its call. At most half the time between two starts counts. */
   clockAheadMaxMs: 5 * 60 * 1000,
   /** A time without a leader of the control group is an outage if it is longer than this. */
   outageMs: 5_000,
-  /** After an outage, no job alerts for the time of its `heartbeat` or `grace`, but at most for this time. */
+  /** After an outage, no scheduled job alerts for the time of its `heartbeat` or `grace`, but at most for this time. */
   excusedMaxMs: 10 * 60 * 1000,
   /** The characters of the checks in one answer to an agent. It gets the other checks with its next calls. */
   definitionsLengthMax: 1 * MIB,

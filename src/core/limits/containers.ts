@@ -23,7 +23,7 @@ export const containers = {
   eventBytesMax: 256 * KIB,
   /** A container's newest lines, among which the cause of its problem is searched. */
   logLines: 500,
-  /** A container is reported when it is this old. One of `docker run --rm` that ends sooner is a job. */
+  /** A container is reported when it is this old. One of `docker run --rm` that ends sooner is a one-off command. */
   youngMs: 10_000,
   /** A restart loop is so many crashes within `loopWithinMs` that span `loopSpanMs`. Crashes within `burstMs` count as one. */
   loopCrashes: 3,

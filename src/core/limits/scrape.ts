@@ -32,7 +32,7 @@ export const scrape = {
   intervalMinMs: 100,
   /** The connection to a target of --scrape-config stays open for two intervals after a scrape, but at most this long. */
   idleMaxMs: 5 * 60_000,
-  /** The targets of one job, after relabelling, and the size of their labels. Its largest sources lose the surplus, with an alert. */
+  /** The targets of one scrape job, after relabelling, and the size of their labels. Its largest sources lose the surplus, with an alert. */
   jobTargetsMax: 10_000,
   jobSizeMax: 192 * MIB,
   /**
@@ -44,7 +44,7 @@ export const scrape = {
   relabelSizeMax: 1 * MIB,
   /** A YAML file of targets is read in parts of whole groups, and a part may have this size. Parsing takes over a hundred times as much memory. */
   yamlPartSizeMax: 1 * MIB,
-  /** The dropped targets of one job that are shown, unless `keep_dropped_targets` is lower. */
+  /** The dropped targets of one scrape job that are shown, unless `keep_dropped_targets` is lower. */
   droppedShownMax: 1_000,
   /** A file of --scrape-config, or the answer of a source of targets. A larger one counts as broken. */
   configBytesMax: 16 * MIB,

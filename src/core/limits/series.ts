@@ -57,7 +57,7 @@ export const figures = {
   samplesAtOnce: 50_000,
 } as const;
 
-/** The jobs that report for a host or a target (actors/shard/hosts/watch-jobs.ts), and the alerts about them. */
+/** The scrape jobs that report for a host or a target (actors/shard/hosts/watch-jobs.ts), and the alerts about them. */
 export const jobs = {
   /** A shard looks at hosts with new samples at this interval, and at the others every `recheckMs`. It sorts their series again after `replanMs`. */
   everyMs: 1_000,
@@ -65,15 +65,15 @@ export const jobs = {
   replanMs: 60_000,
   /** A host whose series change is sorted again only after a second for so many of them. Otherwise a first scrape would take quadratic time. */
   replanSeriesPerSecond: 20_000,
-  /** A job of one host is silent after `quietMs`. `job-silent` fires after `silentMs`. */
+  /** A scrape job of one host is silent after `quietMs`. `job-silent` fires after `silentMs`. */
   quietMs: 150_000,
   silentMs: 315_000,
-  /** A job whose samples are further apart than `rareMs` has its interval longer, up to `intervalMaxMs`. */
+  /** A scrape job whose samples are further apart than `rareMs` has its interval longer, up to `intervalMaxMs`. */
   rareMs: 2 * 60_000,
   intervalMaxMs: 25 * 60 * 60_000,
   /** A host without an agent that has reported only once has no known rhythm. Its alert waits this long for a second report. */
   secondReportMs: 65 * 60_000,
-  /** Jobs whose last samples are this close share an alert. It begins only within `beginsWithinMs` of them. */
+  /** Scrape jobs whose last samples are this close share an alert. It begins only within `beginsWithinMs` of them. */
   togetherMs: 90_000,
   beginsWithinMs: 60 * 60_000,
   /** A failed scrape of a machine waits at most this long to see whether the whole machine is down: a scrape, and three heartbeats. */
@@ -82,7 +82,7 @@ export const jobs = {
   ruleWaitMaxMs: 10 * 60_000,
   /** When an alert that stood in for a built-in one is over, the built-in one has this long to end, too; after `job-silent`, `togetherMs`. */
   standInMs: 30_000,
-  /** A host keeps as many jobs as fit into this size, failing ones first, and each this many labels. Longer values are left out. */
+  /** A host keeps as many scrape jobs as fit into this size, failing ones first, and each this many labels. Longer values are left out. */
   bytesMax: 24 * KIB,
   labelsMax: 40,
   valueLengthMax: 200,

@@ -31,7 +31,11 @@ function readJobs(top: Fields, global: Shared, earlier: readonly Job[], context:
   return top.list('scrape_configs').map((fields) => {
     const job = readJob(fields, global, context);
     if (job.name !== '' && names.has(job.name))
-      fields.report('error', 'job_name', `another job has the name ${JSON.stringify(job.name)}; give each its own`);
+      fields.report(
+        'error',
+        'job_name',
+        `another scrape job has the name ${JSON.stringify(job.name)}; give each its own`,
+      );
     names.add(job.name);
     return job;
   });

@@ -12,13 +12,13 @@ export const UPKEEP_RULES: Readonly<Record<string, RuleJson>> = {
     // A dashboard counts as silent after a minute.
     for: '1m',
     message: 'No dashboard answers; the last one ran on {host}',
-    why: 'The pages, the status pages and the URLs of jobs are down. Alerts still work. `journalctl -u vedette-dashboard` shows the reason.',
+    why: 'The pages, the status pages and the URLs of scheduled jobs are down. Alerts still work. `journalctl -u vedette-dashboard` shows the reason.',
   },
   'dashboard-certificate': {
     metric: 'vedette.dashboard.certificate_failing',
     threshold: 0.5,
     message: 'The certificate of the dashboard on {host} {reason}',
-    why: 'Browsers and jobs refuse a certificate that has expired. `journalctl -u vedette-dashboard` shows each attempt to renew it.',
+    why: 'Browsers and scheduled jobs refuse a certificate that has expired. `journalctl -u vedette-dashboard` shows each attempt to renew it.',
   },
   'backup-failing': {
     metric: 'vedette.backup.failing',

@@ -84,7 +84,11 @@ const emptied = (texts: Texts, good: Config | null) =>
       ([file, text]) =>
         typeof text === 'string' && text.trim() === '' && good?.jobs.some(({ place }) => place.file === file),
     )
-    .map(([file]) => ({ file, line: 1, message: 'the file is empty; write "scrape_configs: []" to end its jobs' }));
+    .map(([file]) => ({
+      file,
+      line: 1,
+      message: 'the file is empty; write "scrape_configs: []" to end its scrape jobs',
+    }));
 
 function scraped({ job, access }: RunningJob, { secretUrl, ...target }: JobTarget, count: number): ConfigTarget {
   const { timeoutMs } = target;
@@ -198,7 +202,7 @@ export function watchConfig(ports: ConfigPorts, changed: (targets: readonly Scra
     }
     for (const finding of findings) (finding.kind === 'note' ? ports.say : ports.warn)(findingText(finding));
     fileProblems = findings.filter(({ kind, isInJob }) => kind === 'unsupported' && isInJob).map(findingText);
-    ports.say(`${path} has ${countText(config.jobs.length, 'job')}`);
+    ports.say(`${path} has ${countText(config.jobs.length, 'scrape job')}`);
     good = config;
     cluster.use(config);
   }

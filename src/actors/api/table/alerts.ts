@@ -35,7 +35,7 @@ export const alerts = {
     answer: 'Alert',
   },
   'POST /api/v1/alerts/end': {
-    summary: 'Ends an alert about a job or a target that is gone on purpose.',
+    summary: 'Ends an alert about a scrape job or a target that is gone on purpose.',
     ...change,
     body: 'AlertToEnd',
     answer: 'Alert',

@@ -34,10 +34,10 @@ const definition = z
     headers: labels.describe('Answers show each value as `…`. Send that to keep the value.'),
     ca: text.describe('The certificates to trust instead of the usual ones, as PEM.'),
     insecure: z.boolean().describe('True if the service is up even with an invalid certificate.'),
-    heartbeat: duration.describe('Makes it the check of a job, which must call `ping` within this time.'),
-    cron: text.describe('Makes it the check of a job that starts at these times, such as `0 3 * * *`.'),
+    heartbeat: duration.describe('Makes it the check of a scheduled job, which must call `ping` within this time.'),
+    cron: text.describe('Makes it the check of a scheduled job that starts at these times, such as `0 3 * * *`.'),
     zone: text.describe('The time zone of `cron`; UTC by default.'),
-    grace: duration.describe('The time that the job has for its call after each start; 1h by default.'),
+    grace: duration.describe('The time that the scheduled job has for its call after each start; 1h by default.'),
     host: text.describe('The host that it belongs to; empty for none. By default, the known host that `url` names.'),
     dependsOn: z.array(text).describe('While one of these checks is down, its alerts are held back.'),
     paused: z
@@ -61,18 +61,20 @@ const CheckAgent = z.object({
 const Check = z.object({
   name: text,
   version,
-  url: text.describe('The URL, with `…` for its secret parts. Empty for a job.'),
+  url: text.describe('The URL, with `…` for its secret parts. Empty for a scheduled job.'),
   ...definition.shape,
   state,
   reason: text.describe('Says why it is down or unknown. If it is up, this names the agents that fail, or is empty.'),
-  agents: z.array(CheckAgent).describe('The agents that run it. Empty for a job.'),
+  agents: z.array(CheckAgent).describe('The agents that run it. Empty for a scheduled job.'),
   durationMs: z.number().nullable().describe('The median response time of the agents for which it is up.'),
   certificateEndMs: time.nullable().describe('The earliest expiry that its agents see.'),
   renewal,
   belongsTo: text.exactOptional().describe('The id of its host, by `host` or by `url`. Missing if it has none.'),
-  lastPingMs: time.nullable().describe('The last call of a job.'),
-  dueMs: time.exactOptional().describe('A job is late after this time.'),
-  pingUrl: text.exactOptional().describe('The secret URL of a job, at the server that was asked. Only admins get it.'),
+  lastPingMs: time.nullable().describe('The last call of a scheduled job.'),
+  dueMs: time.exactOptional().describe('A scheduled job is late after this time.'),
+  pingUrl: text
+    .exactOptional()
+    .describe('The secret URL of a scheduled job, at the server that was asked. Only admins get it.'),
   warnings: z
     .array(text)
     .exactOptional()
@@ -120,8 +122,8 @@ const CheckHistory = z.object({
         failure: text.exactOptional().describe('The reason. Missing after a success.'),
       }),
     )
-    .describe('The calls of a job, newest first.'),
-  moreRuns: z.boolean().describe('True if the job may have had earlier runs.'),
+    .describe('The calls of a scheduled job, newest first.'),
+  moreRuns: z.boolean().describe('True if the scheduled job may have had earlier runs.'),
   ...completeness,
 });
 

@@ -16,10 +16,10 @@ const pause = {
 } as const;
 
 const ping = {
-  summary: 'Records that a job has finished.',
+  summary: 'Records that a scheduled job has finished.',
   at: 'forwarded',
   access: 'agent',
-  whyOpen: "A job reports like an agent, and must not need an admin's token.",
+  whyOpen: "A scheduled job reports like an agent, and must not need an admin's token.",
   ...ofCheck,
   query: {
     status: { about: '`up` or `down`, or anything that `result` takes. Another value is refused.' },
@@ -31,8 +31,8 @@ const ping = {
 const secretPing = {
   ...ping,
   access: 'anyone',
-  whyOpen: 'The secret in the path admits the calls of one job.',
-  params: { ...ping.params, secret: 'The last part of the `pingUrl` of the job.' },
+  whyOpen: 'The secret in the path admits the calls of one scheduled job.',
+  params: { ...ping.params, secret: 'The last part of the `pingUrl` of the scheduled job.' },
 } as const;
 const result = '`fail`, an exit code, or a signal such as `TERM`. Of the codes, only 0 is a success.';
 const pingResult = { ...ping, params: { ...ping.params, result }, takesRest: true } as const;
@@ -48,7 +48,7 @@ export const checks = {
   'POST /api/v1/checks/{name}/pause': { summary: 'Pauses a check, and ends its alerts.', ...pause },
   'POST /api/v1/checks/{name}/resume': { summary: 'Ends the pause of a check.', ...pause },
   'GET /api/v1/checks/{name}/history': {
-    summary: 'Lists the last outages of a check, and the last runs of a job.',
+    summary: 'Lists the last outages of a check, and the last runs of a scheduled job.',
     ...read,
     ...ofCheck,
     answer: 'CheckHistory',
@@ -64,7 +64,7 @@ export const checks = {
   'GET /ping/{name}/{secret}/{result}': secretPingResult,
   'POST /ping/{name}/{secret}/{result}': secretPingResult,
   'POST /api/v1/checks/{name}/ping-url': {
-    summary: 'Replaces the secret URL of a job. The old one stops working.',
+    summary: 'Replaces the secret URL of a scheduled job. The old one stops working.',
     at: 'forwarded',
     access: 'admin',
     ...ofCheck,

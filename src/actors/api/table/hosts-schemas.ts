@@ -26,7 +26,7 @@ const Host = z.object({
         intervalMs: z.number().optional().describe('The time between its samples, if that is more than two minutes.'),
       }),
     )
-    .describe("The jobs of Prometheus, of OTLP or of its agent's scrapes that report for it."),
+    .describe('The scrape jobs that report for it: those of Prometheus, of OTLP or of its agent.'),
   services: z
     .array(
       z.object({

@@ -119,7 +119,7 @@ export const protocols = {
     'Lists the targets that agents scrape. `warnings` says when the list may be incomplete.',
     {
       state: { about: 'Selects the targets that relabelling keeps, or drops.', choices: ['active', 'dropped', 'any'] },
-      scrapePool: { about: 'Selects one job by its `job_name`.' },
+      scrapePool: { about: 'Selects one scrape job by its `job_name`.' },
     },
     'PrometheusTargets',
   ),

@@ -153,7 +153,7 @@ async function compareRule(systems: Systems, findings: Findings, theirs: Rule, o
   const left = await compareResults(systems, findings, theirs, narrowed);
   if (left.length === 0)
     findings.notes.push(
-      `In vedette, ${subject} also sees the "up" of agents and of other jobs. Name its jobs if it should not.`,
+      `In vedette, ${subject} also sees the "up" of agents and of other scrape jobs. Name its jobs if it should not.`,
     );
   return left;
 }

@@ -79,7 +79,7 @@ export async function compareTargets(systems: Systems): Promise<Findings> {
     if (intervals.has(labels['job'] ?? '')) findings.differences.push({ subject, text: 'only vedette scrapes it' });
     else otherJobs.add(labels['job'] ?? '');
   }
-  if (otherJobs.size > 0) findings.notes.push(`Only vedette has these jobs: ${shortList([...otherJobs], 10)}.`);
+  if (otherJobs.size > 0) findings.notes.push(`Only vedette has these scrape jobs: ${shortList([...otherJobs], 10)}.`);
   if (itself.size > 0)
     findings.notes.push(
       `${[...itself].join(', ')} is Prometheus itself, and is not compared. Remove it from the file when you stop Prometheus, or target-down fires.`,

@@ -243,7 +243,7 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
     shown: words(
       'a set of your rules about “up”',
       'host-offline',
-      ['host', 'every job'],
+      ['host', 'every scrape job'],
       'Only at their own receivers.',
     ),
     source: byHost((_, rule) => isAboutScrape(rule)),

@@ -23,7 +23,7 @@ export const OF_UNITS: Readonly<Record<string, Entry>> = {
     for: '30s',
     words: 'A daemon has ended without an error, although nobody has stopped its unit',
     message: `${UNIT} has ended, although nobody has stopped it`,
-    why: 'systemd takes this for a success, and does not restart it. Run `systemctl start`, and consider Restart=always. If it is a job, give it Type=oneshot; if it is no longer needed, disable it.',
+    why: 'systemd takes this for a success, and does not restart it. Run `systemctl start`, and consider Restart=always. If it is meant to end, give it Type=oneshot; if it is no longer needed, disable it.',
   },
   'unit-stuck': {
     ...hasProblem('systemd.unit', 'stuck'),

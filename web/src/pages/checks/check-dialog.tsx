@@ -163,7 +163,7 @@ export function CheckDialog(props: {
 
   return (
     <FormDialog
-      title={version > 0 ? titleOf(start) : isJob ? 'Watch a job' : 'New check'}
+      title={version > 0 ? titleOf(start) : isJob ? 'Watch a scheduled job' : 'New check'}
       action="Save check"
       save={save}
       onClose={props.onClose}

@@ -99,8 +99,8 @@ export function CheckRow(props: {
   function jobText(): string {
     const { heartbeat = '', cron, zone, grace = '', lastPingMs } = props.check;
     const last = lastPingMs === null ? '' : `, last call ${duration(now() - lastPingMs)} ago`;
-    if (cron !== undefined) return `job, due within ${spanText(grace)} of “${cron}” (${zone})${last}`;
-    return `job, due every ${spanText(heartbeat)}${last}`;
+    if (cron !== undefined) return `scheduled job, due within ${spanText(grace)} of “${cron}” (${zone})${last}`;
+    return `scheduled job, due every ${spanText(heartbeat)}${last}`;
   }
   return (
     <div class="check-row">

@@ -168,7 +168,7 @@ export function Checks() {
           </Show>
           <Show when={may('admin')}>
             <button type="button" onClick={() => setDraft({ name: '', heartbeat: '25h' })}>
-              Watch a job
+              Watch a scheduled job
             </button>
           </Show>
         </div>
@@ -190,13 +190,13 @@ export function Checks() {
           <div class="card empty">
             <Show when={data.isLoaded()} fallback={<p class="muted">Asking the brokers …</p>}>
               <h2>Nothing is checked yet</h2>
-              <Show when={may('admin')} fallback={<p class="muted">An admin can add checks of web sites and jobs.</p>}>
+              <Show when={may('admin')} fallback={<p class="muted">An admin can watch sites and scheduled jobs.</p>}>
                 <p class="muted">
                   Enter the address of a web site above. An alert fires when it is down, or its certificate expires
                   soon.
                 </p>
                 <p class="muted">
-                  With “Watch a job”, an alert fires when a backup or a cron job does not finish in time.
+                  With “Watch a scheduled job”, an alert fires when a backup or a cron job does not finish in time.
                 </p>
               </Show>
             </Show>

@@ -77,7 +77,7 @@ export function SitesAndJobs(props: { data: OverviewData }) {
     <Show when={all().length > 0}>
       <section class="card box">
         <header>
-          <h2>Sites and jobs</h2>
+          <h2>Sites and scheduled jobs</h2>
           <Show when={all().length > CHECKS}>
             <span class="muted small">
               {CHECKS} of {all().length}, the worst first

@@ -41,7 +41,7 @@ function stepsOf(data: OverviewData, upkeep: Json<'Upkeep'>) {
       isDone: hosts > 1,
     },
     {
-      title: 'Watch a site or job',
+      title: 'Watch a site or scheduled job',
       text: 'A URL, a port, or a cron job that must call.',
       action: linkTo('/checks', 'Add a check'),
       isDone: (data.checks()?.checks.length ?? 0) > 0,

@@ -91,6 +91,6 @@ export function kindsOfHosts(all: readonly Host[]): Record<'hosts' | 'services' 
 export function kindsOfChecks(all: readonly Check[]): Record<'sites' | 'jobs', Kind> {
   return {
     sites: kind('Sites', '/checks', all.filter((check) => !isJob(check)).map(checkThing)),
-    jobs: kind('Jobs', '/checks', all.filter(isJob).map(checkThing)),
+    jobs: kind('Scheduled jobs', '/checks', all.filter(isJob).map(checkThing)),
   };
 }

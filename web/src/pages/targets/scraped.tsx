@@ -119,7 +119,7 @@ function List(props: { state: 'active' | 'dropped' }) {
         <div class="controls">
           <input
             type="search"
-            placeholder="Job, URL or env=prod"
+            placeholder="Scrape job, URL or env=prod"
             aria-label="Search targets"
             value={search()}
             onInput={(event) => setQuery({ q: event.currentTarget.value }, 'replace')}
@@ -159,7 +159,7 @@ function List(props: { state: 'active' | 'dropped' }) {
         </For>
         <Show when={jobs().size > limit()}>
           <button type="button" onClick={() => setLimit(limit() + JOBS_SHOWN)}>
-            Show more jobs ({jobs().size - limit()} left)
+            Show more scrape jobs ({jobs().size - limit()} left)
           </button>
         </Show>
       </div>

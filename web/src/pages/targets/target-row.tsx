@@ -86,7 +86,7 @@ export function TargetRow(props: { target: Target }) {
       </div>
       <Show when={props.target.active?.lastError}>{(text) => <p class="target-error small">{text()}</p>}</Show>
       <Show when={props.target.discoveredLabels['__scraped_by__']}>
-        {(job) => <p class="target-note muted small">The job {job()} scrapes this URL already.</p>}
+        {(job) => <p class="target-note muted small">The scrape job {job()} scrapes this URL already.</p>}
       </Show>
       <Show when={isOpen()}>
         <div class="target-labels small">

@@ -112,7 +112,7 @@ export function AdminActions(props: { alert: Alert; data: AlertsData }) {
           Edit rule
         </button>
         <Show when={props.alert.state !== 'ended' && canEnd(props.alert)}>
-          <button type="button" title="For a job that is gone on purpose" onClick={end}>
+          <button type="button" title="For a scrape job that is gone on purpose" onClick={end}>
             End
           </button>
         </Show>
