@@ -1,6 +1,7 @@
 // The page of one alert, in the order in which somebody who was woken asks: what is broken, why, and who knows of it.
 import { createEffect, createMemo, createResource, Show } from 'solid-js';
 import { linkMark } from '../../../../../src/core/alerts/link-mark.ts';
+import { Named } from '../../../explain/alert-changes.tsx';
 import { hostPath, link, query } from '../../../frame/address.ts';
 import { setTitle } from '../../../frame/title.ts';
 import { request } from '../../../parts/api.ts';
@@ -116,7 +117,9 @@ function Known(props: { alert: Alert }) {
           more={['History', `/alerts?tab=history&q=${encodeURIComponent(`${props.alert.rule} ${props.alert.hostId}`)}`]}
         >
           <Show when={props.alert.why !== (props.alert.annotations['description'] ?? '')}>
-            <p>{props.alert.why}</p>
+            <p>
+              <Named text={props.alert.why} />
+            </p>
           </Show>
           <Annotations alert={props.alert} />
           <Show when={labelsText(props.alert.labels)}>{(text) => <p class="muted small">{text()}</p>}</Show>
