@@ -199,6 +199,29 @@ server('a broker that sends many messages in each turn of its event loop builds 
   assert.ok(ids.every((id, at) => id === at + 1));
 });
 
+server('two brokers that send each other more than their sockets hold both keep reading', async () => {
+  const peers = createGrpcPeers('b' as BrokerId);
+  const address = `127.0.0.1:${(await freePortBase(1)) + 1}`;
+  const begun = await startGrpcServer({ address, service, admin, peers });
+  const accepted = firstValueFrom(peers.accepted);
+  const dialled = createGrpcPeers('a' as BrokerId).dial(address);
+  const ends = [dialled, (await accepted).wire];
+  const seen: string[] = [];
+  for (const { inbox } of ends)
+    inbox.subscribe({ next: ({ kind }) => seen.push(kind), error: (error) => seen.push(String(error)) });
+  // Both sides know the large windows once they have exchanged a message.
+  for (const { outbox } of ends) outbox.next({ kind: 'sessions', count: 1 });
+  await until('both are connected', () => seen.length === 2);
+
+  const request = { what: 'propose', entry: new Uint8Array(limits.transport.windowBytes) } as const;
+  for (const { outbox } of ends)
+    outbox.next({ kind: 'rpc', messages: [{ kind: 'request', id: 1, request, timeoutMs: 1_000, relay: false }] });
+  await until('both messages have arrived, or the connection has broken', () => seen.length >= 4);
+  assert.equal(seen, ['sessions', 'sessions', 'rpc', 'rpc']);
+  for (const { outbox } of ends) outbox.complete();
+  await new Promise<void>((done) => begun.stop(done));
+});
+
 server('the health service reports whether the broker is ready', () =>
   withServer(async (client, begun) => {
     const answers = [await askHealth(client)];

@@ -10,6 +10,7 @@ import {
   Metadata,
 } from '@grpc/grpc-js';
 import { type Certificates, roleIn } from './certificates.ts';
+import { BufferedChannel } from './grpc/buffered-channel.ts';
 import { splitAddress } from '../../core/units.ts';
 
 export interface Credentials {
@@ -34,9 +35,11 @@ export function createGrpcClient(
 ): GrpcClient {
   const [channel, tlsOptions] =
     certificates === null ? [grpcCredentials.createInsecure(), {}] : secure(address, certificates);
+  const hasWideWindow = options['grpc-node.flow_control_window'] !== undefined;
+  const connecting = hasWideWindow ? new BufferedChannel(channel) : channel;
   return {
     // grpc-js would follow http_proxy and its kin. Those are meant for the internet, and such a proxy seldom reaches the brokers.
-    client: new Client(address, channel, { ...options, ...tlsOptions, 'grpc.enable_http_proxy': 0 }),
+    client: new Client(address, connecting, { ...options, ...tlsOptions, 'grpc.enable_http_proxy': 0 }),
     metadata() {
       const metadata = new Metadata();
       if (token !== null) metadata.set('authorization', `Bearer ${token}`);

@@ -1,0 +1,74 @@
+// Keeps a connection with large windows from a deadlock. The HTTP/2 of Node.js does not read while one of its writes is in progress. If both
+// ends write more than the sockets hold, each waits for the other to read. So the end that dials writes to memory, and goes on reading.
+import type { Socket } from 'node:net';
+import { Duplex } from 'node:stream';
+import { type CallCredentials, ChannelCredentials, type ChannelOptions, type experimental } from '@grpc/grpc-js';
+import { limits } from '../../../core/limits.ts';
+
+/** Flow control ends at one window. Only a peer that asks for answers, such as to pings, and does not read them gets beyond that. */
+const BUFFER_BYTES_MAX = 2 * limits.transport.windowBytes;
+
+function buffered(socket: Socket): Duplex {
+  const stream = new Duplex({
+    readableHighWaterMark: BUFFER_BYTES_MAX,
+    read: () => void socket.resume(),
+    writev(writes, done) {
+      // The chunks belong to HTTP/2, which reuses them once the write is done.
+      const bytes = Buffer.concat(writes.map(({ chunk }) => chunk as Buffer));
+      if (socket.writableLength > BUFFER_BYTES_MAX) return void socket.write(bytes, done);
+      socket.write(bytes);
+      done();
+    },
+    final: (done) => void socket.end(done),
+    destroy(error, done) {
+      socket.destroy();
+      done(error);
+    },
+  });
+  socket.on('data', (chunk: Buffer) => {
+    if (!stream.push(chunk)) socket.pause();
+  });
+  socket.on('end', () => stream.push(null));
+  socket.on('error', (error) => stream.destroy(error));
+  // What has arrived before a regular end is still read.
+  socket.on('close', () => {
+    if (!socket.readableEnded) stream.destroy();
+  });
+  return stream;
+}
+
+/** grpc-js gives its socket only to the credentials. */
+export class BufferedChannel extends ChannelCredentials {
+  readonly #inner: ChannelCredentials;
+
+  constructor(inner: ChannelCredentials) {
+    super();
+    this.#inner = inner;
+  }
+
+  _isSecure(): boolean {
+    return this.#inner._isSecure();
+  }
+
+  _equals(other: ChannelCredentials): boolean {
+    return other === this;
+  }
+
+  _createSecureConnector(
+    target: experimental.GrpcUri,
+    options: ChannelOptions,
+    callCredentials?: CallCredentials,
+  ): experimental.SecureConnector {
+    const connector = this.#inner._createSecureConnector(target, options, callCredentials);
+    return {
+      async connect(tcp) {
+        const { socket, secure } = await connector.connect(tcp);
+        // HTTP/2 takes any duplex stream as its socket.
+        return { socket: buffered(socket) as Socket, secure };
+      },
+      waitForReady: () => connector.waitForReady(),
+      getCallCredentials: () => connector.getCallCredentials(),
+      destroy: () => connector.destroy(),
+    };
+  }
+}
