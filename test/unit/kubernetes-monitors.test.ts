@@ -196,6 +196,27 @@ test('a target that is found twice is scraped once, by the next job when its mon
   watching.stop();
 });
 
+test('two monitors share a URL unless their logins, limits, honorLabels or metricRelabelings differ', async () => {
+  const { server, serve, monitor, pass, targets, watching } = scene();
+  serve('web', [pod(1)]);
+  server.put('secrets', { metadata: { name: 'login', namespace: 'shop' }, data: { a: btoa('one'), b: btoa('two') } });
+  const login = (key: string) => ({ bearerTokenSecret: { name: 'login', key } });
+  monitor('first', login('a'));
+  async function scrapesWith(endpoint: object, more = {}): Promise<number> {
+    monitor('second', { ...login('a'), ...endpoint }, more);
+    await pass(8_000);
+    assert.deepEqual(watching.objectProblems(), []);
+    return targets().length;
+  }
+  assert.equal(await scrapesWith({}), 1);
+  assert.equal(await scrapesWith(login('b')), 2);
+  assert.equal(await scrapesWith({}, { sampleLimit: 10 }), 2);
+  assert.equal(await scrapesWith({ honorLabels: true }), 2);
+  assert.equal(await scrapesWith({ metricRelabelings: [{ action: 'labeldrop', regex: 'id' }] }), 2);
+  assert.equal(await scrapesWith({ interval: '5s', relabelings: [{ targetLabel: 'team', replacement: 'b' }] }), 1);
+  watching.stop();
+});
+
 test("a monitor without a token does not take the target of a default job that has one, such as the kubelet's", async () => {
   const { serve, monitor, pass, targets, watching } = scene(`${CONFIG}    bearer_token: own\n`);
   serve('web', [pod(1, 'n1', ANNOTATED)]);
