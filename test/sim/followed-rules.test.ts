@@ -4,10 +4,12 @@ import { test } from 'uvu';
 import type { Caller } from '../../src/actors/api/caller.ts';
 import { isReply } from '../../src/actors/api/http-route.ts';
 import { brokerRoutes } from '../../src/actors/broker/broker-routes.ts';
+import { documentRoutes, type Listed } from '../../src/actors/control/document-routes.ts';
 import { applyRuleObjects, readRuleObject } from '../../src/cli/alerts/cluster-rules.ts';
 import { readSection } from '../../src/cli/alerts/rules.ts';
 import type { AskBrokers } from '../../src/cli/common/ask-brokers.ts';
 import { alertParts } from '../../src/cli/compose/follow-alerts.ts';
+import { recordingRuleKind } from '../../src/core/promql/recording-rule.ts';
 import { memoryConfigFiles } from '../support/config-files.ts';
 import { answerOf, started } from '../support/scenes.ts';
 
@@ -32,7 +34,7 @@ async function scene() {
     const { items } = await readSection(admin as AskBrokers, 'rules');
     return [...items].flatMap(([name, { builtIn }]) => (builtIn === true ? [] : name)).sort();
   }
-  return { admin, follower: callAs('rules'), stored };
+  return { world, broker: world.broker(id), admin, follower: callAs('rules'), stored };
 }
 
 const resource = (namespace: string, alert: string, expr = 'up == 0') => ({
@@ -56,6 +58,35 @@ test('the role rules changes only the rules that come from Kubernetes', async ()
     await follower(`DELETE ${path}`, { params: { name: 'x' } });
   }
   await denied(`PUT ${RULE}`, 'host-offline', fromCluster);
+});
+
+test('the role rules neither deletes nor replaces a rule that an admin writes while it is checked', async () => {
+  const { world, broker, admin, follower } = await scene();
+  const fromCluster = { ...OWN, prometheus: { name: 'x', file: 'kubernetes#shop/x' } };
+  const params = { name: 'x' };
+  const rules = broker.recordingRules;
+  let meanwhile = async () => {};
+  const routes = documentRoutes(recordingRuleKind, {
+    ...rules,
+    async list(request) {
+      const listed = await (rules.list(request) as Promise<Listed<never[]>>);
+      await meanwhile();
+      return listed;
+    },
+  });
+  for (const method of ['DELETE', 'PUT']) {
+    const first = await follower(`PUT ${RECORDING}`, { params, body: { ...fromCluster, promql: 'up' } });
+    const second = await follower(`PUT ${RECORDING}`, { params, body: fromCluster });
+    // Versions are indexes of the log, so a caller can foresee the next one.
+    const version = 2 * second.version - first.version;
+    meanwhile = async () => void (await rules.put('x', OWN));
+    const { handle } = routes.find((route) => route.method === method) ?? assert.fail();
+    const body = { ...fromCluster, version };
+    const request = { params, body, query: new URLSearchParams(), headers: {}, caller: { role: 'rules' } as Caller };
+    await assert.rejects(answerOf(world, method, Promise.resolve(handle(request))), { code: 'ABORTED' });
+    assert.equal((await admin(`GET ${RECORDING}`, { params })).version, version);
+    await admin(`DELETE ${RECORDING}`, { params });
+  }
 });
 
 test('the rules of a broken object and of an unread namespace stay, and those of a removed object go', async () => {

@@ -46,7 +46,7 @@ export interface Alerts {
   /** @param version the version to replace; undefined replaces any version. */
   putRule(name: string, rule: unknown, version: number | undefined): Promise<RuleAnswer>;
   /** A built-in rule comes back when the one that replaces it is deleted. */
-  deleteRule(name: string): Promise<Rule | undefined>;
+  deleteRule(name: string, version?: number): Promise<Rule | undefined>;
   /** The silences that are not over. */
   silences(): readonly SilenceAnswer[];
   /** @param id null to create a new silence. @param version as in `putRule`. */

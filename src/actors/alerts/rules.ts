@@ -77,11 +77,11 @@ export function createRules(ports: RulesPorts): Pick<Alerts, 'rules' | 'putRule'
       const ofQuery = [...(await queryWarnings(promql, rule, clock.now())), ...(await blindWarnings(ports, rule))];
       return answerOf(rule, saved, [...notes, ...warningsAbout(rule, known), ...ofQuery]);
     },
-    async deleteRule(name) {
+    async deleteRule(name, version) {
       await ports.caughtUp();
       if (builtInRules.has(name) && store.versionOf(name) === 0)
         throw new VedetteError('FAILED_PRECONDITION', `${name} is built in: put it with "off": true to switch it off`);
-      return store.remove(name);
+      return store.remove(name, version);
     },
     async test(given, sinceMs, signal) {
       const { metric } = parseRule('test', given);

@@ -33,7 +33,8 @@ export interface DocumentHandlers<Value, Path extends string> {
     signal?: AbortSignal,
     caller?: Caller,
   ): Promise<One<'PUT', Path>>;
-  remove(name: string): Promise<Value | undefined>;
+  /** @param version is given only for the role `rules`. */
+  remove(name: string, version?: number): Promise<Value | undefined>;
   /** Returns a warning for each document that names this one. */
   usesOf?(name: string): string[];
 }
@@ -85,9 +86,9 @@ export function documentRoutes<Value, Path extends string>(
 
   async function remove(request: HttpRequest): Promise<object> {
     const name = nameIn(request);
-    await checkChange(request);
+    const checked = await checkChange(request);
     const warnings = handlers.usesOf?.(name) ?? [];
-    const value = await handlers.remove(name);
+    const value = await handlers.remove(name, checked);
     return changed(
       { [key]: name, ...(warnings.length > 0 && { warnings }) },
       kind.audit?.deleted?.(name, value) ?? `deleted the ${nounOf(kind)} ${name}`,
@@ -97,6 +98,9 @@ export function documentRoutes<Value, Path extends string>(
   const put = (request: HttpRequest) =>
     saveDocument(kind, nameIn(request), request.body, async (written, version) => {
       const checked = await checkChange(request, written);
+      // A later version than the checked one could be an admin's.
+      if (checked !== undefined && version !== undefined && version > checked)
+        throw new VedetteError('ABORTED', `${nameIn(request)} is at version ${checked}, not ${version}`);
       return handlers.put?.(nameIn(request), written, version ?? checked, request.signal, request.caller);
     });
 

@@ -40,8 +40,8 @@ export interface DocumentStore<Value> {
   completeness(): Promise<Completeness>;
   /** @param version the version to replace, 0 for none; by default the current one. @returns the new version. */
   write(name: string, value: Value, version?: number): Promise<number>;
-  /** @returns the deleted document, if this version can read it. */
-  remove(name: string): Promise<Value | undefined>;
+  /** @param version the version to delete; by default the current one. @returns the deleted document, if it can be read. */
+  remove(name: string, version?: number): Promise<Value | undefined>;
 }
 
 export interface Entry<Value> {
@@ -86,11 +86,11 @@ export function openStore<Value>(kind: StoredKind<Value>, ports: DocumentPorts):
         throw new VedetteError('RESOURCE_EXHAUSTED', `there are ${max} ${kind.name}s: delete some`);
       return change(name, version ?? versionOf(name), body);
     },
-    async remove(name) {
+    async remove(name, version) {
       await ports.caughtUp();
       if (versionOf(name) === 0) throw missingDocument(kind, name);
       const value = all().get(name);
-      await change(name, versionOf(name), '');
+      await change(name, version ?? versionOf(name), '');
       return value;
     },
   };
