@@ -628,4 +628,29 @@ for (const [services, cause] of [
     assert.equal(causes([...first, ...(await news(120))]), [cause]);
   });
 
+test('a monitor that is wrong for the agents of all nodes is one message, and another problem is another', async () => {
+  const { host, news, call } = await started();
+  const problem = (text: string) => `vedette_scrape_config_error{error=${text}}`;
+  const [monitor, own] = [problem('ServiceMonitor shop/web is not scraped'), problem('a source fails')];
+  const nodes = [1, 2, 3].map(() => ({ [monitor]: 0, [own]: 0 }));
+  for (const [at, values] of nodes.entries()) host(`node-${at + 1}`, values);
+  const told = await news(10);
+  // The agents report it some seconds apart.
+  for (const values of nodes) {
+    values[monitor] = 1;
+    told.push(...(await news(7)));
+  }
+  const of = (node: number) => `scrape-config-failing/node-${node}`;
+  assert.equal([...told, ...(await news(180))], [`ops: ${of(1)} [${of(2)}, ${of(3)}]`]);
+  const { alerts } = await call<Json<'AlertList'>>('alerts');
+  assert.is(
+    alerts.find((alert) => alert.host === 'node-1')?.text,
+    'Scraping on node-1 has a problem: ServiceMonitor shop/web is not scraped',
+  );
+  Object.assign(nodes[2] ?? {}, { [own]: 1 });
+  assert.equal(await news(180), [`ops: ${of(3)}`]);
+  for (const values of nodes) values[monitor] = 0;
+  assert.equal(causes(await news(300)), [`over ${of(1)}`]);
+});
+
 test.run();

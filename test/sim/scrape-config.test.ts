@@ -108,7 +108,7 @@ test('targets follow the file, one that leaves it ends, and a broken file change
   await cluster.advance(60_000);
   const problem = `${FILE}:3: Prometheus has no field "static_config" here; did you mean static_configs?`;
   assert.ok(scraper.configProblem().startsWith(problem), scraper.configProblem());
-  assert.deepEqual(firing(cluster), [`The --scrape-config of scraper-1 has a problem: ${scraper.configProblem()}`]);
+  assert.deepEqual(firing(cluster), [`Scraping on scraper-1 has a problem: ${scraper.configProblem()}`]);
   assert.deepEqual(await ask(cluster, 'sum(count_over_time(orders_total[20s]))'), [' 8']);
   files[FILE] = '\n';
   await cluster.advance(25_000);
@@ -254,7 +254,7 @@ test('a page that is cut raises one alert, although its size changes at each scr
     await cluster.advance(5_000);
   }
   assert.deepEqual(firing(cluster), [
-    'The --scrape-config of scraper-1 has a problem: http://a:1/metrics: it has 12 samples; all after the first 10 are left out',
+    'Scraping on scraper-1 has a problem: http://a:1/metrics: it has 12 samples; all after the first 10 are left out',
   ]);
   pages['http://a:1/metrics'] = page(9);
   await cluster.advance(100_000);
@@ -272,7 +272,7 @@ test('a timestamp that is replaced raises an alert, and a current one does not',
   await cluster.advance(60_000);
   assert.match(
     firing(cluster).join('|'),
-    /^The --scrape-config of scraper-1 [^|]* stored with the time of the scrape[^|]*honor_timestamps: false[^|]*$/,
+    /^Scraping on scraper-1 [^|]* stored with the time of the scrape[^|]*honor_timestamps: false[^|]*$/,
   );
   assert.deepEqual(await ask(cluster, 'orders_total'), ['instance=a:1,job=shop 4']);
   pages['http://a:1/metrics'] = 'orders_total 5\n';

@@ -195,8 +195,8 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
     ...STAYS_SET,
     metric: CONFIG_ERROR,
     for: '30s',
-    message: 'The --scrape-config of {host} has a problem: {labels.error}',
-    why: 'Its changes do not take effect, or some targets or samples are missing. `vedette prometheus check` and the log of the agent have the details.',
+    message: 'Scraping on {host} has a problem: {labels.error}',
+    why: 'A change to a scrape job or a monitor does not take effect, or some targets or samples are missing. The page Targets and the log of the agent have the details.',
   },
   'samples-dropped': {
     ...STAYS_SET,

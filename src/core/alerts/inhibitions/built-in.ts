@@ -2,6 +2,7 @@
 import type { Millis } from '../../ids.ts';
 import { splitValues } from '../../labels.ts';
 import { limits } from '../../limits.ts';
+import { CONFIG_ERROR } from '../../scrape-targets/config-series.ts';
 import { alertKey } from '../alert-log.ts';
 import { HOST_OFFLINE_METRIC, JOB_SILENT_METRIC, TARGET_DOWN_METRIC } from '../built-in.ts';
 import type { Rule } from '../rule.ts';
@@ -75,6 +76,9 @@ const places: Side = (alert) => thingKeysOf(alert, isPlace);
 const downPlaces: Side = (alert, rule) => (meansDown(rule) ? places(alert, rule).map((key) => `down ${key}`) : []);
 const needs: Side = ({ ties }) => ties?.needs ?? [];
 const isAboutCheck = (rule: Rule | undefined): boolean => rule?.metric.startsWith('vedette.check.') === true;
+
+const scrapeProblem: Side = ({ rule: name, labels }, rule) =>
+  rule?.metric === CONFIG_ERROR && labels['error'] ? [`${name} ${labels['error']}`] : [];
 
 const server =
   (isDown: boolean): Side =>
@@ -226,6 +230,19 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
       Math.abs(source.beganMs - target.beganMs) < inhibitions.lagMs,
     graceMs: (rule) => settlingMs(rule) + (rule?.windowMs ?? 0),
     waitMs: () => inhibitions.wait.victimMs,
+  },
+  'same-scrape-problem': {
+    shown: words(
+      'scrape-config-failing',
+      'the same problem of other agents',
+      ['error'],
+      'Every agent of a Kubernetes cluster reads the same monitors.',
+    ),
+    source: scrapeProblem,
+    target: scrapeProblem,
+    fits: goesFirst,
+    // The agents report it some seconds apart. The first alert waits for the others, so that its message needs no update.
+    waitMs: () => inhibitions.wait.scrapeMs,
   },
   'own-rule-for-target': {
     shown: words('your rule about “up” or offline hosts', 'target-down', ['host', 'job'], 'Only at its own receivers.'),
