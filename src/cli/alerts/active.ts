@@ -13,11 +13,14 @@ import { print, timeText } from './output.ts';
 
 const STYLES: Readonly<Record<string, Style>> = { firing: 'red', pending: 'yellow', recovering: 'yellow' };
 
-function stateText({ state, acknowledged, heldBy, replacedBy = [] }: Json<'Alert'>): string {
+type Standing = Pick<Json<'Alert'>, 'state' | 'acknowledged' | 'heldBy' | 'replacedBy'>;
+
+export function stateText({ state, acknowledged, heldBy, replacedBy = [] }: Standing): string {
   if (state !== 'firing') return state;
   if (acknowledged !== null) return `firing, acknowledged by ${acknowledged.by}`;
   if (replacedBy.length > 0) return `firing, replaced by ${replacedBy.join(', ')}`;
-  return heldBy === '' ? state : `firing, held back by ${heldBy.replace(/\/\d+$/, '')}`;
+  // The labels and the time in an id would make the column wider than a terminal.
+  return heldBy === '' ? state : `firing, held back by ${heldBy.replace(/(\/?\{.*)?\/\d+$/s, '')}`;
 }
 
 const notifiedText = ({ notified, refusedBy, nextOnDuty }: Json<'Alert'>): string =>
