@@ -84,6 +84,16 @@ test('each service gets its own markup, and characters that mean something in it
   for (const [kind, text] of Object.entries(TEXTS)) assert.is(textFor(kind as Kind, [alert(1)]), text, kind);
 });
 
+test("Slack shows code in vedette's own texts, but not in those of users", () => {
+  const why = builtInRules.get('container-failed')?.why ?? '';
+  const explanation = { text: '`<!here> *shop*` got a new image.' } as NonNullable<NotifiedAlert['explanation']>;
+  const failed = { ...alert(1, '`web_1` is down', why), rule: 'container-failed', explanation };
+  const text = textFor('slack', [failed]);
+  assert.match(text, '*ˋweb_1ˋ is down*\n`&lt;!here&gt; ∗shop∗` got a new image.\n');
+  assert.match(text, '`docker logs` shows');
+  assert.match(textFor('slack', [{ ...failed, why: 'Run `make`.' }]), 'Run ˋmakeˋ.');
+});
+
 test('the link of an alert about a check names that check, whatever its rule is called', () => {
   const about = { ...alert(1), rule: 'my-rule', host: '', subject: 'shop', labels: { check: 'shop' } };
   assert.match(textFor('email', [about]), /Details: https:\/\/vedette.example\/alerts\/\w+\?check=shop&at=/);

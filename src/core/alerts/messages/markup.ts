@@ -2,6 +2,8 @@
 
 export interface Markup {
   readonly escape: (text: string) => string;
+  /** Turns the quoted names in an escaped text back into code. Use it only for texts that vedette has written. */
+  readonly withCode?: (escaped: string) => string;
   readonly bold: (text: string) => string;
   readonly link: (text: string, url: string) => string;
   readonly newline: string;
@@ -79,6 +81,7 @@ export const slack: Markup = {
         outsideAddresses(withoutLinks(text), (part) => alike(part, /[*`]|(?<![\p{L}\p{N}])[_~](?=[^_~]*[_~])/gu)),
       ),
     ),
+  withCode: (escaped) => escaped.replace(/ˋ([^ˋ]+)ˋ/g, '`$1`'),
   bold: (text) => `*${text}*`,
   link: (text, url) => `<${url}|${text}>`,
   newline: '\n',

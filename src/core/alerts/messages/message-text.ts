@@ -7,6 +7,7 @@
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
 import { shownName } from '../../own-hosts.ts';
+import { builtInRules } from '../built-in.ts';
 import { nameAt, type NotifiedAlert, oldestFirst } from '../notification.ts';
 import type { Receiver } from '../receiver.ts';
 import { DEFAULT_SEVERITY } from '../rule.ts';
@@ -118,6 +119,10 @@ function quotedLines({ escape }: Markup, { alert, count }: Entry, most: number):
   return [title, ...all.slice(-most).map((text) => escape(`│ ${clip(text, limits.logLines.shownLengthMax)}`))];
 }
 
+/** True if vedette has written this text, and not a user. */
+const isOwnText = (alert: NotifiedAlert, text: string): boolean =>
+  [changesOf(alert), builtInRules.get(alert.rule)?.why ?? ''].map(oneLine).includes(text);
+
 export interface TextFormat {
   readonly markup: Markup;
   /** True if the service accepts a text of this size. */
@@ -130,7 +135,7 @@ export function messageText(
   entries: readonly Entry[],
   now: Millis,
 ): string {
-  const { escape, bold, link, newline } = markup;
+  const { escape, withCode = (text) => text, bold, link, newline } = markup;
 
   /** @param told the texts that the message has already. Alerts of one rule have the same reason. */
   function details({ alert, headline, hosts }: Entry, length: number, told: Set<string>): string[] {
@@ -148,7 +153,10 @@ export function messageText(
       ['Runbook', safeLink(runbook)],
     ] as const;
     return [
-      ...shown.map((text) => escape(cut(text, length))),
+      ...shown.map((text) => {
+        const escaped = escape(cut(text, length));
+        return isOwnText(alert, text) ? withCode(escaped) : escaped;
+      }),
       ...links.flatMap(([name, url]) => (url === '' ? [] : [link(name, url)])),
     ];
   }
