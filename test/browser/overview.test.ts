@@ -148,6 +148,15 @@ test('the page of an alert names the alerts that began at the same time, also of
   await cause.getByText('Belongs to the host').waitFor();
 });
 
+test('the page of an alert without a known cause points to its log lines', async () => {
+  await alter<Json<'AlertList'>>('alerts', (list) => ({
+    ...list,
+    alerts: list.alerts.map((alert) => ({ ...alert, logLineCount: 1 })),
+  }));
+  await page.reload();
+  await page.getByRole('region', { name: 'Likely cause' }).getByText('See the last log lines').waitFor();
+});
+
 test('it shows who has taken an alert, and the note', async () => {
   await alter<Json<'AlertList'>>('alerts', (list) => {
     const taken = (id: string, by: string, note: string) => ({

@@ -102,7 +102,7 @@ export function Cause(props: { alert: Alert }) {
   const simultaneous = createMemo(() => simultaneousOf(props.alert));
   const none = () => (
     <>
-      <p class="lead">None found</p>
+      <p class="lead">{props.alert.logLineCount && may('operator') ? 'See the last log lines' : 'None found'}</p>
       <p class="muted">{whyNoCause(props.alert)}</p>
     </>
   );
