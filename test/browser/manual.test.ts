@@ -40,6 +40,10 @@ test('a search leads to the heading, links and pictures work, and nothing comes 
     await page.getByRole('link', { name: 'All pages' }).click();
     await page.getByRole('link', { name: 'A public status page' }).click();
     await page.waitForFunction(() => (document.querySelector<HTMLImageElement>('article img')?.naturalWidth ?? 0) > 0);
+    await page.setViewportSize({ width: 420, height: 800 });
+    await page.goto(`${url}/manual/on-call`);
+    const field = await page.getByRole('cell', { name: 'match.severity', exact: true }).locator('code').boundingBox();
+    assert.ok(field !== null && field.height < 30, 'the name of a field stays on one line on a phone');
     await page.goto(`${url}/manual/nothing`);
     await heading('The manual has no page nothing').waitFor();
     assert.equal(
