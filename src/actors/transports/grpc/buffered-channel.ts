@@ -1,5 +1,6 @@
 // Keeps a connection with large windows from a deadlock. The HTTP/2 of Node.js does not read while one of its writes is in progress. If both
-// ends write more than the sockets hold, each waits for the other to read. So the end that dials writes to memory, and goes on reading.
+// ends write more than the sockets hold, each waits for the other to read. So the end that dials keeps both directions in memory:
+// its writes are done at once, and its socket is read whether or not HTTP/2 takes the bytes.
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { type CallCredentials, ChannelCredentials, type ChannelOptions, type experimental } from '@grpc/grpc-js';
