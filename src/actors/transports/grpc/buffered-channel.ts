@@ -10,9 +10,22 @@ import { limits } from '../../../core/limits.ts';
 const BUFFER_BYTES_MAX = 2 * limits.transport.windowBytes;
 
 function buffered(socket: Socket): Duplex {
+  const arrived: Buffer[] = [];
+  let arrivedBytes = 0;
+
+  /** HTTP/2 often takes only one chunk in a turn of the event loop. So it gets all that has arrived as one. */
+  function deliver(): void {
+    const [first, second] = arrived;
+    if (first === undefined) return;
+    const bytes = second === undefined ? first : Buffer.concat(arrived);
+    arrived.length = 0;
+    arrivedBytes = 0;
+    stream.push(bytes);
+    socket.resume();
+  }
+
   const stream = new Duplex({
-    readableHighWaterMark: BUFFER_BYTES_MAX,
-    read: () => void socket.resume(),
+    read() {},
     writev(writes, done) {
       // The chunks belong to HTTP/2, which reuses them once the write is done.
       const bytes = Buffer.concat(writes.map(({ chunk }) => chunk as Buffer));
@@ -27,9 +40,18 @@ function buffered(socket: Socket): Duplex {
     },
   });
   socket.on('data', (chunk: Buffer) => {
-    if (!stream.push(chunk)) socket.pause();
+    arrived.push(chunk);
+    arrivedBytes += chunk.length;
+    if (!stream.isPaused()) deliver();
+    else if (arrivedBytes > BUFFER_BYTES_MAX) socket.pause();
   });
-  socket.on('end', () => stream.push(null));
+  stream.on('resume', () => {
+    if (!stream.isPaused()) deliver();
+  });
+  socket.on('end', () => {
+    deliver();
+    stream.push(null);
+  });
   socket.on('error', (error) => stream.destroy(error));
   // What has arrived before a regular end is still read.
   socket.on('close', () => {
