@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json } from '../../src/actors/api/table/json.ts';
+import { linkMark } from '../../src/core/alerts/link-mark.ts';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
 import { tempDirectory } from '../support/temp.ts';
@@ -202,6 +203,9 @@ test('an alert is acknowledged by its id, and programs still see it as firing', 
   assert.match(output, `acknowledged by ${userInfo().username} at`);
   const { state, acknowledged } = (await listed()) ?? {};
   assert.equal([state, acknowledged?.by], ['firing', userInfo().username]);
+  const endOfItsAddress = linkMark((await listed())?.id ?? '');
+  assert.match((await alerts('unacknowledge', endOfItsAddress, '--brokers', grpc)).output, 'not acknowledged: ');
+  assert.is((await listed())?.acknowledged, null);
   const ended = await alerts('end', (await listed())?.id ?? '', '--brokers', grpc);
   assert.match(ended.output, 'if the problem lasts, the alert begins again and is sent again');
 });

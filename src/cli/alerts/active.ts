@@ -2,6 +2,7 @@
 import { userInfo } from 'node:os';
 import type { Json } from '../../actors/api/table/json.ts';
 import { JOB_SILENT_METRIC } from '../../core/alerts/built-in.ts';
+import { linkMark } from '../../core/alerts/link-mark.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
 import type { Values } from '../common/flags.ts';
@@ -90,7 +91,7 @@ function userName(): string {
   }
 }
 
-/** Returns the ids of the alerts that the words name. */
+/** Returns the ids of the alerts that the words name. A word may also be the short id in the address of an alert's page. */
 async function findAlerts(action: string, values: Values, words: readonly string[]) {
   if (words.length === 0)
     throw invalidArgument(
@@ -100,7 +101,7 @@ async function findAlerts(action: string, values: Values, words: readonly string
   const ask = await findBrokers(values);
   const { alerts } = await ask('GET /api/v1/alerts');
   const ids = words.flatMap((word) => {
-    const named = alerts.filter(({ rule, hostId }) => word === `${rule}/${hostId}`);
+    const named = alerts.filter(({ id, rule, hostId }) => word === `${rule}/${hostId}` || word === linkMark(id));
     const fired = named.filter(({ firedMs }) => firedMs > 0);
     // The brokers say why a pending alert cannot be acknowledged.
     const meant = fired.length > 0 ? fired : named;
