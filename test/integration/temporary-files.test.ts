@@ -1,6 +1,6 @@
 // level: full
 // DuckDB moves what does not fit into memory to temporary files. They can have gigabytes, and must not outlive their command.
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -40,6 +40,25 @@ test('a large query of vedette sql that is ended with Ctrl-C leaves none', async
   child.kill('SIGINT');
   await closed;
   assert.equal([child.signalCode, left()], ['SIGINT', []]);
+});
+
+test('Ctrl-C leaves none while another thread keeps creating files', () => {
+  const writer = `
+    import { writeFileSync } from 'node:fs';
+    import { workerData } from 'node:worker_threads';
+    for (let count = 0; ; count++) {
+      writeFileSync(workerData + '/' + count, '');
+      if (count === 500) process.kill(process.pid, 'SIGINT');
+    }`;
+  const command = `
+    import { mkdirSync } from 'node:fs';
+    import { Worker } from 'node:worker_threads';
+    import { temporaryDirectory } from './src/cli/common/local-history.ts';
+    const directory = temporaryDirectory('sql');
+    mkdirSync(directory);
+    new Worker(new URL('data:text/javascript,' + encodeURIComponent(process.argv[1])), { workerData: directory });`;
+  const { signal } = spawnSync(process.execPath, ['--import', 'tsx', '--input-type=module', '--eval', command, writer]);
+  assert.equal([signal, left()], ['SIGINT', []]);
 });
 
 test.run();

@@ -1,5 +1,6 @@
 // For the commands that read the history files of a broker on this host.
-import { rmSync } from 'node:fs';
+import { randomUUID } from 'node:crypto';
+import { existsSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Disk } from '../../actors/stores/disk.ts';
@@ -40,7 +41,13 @@ export function findBroker(disk: Disk, given: string | undefined): string {
 /** Returns a path for DuckDB's temporary files. They are removed when this process ends. */
 export function temporaryDirectory(command: string): string {
   const directory = join(tmpdir(), `vedette-${command}-${process.pid}`);
-  const remove = () => rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
+  function remove(): void {
+    if (!existsSync(directory)) return;
+    // DuckDB's threads may still create files, and the directory would never be empty. They do not know its new name.
+    const moved = `${directory}-${randomUUID()}`;
+    renameSync(directory, moved);
+    rmSync(moved, { recursive: true, force: true, maxRetries: 3 });
+  }
   process.on('exit', remove);
   for (const signal of STOP_SIGNALS)
     process.once(signal, () => {
