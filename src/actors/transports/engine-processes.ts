@@ -1,12 +1,13 @@
 // Starts the engine: the child process that writes a broker's history (history/engine).
 import { fork } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { rm, rmSync } from 'node:fs';
+import { rm } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { EngineAnswer } from '../history/engine-messages.ts';
 import type { EngineProcesses } from '../history/engine-client.ts';
+import { removeBusyDirectory } from '../stores/remove-busy-directory.ts';
 
 const isSource = import.meta.url.endsWith('.ts');
 const program = fileURLToPath(new URL(`../history/engine/main.${isSource ? 'ts' : 'js'}`, import.meta.url));
@@ -19,7 +20,7 @@ export const engineProcesses: EngineProcesses = {
   spawn(on) {
     const temporary = join(tmpdir(), `vedette-history-${randomUUID()}`);
     // A broker that stops does not wait for the end of the child.
-    const removeNow = () => rmSync(temporary, { recursive: true, force: true, maxRetries: 3 });
+    const removeNow = () => removeBusyDirectory(temporary);
     process.on('exit', removeNow);
     const child = fork(program, [temporary], {
       // Sends typed arrays as binary data. JSON would be much slower.

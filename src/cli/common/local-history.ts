@@ -1,9 +1,8 @@
 // For the commands that read the history files of a broker on this host.
-import { randomUUID } from 'node:crypto';
-import { existsSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Disk } from '../../actors/stores/disk.ts';
+import { removeBusyDirectory } from '../../actors/stores/remove-busy-directory.ts';
 import { invalidArgument } from '../../core/errors.ts';
 import { installedBroker } from '../install/installed.ts';
 import type { Flag } from './flags.ts';
@@ -41,13 +40,7 @@ export function findBroker(disk: Disk, given: string | undefined): string {
 /** Returns a path for DuckDB's temporary files. They are removed when this process ends. */
 export function temporaryDirectory(command: string): string {
   const directory = join(tmpdir(), `vedette-${command}-${process.pid}`);
-  function remove(): void {
-    if (!existsSync(directory)) return;
-    // DuckDB's threads may still create files, and the directory would never be empty. They do not know its new name.
-    const moved = `${directory}-${randomUUID()}`;
-    renameSync(directory, moved);
-    rmSync(moved, { recursive: true, force: true, maxRetries: 3 });
-  }
+  const remove = () => removeBusyDirectory(directory);
   process.on('exit', remove);
   for (const signal of STOP_SIGNALS)
     process.once(signal, () => {

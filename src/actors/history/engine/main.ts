@@ -1,12 +1,13 @@
 // The child process of a broker's history. It ends with its parent, and may be killed at any time, because it writes only files with
 // temporary names. The parent renames them when they are complete.
-import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
 import { describeError } from '../../../core/errors.ts';
 import type { Timer } from '../../../streams/clock.ts';
 import { createRealClock } from '../../../streams/real-clock.ts';
 import { createNodeDisk } from '../../stores/node-disk.ts';
+import { removeBusyDirectory } from '../../stores/remove-busy-directory.ts';
 import { blockTools } from '../blocks/node-tools.ts';
 import { type EngineCall, errorToMessage } from '../engine-messages.ts';
 import { createEngine } from './engine.ts';
@@ -72,7 +73,7 @@ process.on('message', (call) => {
   });
 });
 process.on('disconnect', () => {
-  rmSync(temporary, { recursive: true, force: true });
+  removeBusyDirectory(temporary);
   process.exit(0);
 });
 process.send?.('ready');
