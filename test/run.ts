@@ -233,6 +233,8 @@ for (const file of retried.filter((one) => !hasFailed(one)))
   process.stdout.write(
     `first run of ${nameOf(file)}: ${gistOf(firstOutputs.get(file) ?? '')}\nflaky: ${nameOf(file)}\n`,
   );
+for (const file of files.filter(hasFailed))
+  process.stdout.write(`last run of ${nameOf(file)}: ${gistOf(results.get(file)?.output ?? '')}\n`);
 for (const file of files.filter(hasFailed)) process.stdout.write(`failed: ${nameOf(file)}\n`);
 if (files.length === 0) process.stdout.write(`no test file matches ${args.join(' ')}\n`);
 const sum = (count: 'passed' | 'failed'): number => [...results.values()].reduce((all, one) => all + one[count], 0);

@@ -168,6 +168,7 @@ test('files with only our own code and marked files get no second run, and a fil
   );
   assert.match(stdout, '\nonce more, alone: broken.test.ts\n');
   assert.not.match(stdout, 'flaky: ');
+  assert.match(stdout, /\nlast run of broken\.test\.ts: FAIL "b" Expected values to be strictly equal/);
   assert.is(last, '4 passed, 4 failed');
   assert.is(status, 1);
 });
