@@ -82,7 +82,7 @@ function readWith(script: string | null, unit = 'a.service', signal = new AbortC
   process.env['PATH'] = bin;
   const output = createJournalctl()(journalArguments(unit), signal);
   process.env['PATH'] = path;
-  return output.then((text) => parseJournal(unit, text, 0).map((line) => line.text));
+  return output.then((text) => parseJournal(unit, text, 0).lines.map((line) => line.text));
 }
 const real = (before = '') => `exec nsenter ${journal.enter.join(' ')} ${before} ${JOURNALCTL} "$@"`;
 

@@ -41,9 +41,16 @@ async function linesOf(name: string): Promise<string> {
   return lines.flatMap(({ unit, text }) => (unit === `${name}.service` ? text : [])).join('\n');
 }
 
-async function untilLines(name: string, wanted = /./): Promise<string> {
-  await until(`the alert of ${name} has ${wanted}`, async () => wanted.test(await linesOf(name)), WAIT_MS);
-  return linesOf(name);
+/** journald may have the lines of a program later than those of systemd. The alert then gets them later, too. */
+async function untilLines(name: string, wanted: string): Promise<string> {
+  const hasIt = async () => (await linesOf(name)).includes(wanted);
+  const isThere = await until(`the alert of ${name} has its line`, hasIt, WAIT_MS).then(
+    () => true,
+    () => false,
+  );
+  const lines = await linesOf(name);
+  assert.ok(isThere, `the alert of ${name} lacks "${wanted}". It has: ${lines}`);
+  return lines;
 }
 
 test.after(() => machine.stop());
@@ -60,14 +67,14 @@ test('an installed agent reports a failed unit with its log line', async () => {
   );
   const printed = await machine.run(`${vedette} install server --address 127.0.0.1 --shards 1 --journal`);
   token = /vedette_\S+/.exec(printed)?.[0] ?? '';
-  assert.match(await untilLines('backup'), 'run 1: the disk is missing');
+  await untilLines('backup', 'run 1: the disk is missing');
 });
 
 test('the alert has the cause, whoever wrote it and wherever journald keeps it', async () => {
-  assert.match(await untilLines('of-user'), 'Error: cannot open db.sqlite');
-  assert.match(await untilLines('in-namespace'), 'no route to the queue');
-  assert.match(await untilLines('restarts'), 'port 80 is in use');
-  assert.match(await untilLines('trace'), "TypeError: Cannot read properties of null (reading 'price')");
+  await untilLines('of-user', 'Error: cannot open db.sqlite');
+  await untilLines('in-namespace', 'no route to the queue');
+  await untilLines('restarts', 'port 80 is in use');
+  await untilLines('trace', "TypeError: Cannot read properties of null (reading 'price')");
 });
 
 test('after a reboot, the services are back with their samples, and the alert has the lines of the new boot', async () => {
@@ -79,7 +86,7 @@ test('after a reboot, the services are back with their samples, and the alert ha
   const bootedMs = Date.now();
   await until('a new sample', async () => ((await times()).at(-1) ?? 0) > bootedMs, WAIT_MS);
   assert.equal((await times()).slice(0, before.length), before);
-  assert.not.match(await untilLines('backup', /run 2: the disk is missing/), 'run 1');
+  assert.not.match(await untilLines('backup', 'run 2: the disk is missing'), 'run 1');
   assert.not.match(await machine.run('journalctl --unit=vedette-agent --output=cat'), 'no log lines');
 });
 

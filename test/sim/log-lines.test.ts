@@ -56,8 +56,8 @@ function startHost(cluster: World, { seed = 1, hasJournal = true, isFailed = fal
         }),
     }),
   });
-  const log = (MESSAGE: string) =>
-    journal.unshift(JSON.stringify({ MESSAGE, __REALTIME_TIMESTAMP: String(clock.now() * 1000) }));
+  const log = (MESSAGE: string, fields = {}) =>
+    journal.unshift(JSON.stringify({ MESSAGE, __REALTIME_TIMESTAMP: String(clock.now() * 1000), ...fields }));
   return Object.assign(host, { agent, log });
 }
 
@@ -216,6 +216,31 @@ test('an OOM kill gets its lines although the journal has them late', async () =
   host.log('Out of memory: Killed process 7 (java)');
   await cluster.advance(MINUTE);
   assert.equal(linesAt(cluster).active, [['Out of memory: Killed process 7 (java)']]);
+});
+
+test("a unit gets the lines of its program although the journal has systemd's first", async () => {
+  const cluster = await started();
+  const host = startHost(cluster);
+  await cluster.advance(MINUTE);
+  host.log('Failed to start backup.service', { _PID: '1', INVOCATION_ID: 'first' });
+  host.isFailed = true;
+  await cluster.advance(8_000);
+  host.log('the disk is missing');
+  await cluster.advance(MINUTE);
+  assert.equal(linesAt(cluster).active, [['Failed to start backup.service', 'the disk is missing']]);
+});
+
+test('a silent unit that is started again at once does not get the lines of its next run', async () => {
+  const cluster = await started();
+  const host = startHost(cluster);
+  await cluster.advance(MINUTE);
+  host.log('Failed to start backup.service', { _PID: '1', INVOCATION_ID: 'first' });
+  host.isFailed = true;
+  await cluster.advance(8_000);
+  host.log('copying files', { _SYSTEMD_UNIT: UNIT, _SYSTEMD_INVOCATION_ID: 'second' });
+  await cluster.advance(MINUTE);
+  assert.equal(linesAt(cluster).active, [['Failed to start backup.service']]);
+  assert.equal(host.warnings, []);
 });
 
 test('a failure about which the journal has nothing gets one warning', async () => {

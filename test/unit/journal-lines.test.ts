@@ -30,7 +30,7 @@ function linesOf(...written: readonly (string | object)[]): string[] {
     ...(typeof entry === 'string' ? { MESSAGE: entry } : entry),
   }));
   const output = entries.reverse().map((entry) => JSON.stringify(entry));
-  const lines = parseJournal(UNIT, output.join('\n'), 0);
+  const { lines } = parseJournal(UNIT, output.join('\n'), 0);
   assert.equal(lastLines(lines), lines, 'brokers keep all of them');
   return lines.map(({ text }) => text);
 }

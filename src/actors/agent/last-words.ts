@@ -9,7 +9,7 @@
 import { describeError, unavailable } from '../../core/errors.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import { journalArguments, parseJournal } from '../../core/log-lines/journal.ts';
+import { journalArguments, type JournalExcerpt, parseJournal } from '../../core/log-lines/journal.ts';
 import { KERNEL, type Line } from '../../core/log-lines/lines.ts';
 import type { vedette } from '../../core/proto.ts';
 import { shellWord } from '../../core/services/shell.ts';
@@ -134,7 +134,7 @@ function createJournal(ports: LastWordsPorts, stopping: AbortSignal) {
   return {
     isReady: () => clock.monotonic() >= readAt,
     /** Resolves to null if the journal cannot be read. */
-    async read(unit: string, afterMs: Millis, isLooping = false): Promise<Line[] | null> {
+    async read(unit: string, afterMs: Millis, isLooping = false): Promise<JournalExcerpt | null> {
       readAt = NEVER;
       const deadline = { timeoutMs: readMs, timedOut: () => unavailable(HANGS), signal: stopping };
       try {
@@ -152,6 +152,22 @@ function createJournal(ports: LastWordsPorts, stopping: AbortSignal) {
       }
     },
   };
+}
+
+function takeExcerpt(unit: string, failure: Failure, { lines, mayBeEarly }: JournalExcerpt, ports: LastWordsPorts) {
+  const now = ports.clock.monotonic();
+  const readsAgain = mayBeEarly && now - failure.beganAt < lateMs;
+  if (readsAgain) failure.readAt = now + lateEveryMs;
+  const lastMs = failure.lines?.at(-1)?.atMs;
+  // A unit may have been started again since the last look. The lines of that run say nothing about this failure.
+  const addsToRun = lastMs === undefined || (!mayBeEarly && lines.some(({ atMs }) => atMs === lastMs));
+  if (lines.length > 0 && (unit === KERNEL || addsToRun)) {
+    failure.lines = lines;
+    failure.repeatAt = 0;
+  }
+  if (failure.lines !== null || readsAgain || failure.hasWarning) return;
+  failure.hasWarning = true;
+  ports.warn(noLinesText(unit));
 }
 
 /** An empty log is no news: a program need not print anything. */
@@ -182,15 +198,9 @@ export function startLastWords(ports: LastWordsPorts): LastWords {
   async function readAbout(unit: string, failure: Failure): Promise<void> {
     failure.readAt = NEVER;
     if (failure.thing !== undefined) return readOwnLog(failure.thing, failure, ports, stopping.signal).then(tick);
-    const lines = await journal.read(unit, failure.afterMs, failure.trouble === 'restarting');
-    if (lines === null) failure.readAt = 0;
-    else if (lines.length === 0 && clock.monotonic() - failure.beganAt < lateMs)
-      failure.readAt = clock.monotonic() + lateEveryMs;
-    else if (lines.length > 0 && failures.get(unit) === failure) Object.assign(failure, { lines, repeatAt: 0 });
-    else if (failures.get(unit) === failure && failure.lines === null && !failure.hasWarning) {
-      failure.hasWarning = true;
-      ports.warn(noLinesText(unit));
-    }
+    const excerpt = await journal.read(unit, failure.afterMs, failure.trouble === 'restarting');
+    if (excerpt === null) failure.readAt = 0;
+    else if (failures.get(unit) === failure) takeExcerpt(unit, failure, excerpt, ports);
     tick();
   }
 

@@ -25,7 +25,7 @@ export const logLines = {
   readMs: 10_000,
   outputBytesMax: 4 * MIB,
   readRetryMs: 60_000,
-  /** The journal of a host that is short of memory may be late. While a failure has no lines, it is read for this long, at this interval. Then the agent warns. */
+  /** The journal of a host that is short of memory may be late. While a failure has no lines, or only systemd's, it is read for this long, at this interval. Without any, the agent then warns. */
   lateMs: 30_000,
   lateEveryMs: 5_000,
   /** The kernel's newest lines, among which those about OOM kills are searched. While kills go on, they are read at this interval. */

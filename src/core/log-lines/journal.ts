@@ -64,11 +64,17 @@ function linesOf(entries: readonly JournalLine[]): JournalLine[] {
   return newestFirst.reverse();
 }
 
+export interface JournalExcerpt {
+  readonly lines: Line[];
+  /** True if there is no line, or only systemd has spoken. journald may be behind with the output of a program. */
+  readonly mayBeEarly: boolean;
+}
+
 /**
  * The lines of the unit's last run, or the kernel's about OOM kills.
  * @param afterMs earlier lines belong to an earlier failure. @param isLooping adds the run before, because the last one may not have ended.
  */
-export function parseJournal(unit: string, output: string, afterMs: Millis, isLooping = false): Line[] {
+export function parseJournal(unit: string, output: string, afterMs: Millis, isLooping = false): JournalExcerpt {
   const entries = output.split('\n').flatMap((json) => entryOf(unit, json));
   const runs = [...new Set(entries.flatMap(({ run }) => run || []))].slice(0, isLooping ? 2 : 1);
   const earlier = entries.findIndex(({ run }) => run !== '' && !runs.includes(run));
@@ -76,5 +82,6 @@ export function parseJournal(unit: string, output: string, afterMs: Millis, isLo
     .slice(0, earlier < 0 ? undefined : earlier)
     .filter(({ atMs }) => atMs > afterMs)
     .reverse();
-  return unit === KERNEL ? lastLines(own.filter(({ text }) => ABOUT_OOM.test(text))) : chooseLines(linesOf(own));
+  const lines = unit === KERNEL ? lastLines(own.filter(({ text }) => ABOUT_OOM.test(text))) : chooseLines(linesOf(own));
+  return { lines, mayBeEarly: lines.length === 0 || own.every(({ isOfSystemd }) => isOfSystemd) };
 }
