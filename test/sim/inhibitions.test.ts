@@ -446,6 +446,23 @@ for (const isHeldByUser of [false, true])
     assert.match((await news(90)).join(), /unit-failed/);
   });
 
+for (const lagSeconds of [0, 45, null])
+  test(`a full PostgreSQL is one message ${lagSeconds === null ? 'if it refuses nobody' : `if refusals show ${lagSeconds} s later`}`, async () => {
+    const { host, news } = await started();
+    const share = 'pg_connections_ratio{job=postgresql,port=5432}';
+    const refusing = 'pg_refusing_connections{job=postgresql,port=5432}';
+    const values = { [PG_UP]: 1, [share]: 0.1, [refusing]: Number.NaN };
+    host('db', values, [POSTGRESQL]);
+    await news(40);
+    values[share] = 1;
+    const before = await news(lagSeconds ?? 0);
+    if (lagSeconds !== null) values[refusing] = 1;
+    const told = [...before, ...(await news(120))].map((message) => message.split('/')[0]);
+    assert.equal(told, [
+      lagSeconds === null ? 'ops: postgresql-connections-full' : 'ops: postgresql-refuses-connections',
+    ]);
+  });
+
 const failed = (container: string) => `container.problem{container.name=${container},container.problem=failed}`;
 
 test('a container that is killed for its memory is one message, with the service in it', async () => {

@@ -39,7 +39,7 @@ export const alerts = {
     graceMaxMs: 10 * 60_000,
     /** A cause that has been recovering for this time holds only the alerts that its messages have named. */
     recoveringMs: 30_000,
-    /** The longest waits of an alert for the next sign of a parent: of a check, a host, or a service, which is read within `scrapeMs`, and `hangMs` more if it hangs. `oom-kill` waits for its victim. A program waits `queueMs` for the alert about its port, and so does a check for that about its upstream. */
+    /** The longest waits of an alert for the next sign of a parent: of a check, a host, or a service, which is read within `scrapeMs`, and `hangMs` more if it hangs. `oom-kill` waits for its victim. A program waits `queueMs` for the alert about its port, a check for that about its upstream, and a full server for that about its refusals. */
     wait: {
       maxMs: 2 * 60_000,
       hostMs: 45_000,

@@ -19,6 +19,7 @@ import {
   type Timed,
   watchesOffline,
 } from '../stand-ins.ts';
+import { USED_UP_FROM } from '../used-up.ts';
 import type { Inhibition } from './inhibition.ts';
 import { isPlace, meansDown, thingKeysOf } from './ties.ts';
 
@@ -179,6 +180,8 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
     source: ({ host }, rule) => asServiceRule(rule)?.explains?.map((name) => `${host} ${name}`) ?? [],
     target: (alert, rule) => (asServiceRule(rule) === undefined ? [] : [`${alert.host} ${alert.rule}`]),
     fits: (source, target) => isSameServer(source, target) && source.labels['slot_name'] === target.labels['slot_name'],
+    // A limit that is used up shows at once. The refusals show only in a later reading, after a client has met the limit.
+    waitMs: ({ rule }) => (USED_UP_FROM.has(rule) ? inhibitions.wait.queueMs : 0),
   },
   'needed-server': {
     shown: words(
