@@ -12,10 +12,7 @@ const WATCHDOG_SECONDS = 60;
 const PLAIN_COMMANDS = ['curl', 'fish', 'ip', 'ping', 'promtool', 'zsh'];
 
 /** Only a browser or somebody else's server may fail by chance. Elsewhere, a second run would hide a race of ours. */
-function dependsOnOthers(file, needs) {
-  const usesRegistry = file.startsWith('test/install/');
-  return usesRegistry || needs.some((name) => !PLAIN_COMMANDS.includes(name));
-}
+const dependsOnOthers = (needs) => needs.some((name) => !PLAIN_COMMANDS.includes(name));
 
 function readTestFile(root, path) {
   const text = readFileSync(path, 'utf8');
@@ -41,7 +38,7 @@ function readTestFile(root, path) {
     isCompiled: mark('compile', /^never$/, 'never') === undefined,
     runsAlone: runs === 'alone',
     runsBeside: runs === 'beside',
-    mayRetry: !isNeverRetried && dependsOnOthers(file, needs),
+    mayRetry: !isNeverRetried && dependsOnOthers(needs),
   };
 }
 

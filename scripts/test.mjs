@@ -142,6 +142,7 @@ function install(names) {
 
 checkArguments(root, join(root, 'test'), words);
 const needed = new Set(chooseTests(root, join(root, 'test'), words).flatMap((file) => file.needs));
+needed.delete('registry');
 if (needed.delete('compose')) process.env.VEDETTE_COMPOSE = provideCompose(root);
 if (needed.delete('kubernetes')) process.env.VEDETTE_KUBERNETES = provideKubernetes(root);
 if (needed.delete('grafana')) provideGrafana(root);

@@ -89,12 +89,19 @@ function nodeArguments(file: TestFile): string[] {
   return ['--import', compiled(openHandles), compiled(file.path)];
 }
 
+/** With NODE_EXTRA_CA_CERTS, each start of Node.js takes up to 90 ms more. Only the way to npm's registry may need these authorities. */
+function environmentOf(file: TestFile): NodeJS.ProcessEnv {
+  const env: NodeJS.ProcessEnv = { ...process.env, FORCE_COLOR: '0' };
+  if (!file.needs.includes('registry')) delete env['NODE_EXTRA_CA_CERTS'];
+  return env;
+}
+
 /** @param busyUntil for a file that gets only spare time: resolves when the other jobs have ended. Its timeout begins then. */
 function runProcess(file: TestFile, busyUntil?: Promise<unknown>): Promise<End> {
   const child = spawn(process.execPath, nodeArguments(file), {
     cwd: root,
     stdio: ['ignore', 'pipe', 'pipe'],
-    env: { ...process.env, FORCE_COLOR: '0' },
+    env: environmentOf(file),
     detached: true,
   });
   running.add(child);

@@ -1,5 +1,6 @@
 // level: slow
 // watchdog: 600s
+// needs: registry
 import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';
 import { freshRepository, installAndRun } from './install.ts';

@@ -1,5 +1,6 @@
 // level: slow
 // watchdog: 600s
+// needs: registry
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
