@@ -173,6 +173,15 @@ test('files with only our own code and marked files get no second run, and a fil
   assert.is(status, 1);
 });
 
+test('only a file that needs the registry gets the extra authorities', () => {
+  const sees = (value: string) =>
+    `${HEAD}test('a', () => assert.is(process.env.NODE_EXTRA_CA_CERTS, ${value}));\ntest.run();`;
+  const files = { plain: sees('undefined'), installs: `// level: slow\n// needs: registry\n${sees("'/dev/null'")}` };
+  process.env['NODE_EXTRA_CA_CERTS'] = '/dev/null';
+  assert.is(run(files, '--level=all').last, '2 passed, 0 failed');
+  delete process.env['NODE_EXTRA_CA_CERTS'];
+});
+
 test('npm test refuses a wrong option, and a word that matches nothing', () => {
   const refusal = (...args: string[]) => {
     const { status, stderr } = spawnSync(process.execPath, ['scripts/test.mjs', 'unit/ports', ...args], {
