@@ -44,9 +44,10 @@ test('a stack trace names functions and their places in the source code, whereve
   assert.match(readFileSync('src/cli/main.ts', 'utf8').split('\n')[Number(line) - 1] ?? '', 'SUMMARIES');
 });
 
-test('the young generation stays small until the process is busy', () => {
+test('the young generation stays small until the process is busy and makes much garbage', () => {
   const built = pathToFileURL(resolve('dist/src')).href;
   const program = `
+    import { setImmediate } from 'node:timers/promises';
     import { getHeapSpaceStatistics } from 'node:v8';
     import { sizeHeapByLoad } from '${built}/cli/common/heap-growth.js';
     import { createVirtualClock } from '${built}/streams/virtual-clock.js';
@@ -55,20 +56,27 @@ test('the young generation stays small until the process is busy', () => {
     process.cpuUsage = () => ({ user: 1000 * usedMs, system: 0 });
     sizeHeapByLoad(clock);
     const kept = new Array(100_000);
-    function live(seconds, cores) {
+    async function live(seconds, cores, objects = 2_000_000) {
       for (let second = 0; second < seconds; second++) {
         usedMs += 1000 * cores;
         clock.advance(1000);
-        for (let at = 0; at < 500_000; at++) kept[at % kept.length] = { at };
+        for (let at = 0; at < objects; at++) kept[at % kept.length] = { at };
+        // Node.js reports collections a few turns later.
+        for (let turn = 0; turn < 3; turn++) await setImmediate();
       }
       return getHeapSpaceStatistics().find((space) => space.space_name === 'new_space').space_size / 2 ** 20;
     }
-    console.log(JSON.stringify([live(3, 0.03), live(1, 1), live(2, 0.03), live(6, 0.5)]));`;
+    const idle = await live(2, 0.03);
+    const duringQuery = await live(1, 1);
+    const afterQuery = await live(2, 0.03);
+    const withLittleGarbage = await live(60, 0.5, 10_000);
+    const busy = await live(6, 0.5);
+    console.log(JSON.stringify({ small: [idle, duringQuery, afterQuery, withLittleGarbage], busy }));`;
   const flags = ['--max-semi-space-size=32', '--input-type=module', '--eval', program];
   const { stdout, stderr } = spawnSync(process.execPath, flags, { encoding: 'utf8' });
   assert.is(stderr, '');
-  const [idle, duringQuery, afterQuery, busy] = JSON.parse(stdout) as [number, number, number, number];
-  assert.ok(Math.max(idle, duringQuery, afterQuery) <= 4 && busy >= 32, stdout);
+  const { small, busy } = JSON.parse(stdout) as { small: number[]; busy: number };
+  assert.ok(Math.max(...small) <= 4 && busy >= 32, stdout);
 });
 
 test.run();

@@ -1,11 +1,15 @@
 // Sizes the heap of a server by its load. V8 reads both flags that are set here each time it resizes the heap.
 //
-// The young generation may reach the size that bin/vedette allows, but it grows only while the process is busy. V8 itself shrinks it when
-// the load has passed. Left alone, V8 would grow it in any process that runs long enough.
+// A generation gets more room only while the process is busy and collects it often. Processor time alone says too little: on a slow machine,
+// heartbeats keep a broker busy, but they make little garbage.
+//
+// The young generation may reach the size that bin/vedette allows. V8 itself shrinks it when the load has passed. Left alone, V8 would grow
+// it in any process that runs long enough.
 //
 // By default, V8 lets the old generation grow to four times its live size before a full collection, and dead buffers stay as long. A fixed
 // lower factor saves memory in a large heap. But new buffers count as growth, so a small heap would then be collected several times a second
-// under load. So a busy process gets a minimum of room.
+// under load. So it then gets a minimum of room.
+import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { trimMemory } from '../../actors/stores/native-functions.ts';
 import type { Clock } from '../../streams/clock.ts';
@@ -18,13 +22,12 @@ const PERCENT_IDLE = 20;
 const ROOM_MIN_BYTES = 80 * 1024 * 1024;
 /** V8's own factor. */
 const PERCENT_MAX = 300;
-/** An idle broker takes 2 to 3 % of a core, and one that gets a row a second from 1,000 hosts at least 10 %. */
+/** A lone idle broker takes 2 to 3 % of a core, and one that gets a row a second from 1,000 hosts at least 10 %. */
 const BUSY_CORES = 0.08;
-const IDLE_CORES = 0.05;
-/** The weight of the last interval in the mean load. */
-const WEIGHT = 0.2;
-/** The young generation reaches its full size in two steps, instead of V8's five. */
-const BUSY_FACTOR = 8;
+/** With fewer collections of the young generation in an interval, a row is acknowledged before it has survived two of them. */
+const YOUNG_COLLECTIONS_MIN = 2;
+/** Full collections that are this far apart take less than 1 % of a core. */
+const FULL_APART_MS = 30_000;
 const ADJUST_EVERY_MS = 1_000;
 /** Rows that have left memory, and the buffers of a peak, leave holes in the heap of malloc. Pages that are soon needed again cost a fault each. */
 const TRIM_EVERY_MS = 30_000;
@@ -35,28 +38,45 @@ function busyPercent(): number {
   return Math.min(PERCENT_MAX, Math.max(PERCENT_MIN, Math.round((100 * ROOM_MIN_BYTES) / used)));
 }
 
-function setGrowth(isBusy: boolean): void {
-  const [percent, factor] = isBusy ? [busyPercent(), BUSY_FACTOR] : [PERCENT_IDLE, 1];
-  setFlagsFromString(`--heap-growing-percent=${percent} --semi-space-growth-factor=${factor}`);
-}
-
 function cpuMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;
 }
 
-/** A process becomes busy with two busy intervals in a row, so that a single query does not count. It stays so until its mean load is low. */
+/** A load counts from its second interval on, so that a single query does not. */
 export function sizeHeapByLoad(clock: Clock): void {
-  let [before, beforeMs] = [cpuMs(), clock.monotonic()];
-  let [lastCores, meanCores, isBusy] = [0, 0, false];
-  setGrowth(isBusy);
+  let last = { atMs: clock.monotonic(), usedMs: cpuMs(), cores: 0, youngCollections: 0 };
+  let youngCollections = 0;
+  let fullAtMs = Number.NEGATIVE_INFINITY;
+  let flags = '';
+
+  function setGrowth(isOldTight: boolean, isYoungTight: boolean): void {
+    const percent = isOldTight ? busyPercent() : PERCENT_IDLE;
+    const next = `--heap-growing-percent=${percent} --semi-space-growth-factor=${isYoungTight ? 2 : 1}`;
+    if (next !== flags) setFlagsFromString(next);
+    flags = next;
+  }
+
+  new PerformanceObserver((list) => {
+    for (const entry of list.getEntries()) {
+      const { kind } = Reflect.get(entry, 'detail') as NodeGCPerformanceDetail;
+      if (kind === constants.NODE_PERFORMANCE_GC_MINOR) youngCollections++;
+      if (kind === constants.NODE_PERFORMANCE_GC_MAJOR) fullAtMs = clock.monotonic();
+    }
+  }).observe({ type: 'gc' });
+
+  setGrowth(false, false);
   repeat(clock, TRIM_EVERY_MS, trimMemory);
   repeat(clock, ADJUST_EVERY_MS, () => {
-    const [used, atMs, wasBusy] = [cpuMs(), clock.monotonic(), isBusy];
-    const cores = (used - before) / (atMs - beforeMs);
-    meanCores += WEIGHT * (cores - meanCores);
-    isBusy = Math.min(cores, lastCores) > BUSY_CORES || (wasBusy && meanCores > IDLE_CORES);
-    [before, beforeMs, lastCores] = [used, atMs, cores];
-    if (isBusy || wasBusy) setGrowth(isBusy);
+    const atMs = clock.monotonic();
+    const usedMs = cpuMs();
+    const cores = (usedMs - last.usedMs) / (atMs - last.atMs);
+    const isBusy = Math.min(cores, last.cores) > BUSY_CORES;
+    setGrowth(
+      isBusy && atMs - fullAtMs < FULL_APART_MS,
+      isBusy && Math.min(youngCollections, last.youngCollections) >= YOUNG_COLLECTIONS_MIN,
+    );
+    last = { atMs, usedMs, cores, youngCollections };
+    youngCollections = 0;
   });
 }
