@@ -5,6 +5,7 @@ import { createLatency } from '../../scenarios/engine/sim/storage/latency.ts';
 import { createSimDisk, type SimDisk } from '../../scenarios/engine/sim/storage/sim-disk.ts';
 import type { LogEntry, LogStore } from '../../src/actors/stores/log-store.ts';
 import type { GroupId } from '../../src/core/ids.ts';
+import { limits } from '../../src/core/limits.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createVirtualClock, type VirtualClock } from '../../src/streams/virtual-clock.ts';
 import { type LogOptions, openLogOn, settle } from '../support/logs.ts';
@@ -80,6 +81,19 @@ test('truncated entries do not stay in the cache forever', () => {
   let answered = 0;
   for (let at = 2; at <= 9; at++) log.read('shard-0', at, at, 1, () => answered++);
   assert.is(answered, 8);
+});
+
+test('old entries leave a cache that is not full, and are read from the disk', () => {
+  const clock = createVirtualClock();
+  const { log } = open(createDisk(1), clock);
+  for (const index of [1, 2, 3]) {
+    log.write({ group: 'shard-0', entries: [entry(index, `entry ${index}`)] }, () => {});
+    clock.advance(0.6 * limits.log.cacheMs);
+  }
+  const atOnce: number[] = [];
+  for (const index of [1, 2, 3]) log.read('shard-0', index, index, 1, () => atOnce.push(index));
+  assert.equal(atOnce, [2, 3]);
+  assert.is(readOne(log, clock, 'shard-0', 1), 'entry 1');
 });
 
 test('while the disk is full nothing is acknowledged; the store continues by itself when there is space', () => {

@@ -71,7 +71,7 @@ export function openLog(ports: LogStorePorts): BrokerLog {
 function openLocked(ports: LogStorePorts, lock: DiskLock): BrokerLog {
   const { disk, directory, clock, random, crc32c, warn, isAlone = false } = ports;
   const options = { ...limits.log, ...ports.options };
-  const cache = createTailCache(options.cacheBytes);
+  const cache = createTailCache(options.cacheBytes, options.cacheMs, clock);
   const groups = createGroupIndexes();
   const newId = () => Uint8Array.from({ length: 16 }, () => random.integer(0, 255));
   const recovery = { groups, cache, crc32c, warn, isAlone };
