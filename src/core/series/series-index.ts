@@ -17,7 +17,7 @@ import { isShared, sharedText } from '../shared-text.ts';
 import { DefinitionMap } from './definition-map.ts';
 
 /** Estimates of the heap for a definition with its places in the index and the cache of schemas, and for each of its labels. */
-const DEFINITION_BYTES = 400;
+const DEFINITION_BYTES = 340;
 const LABEL_BYTES = 20;
 /** Likewise for the list of a value, and for a string without its characters. */
 const LIST_BYTES = 100;
@@ -33,7 +33,8 @@ export class Indexed<Series> {
   readonly bytes: number;
   /** The memory that it added to the index. */
   heapBytes = 0;
-  series: Series[] = [];
+  /** Most definitions of a large target have one series, and a list for that would take half as much memory as the series. */
+  #series: Series | Series[] = [];
   #hash = -1;
 
   constructor(definition: SeriesDefinition) {
@@ -41,6 +42,20 @@ export class Indexed<Series> {
     this.name = sharedText(nameInPromql(definition));
     this.labels = labelsInPromql(definition);
     this.bytes = definitionBytes(definition);
+  }
+
+  get series(): readonly Series[] {
+    return Array.isArray(this.#series) ? this.#series : [this.#series];
+  }
+
+  add(series: Series): void {
+    if (!Array.isArray(this.#series)) this.#series = [this.#series, series];
+    else if (this.#series.length === 0) this.#series = series;
+    else this.#series.push(series);
+  }
+
+  remove(isRemoved: (series: Series) => boolean): void {
+    this.#series = this.series.filter((series) => !isRemoved(series));
   }
 
   /** `identityHash` of the definition. */
@@ -121,7 +136,7 @@ export class SeriesIndex<Series> {
     const stale = new Map<string, Set<string>>();
     const staleMetrics = new Set<string>();
     for (const indexed of from) {
-      indexed.series = indexed.series.filter((series) => !isRemoved(series));
+      indexed.remove(isRemoved);
       if (hasSeries(indexed) || !this.#byIdentity.delete(indexed)) continue;
       this.bytes -= ownBytes(indexed);
       staleMetrics.add(indexed.definition.metric);

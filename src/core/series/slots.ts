@@ -7,7 +7,7 @@ export const NO_SLOT = -1;
 
 interface Page<Numbers> {
   readonly numbers: Numbers;
-  readonly free: number[];
+  free: number[];
 }
 
 export class Slots<Numbers extends Float64Array | Uint32Array> {
@@ -30,9 +30,14 @@ export class Slots<Numbers extends Float64Array | Uint32Array> {
   /** The slot may hold the numbers of an earlier owner. */
   take(): number {
     const [page = this.#addPage()] = this.#pagesWithRoom;
-    if (page.free.length === 1) this.#pagesWithRoom.delete(page);
+    const slot = page.free.pop() ?? NO_SLOT;
+    if (page.free.length === 0) {
+      this.#pagesWithRoom.delete(page);
+      // An emptied array keeps its memory.
+      page.free = [];
+    }
     this.bytes += this.#length * page.numbers.BYTES_PER_ELEMENT;
-    return page.free.pop() ?? NO_SLOT;
+    return slot;
   }
 
   /** Does nothing for `NO_SLOT`. */

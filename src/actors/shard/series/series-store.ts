@@ -146,8 +146,7 @@ export class SeriesStore {
     if (series === undefined) {
       series = new StoredSeries(host, indexed, this.#memory.slots);
       host.series.set(indexed, series);
-      if (indexed.series.length === 0) indexed.series = [series];
-      else indexed.series.push(series);
+      indexed.add(series);
       this.#account(1, SERIES_BYTES);
     }
     return series;
