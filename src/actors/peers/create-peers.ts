@@ -142,8 +142,8 @@ export function createPeers(ports: PeersPorts): Peers {
   return {
     get views() {
       return [...links.values()].map((link) => ({
-        ...link.view(),
         refuses: refusals.refuses(link.id, clock.monotonic()),
+        ...link.view(),
       }));
     },
     send,

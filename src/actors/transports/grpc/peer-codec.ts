@@ -162,13 +162,16 @@ export function decodePeerMessage(
   return undefined;
 }
 
-function encodeRaft({ group, message, entries }: RaftEnvelope): Message {
-  const head = { group: groupNumber(group), term: message.term };
+function encodeRaft(envelope: RaftEnvelope): Message {
+  const { message, entries } = envelope;
+  const { term } = message;
+  const group = groupNumber(envelope.group);
   switch (message.type) {
     case 'preVote':
     case 'vote':
       return {
-        ...head,
+        group,
+        term,
         requestVote: {
           pre: message.type === 'preVote',
           lastIndex: message.lastIndex,
@@ -178,12 +181,13 @@ function encodeRaft({ group, message, entries }: RaftEnvelope): Message {
       };
     case 'preVoteReply':
     case 'voteReply':
-      return { ...head, requestVoteReply: { pre: message.type === 'preVoteReply', granted: message.granted } };
+      return { group, term, requestVoteReply: { pre: message.type === 'preVoteReply', granted: message.granted } };
     case 'append': {
       const { prevIndex, prevTerm, commit, runs } = message;
       assert(entries.length === message.lastIndex - prevIndex, 'an append must have all entries in its range');
       return {
-        ...head,
+        group,
+        term,
         appendEntries: {
           prevIndex,
           prevTerm,
@@ -194,33 +198,36 @@ function encodeRaft({ group, message, entries }: RaftEnvelope): Message {
     }
     case 'appendReply': {
       const { rejected, index, hintIndex, hintTerm, uncertain = 0 } = message;
-      return { ...head, appendEntriesReply: { rejected, index, hintIndex, hintTerm, uncertain } };
+      return { group, term, appendEntriesReply: { rejected, index, hintIndex, hintTerm, uncertain } };
     }
     case 'heartbeat':
       return {
-        ...head,
+        group,
+        term,
         heartbeat: { commit: message.commit, round: message.round, ...commitTermIf(message.commitTerm) },
       };
     case 'heartbeatReply':
       return {
-        ...head,
+        group,
+        term,
         heartbeatReply: { round: message.round, uncertain: message.uncertain ?? 0, ...commitIf(message.commit) },
       };
     case 'installSnapshot':
-      return { ...head, installSnapshot: { lastIndex: message.index, lastTerm: message.indexTerm } };
+      return { group, term, installSnapshot: { lastIndex: message.index, lastTerm: message.indexTerm } };
     case 'timeoutNow':
-      return { ...head, timeoutNow: {} };
+      return { group, term, timeoutNow: {} };
     case 'readIndex':
-      return { ...head, readIndex: { read: message.read } };
+      return { group, term, readIndex: { read: message.read } };
     case 'readIndexReply':
       return {
-        ...head,
+        group,
+        term,
         readIndexReply: { read: message.read, index: message.index ?? 0, refused: message.index === null },
       };
     case 'vouch':
-      return { ...head, vouch: { runId: message.runId, index: message.index } };
+      return { group, term, vouch: { runId: message.runId, index: message.index } };
     case 'vouchReply':
-      return { ...head, vouchReply: { runId: message.runId } };
+      return { group, term, vouchReply: { runId: message.runId } };
     default:
       return unreachable(message);
   }

@@ -74,11 +74,11 @@ function decodeBody(message: vedette.v1.IPeerRequest): RpcRequest | undefined {
 }
 
 function encodeResponse({ id, outcome }: ResponseMessage): vedette.v1.IPeerResponse {
-  const head = { id, outcome: OUTCOMES.indexOf(outcome.outcome) };
-  if (outcome.outcome === 'done') return { ...head, ...outcome.value };
-  if (outcome.outcome === 'unknown') return { ...head, message: outcome.message };
+  const number = OUTCOMES.indexOf(outcome.outcome);
+  if (outcome.outcome === 'done') return { id, outcome: number, ...outcome.value };
+  if (outcome.outcome === 'unknown') return { id, outcome: number, message: outcome.message };
   const { code, message, leader, field = '' } = outcome;
-  return { ...head, code, message, leader: leader ?? '', field };
+  return { id, outcome: number, code, message, leader: leader ?? '', field };
 }
 
 function decodeResponse(response: vedette.v1.IPeerResponse): ResponseMessage {
