@@ -59,11 +59,11 @@ function countSessions(clients: ReporterPorts['clients'], tally: Tally): Reporte
   };
   return (address) => ({
     ...clients(address),
-    reportMetrics() {
+    reportMetrics(reached) {
       if (last === 'accepted') tally.reconnects++;
       if (last === 'redirected') tally.redirects++;
       last = 'unanswered';
-      const { inbox, outbox } = clients(address).reportMetrics();
+      const { inbox, outbox } = clients(address).reportMetrics(reached);
       return { outbox, inbox: inbox.pipe(tap(answered)) };
     },
   });

@@ -20,10 +20,11 @@ export interface LightClients {
 export function createLightClients(secureContext: SecureContext, token: string): LightClients {
   const sessions = new Map<string, ClientHttp2Session>();
 
-  function sessionWith(address: string): ClientHttp2Session {
+  function sessionWith(address: string, reached = () => {}): ClientHttp2Session {
     const known = sessions.get(address);
     if (known !== undefined && !known.closed && !known.destroyed) return known;
     const session = connect(`https://${address}`, { secureContext });
+    session.socket.once('connect', reached);
     sessions.set(address, session);
     // Its streams get the error, too.
     return session.on('error', () => {});
@@ -31,7 +32,7 @@ export function createLightClients(secureContext: SecureContext, token: string):
 
   return {
     get: (address) => ({
-      reportMetrics: () => openCall(sessionWith(address), token, streamDefinition.reportMetrics),
+      reportMetrics: (reached) => openCall(sessionWith(address, reached), token, streamDefinition.reportMetrics),
       listBrokers() {
         const { inbox, outbox } = openCall(sessionWith(address), token, callDefinition.listBrokers);
         outbox.next({});

@@ -8,6 +8,7 @@
 //   streaming ─ delivery: clear ⇄ awaiting ────────────────┤
 //             └ liveness: beating ─────────────────────────┘
 //
+//   connecting ──queued──▶ inLine, which ends like connecting, but waits longer
 //   streaming ──moved──▶ connecting        stop, in any state ──▶ stopped
 //
 // Invariants
@@ -19,6 +20,7 @@
 //   5. The agent waits longer when all brokers are slow, or it would never see an answer. The wait for an acknowledgement doubles after
 //      each timeout, and then follows the time that acknowledgements take. The wait for a session doubles after several failures.
 //   6. A broker that makes its agents take turns is behind, and a new session would add to its work. So the agent then waits longer.
+//   7. The agent keeps its place at a broker that has just returned. If it moved on, every broker would make a handshake with every agent.
 import { assign, setup } from 'xstate';
 import type { Millis } from '../core/ids.ts';
 
@@ -45,6 +47,8 @@ export interface AgentContext extends AgentInput {
 
 export type AgentEvent = { readonly at: Millis } & (
   | { readonly type: 'retry.due' }
+  /** A broker that refused the last attempt has taken the connection, which now waits for its handshake. */
+  | { readonly type: 'queued' }
   /** The broker answered the Hello, the first message of a session. */
   | { readonly type: 'accepted'; readonly sendWindow: number; readonly heartbeatMs: Millis; readonly backlog: boolean }
   /** The broker sent a message, which acknowledges `acked` batches. The oldest of them was sent `tookMs` ago. */
@@ -90,6 +94,9 @@ const SHRINK = 0.75;
 /** The wait for a session doubles after this many failures: in a usual cluster, when each broker was tried. */
 const FAILURES_PER_DOUBLING = 3;
 
+/** In line, the wait for a session is this many times the configured one: by default 30 s, in which a busy broker makes 1,000 handshakes. */
+const IN_LINE_TIMES = 15;
+
 const boundedAckWait = ({ ackTimeoutMs }: AgentContext, waitMs: Millis): Millis =>
   Math.min(SLOWER_MAX * ackTimeoutMs, Math.max(ackTimeoutMs, Math.floor(waitMs)));
 
@@ -123,6 +130,7 @@ export const agentMachine = setup({
   delays: {
     connectTimeout: ({ context }) =>
       context.connectTimeoutMs * Math.min(SLOWER_MAX / 2, 2 ** Math.floor(context.failures / FAILURES_PER_DOUBLING)),
+    lineTimeout: ({ context }) => IN_LINE_TIMES * context.connectTimeoutMs,
     ackTimeout: ({ context }) => ackWait(context),
     heartbeatInterval: ({ context }) => context.heartbeatMs,
   },
@@ -190,6 +198,16 @@ export const agentMachine = setup({
       description: 'Opens a stream and sends Hello; the broker has not answered yet.',
       entry: 'connect',
       after: { connectTimeout: { target: 'backingOff', actions: 'disconnect' } },
+      on: {
+        accepted: { target: 'streaming', actions: 'accept' },
+        queued: 'inLine',
+        lost: 'backingOff',
+        stop: 'stopped',
+      },
+    },
+    inLine: {
+      description: 'Waits for a broker that has just returned, and to which all agents connect at once.',
+      after: { lineTimeout: { target: 'backingOff', actions: 'disconnect' } },
       on: {
         accepted: { target: 'streaming', actions: 'accept' },
         lost: 'backingOff',

@@ -6,6 +6,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
+import { openCertificates } from '../../src/actors/transports/certificates.ts';
 import { createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
@@ -101,6 +102,25 @@ test('an agent does not connect to a broker that has returned until it needs it'
   );
   returned.stop();
   assert.is(unneeded, 0);
+});
+
+test('an agent learns that its connection waits for the handshake', async () => {
+  const directory = tempDirectory('certs');
+  await once(startVedette('certs', 'init', '--dir', directory, '--hosts', '127.0.0.1').child, 'exit');
+  const certificates = openCertificates({ directory, role: null, say() {}, warn() {} });
+  const secure = createMonitorClients({ token: null, certificates });
+  const { port, stop } = await startRelay('127.0.0.1', 0);
+  stop();
+  let reached = 0;
+  const report = () => secure.get(`127.0.0.1:${port}`).reportMetrics(() => reached++);
+  await new Promise((error) => report().inbox.subscribe({ error }));
+  assert.is(reached, 0);
+  const busy = await startRelay('127.0.0.1', port, true);
+  const { outbox } = report();
+  await until('the agent knows', () => reached > 0);
+  outbox.complete();
+  secure.close();
+  busy.stop();
 });
 
 test.run();

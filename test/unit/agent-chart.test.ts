@@ -24,6 +24,7 @@ const answered = (acked: number, sendWindow = 2, heartbeatMs = 60_000): TestEven
 const sent = (batches: number, backlog: boolean): TestEvent => ({ type: 'sent', batches, backlog });
 const RECORDED: TestEvent = { type: 'recorded' };
 const LOST: TestEvent = { type: 'lost' };
+const QUEUED: TestEvent = { type: 'queued' };
 const MOVED: TestEvent = { type: 'moved' };
 const RETRY: TestEvent = { type: 'retry.due' };
 const STOP: TestEvent = { type: 'stop' };
@@ -94,6 +95,11 @@ const table: readonly Row[] = [
     effects: [],
     context: { sendWindow: 0, inflight: 0, backlog: false },
   })),
+  // in line
+  { before: [], event: QUEUED, to: 'inLine', effects: [] },
+  { before: [QUEUED], event: accepted(3, true), to: 'clear', effects: ['send 3', 'heartbeat'] },
+  { before: [QUEUED], event: LOST, to: 'backingOff', effects: ['retry 1'], context: DISCONNECTED },
+  { before: [QUEUED], event: STOP, to: 'stopped', effects: ['disconnect'] },
   // streaming, clear
   { before: CLEAR, event: RECORDED, to: 'clear', effects: ['send 2'], context: { backlog: true } },
   {
@@ -293,6 +299,15 @@ test('the wait for a session doubles after three failures', () => {
   assert.equal(agent.state(), 'connecting');
   agent.clock.advance(1);
   assert.equal(agent.state(), 'backingOff');
+});
+
+test('the agent leaves a line that does not move', () => {
+  const agent = start();
+  agent.send(QUEUED);
+  agent.clock.advance(74_999);
+  assert.deepEqual(agent.effects(), ['connect']);
+  agent.clock.advance(1);
+  assert.deepEqual(agent.effects(), ['disconnect', 'retry 1']);
 });
 
 test.run();

@@ -27,6 +27,8 @@ const test = suite('agent');
 interface Session {
   readonly requests: vedette.v1.IReportRequest[];
   answer(response: vedette.v1.IReportResponse): void;
+  /** The broker's host takes the connection. */
+  reach(): void;
   lose(error?: Error): void;
 }
 
@@ -51,7 +53,7 @@ function start({
   const client = (address: string): MonitorClient => ({
     ...everyCall(unexpectedCall),
     address,
-    reportMetrics() {
+    reportMetrics(reach = () => {}) {
       const inbox = new Subject<vedette.v1.ReportResponse>();
       const requests: vedette.v1.IReportRequest[] = [];
       if (refused(address)) {
@@ -61,6 +63,7 @@ function start({
         sessions.push({
           lose: (error = new Error('it is gone')) => inbox.error(error),
           requests,
+          reach,
           answer: (response) => inbox.next(vedette.v1.ReportResponse.create(response)),
         });
       return { inbox, outbox: { next: (request) => requests.push(request), error() {}, complete() {} } };
@@ -178,6 +181,44 @@ test('after all brokers were down, the agent finds the first one that returns wi
       assert.ok(rows.length >= outageMs / 1_000 && rows.length === agent.status.queuedRows, `${rows.length} rows`);
       agent.stop();
     }
+});
+
+/** All brokers refuse the agent for a while. Returns when one no longer does. */
+function afterRestart() {
+  let isDown = true;
+  const started = start({ brokers: BROKERS, refused: () => isDown });
+  started.clock.advance(5_000);
+  isDown = false;
+  while (started.sessions.length === 0) started.clock.advance(10);
+  return started;
+}
+
+test('after a restart of all brokers, the agent waits for its handshake, and begins no others', () => {
+  const { clock, sessions, agent } = afterRestart();
+  sessions[0]?.reach();
+  clock.advance(25_000);
+  sessions[0]?.answer(HELLO_ANSWER);
+  assert.is(sessions.length, 1);
+  assert.is(agent.status.state, 'streaming');
+  agent.stop();
+});
+
+test('the agent does not wait long for a broker that was stopped, and then lost its power', () => {
+  const { clock, sessions, agent } = afterRestart();
+  clock.advance(10_000);
+  assert.is(sessions.length, 2);
+  agent.stop();
+});
+
+test('the agent does not wait long for a frozen broker, although that takes connections', () => {
+  const { clock, sessions, agent } = afterRestart();
+  sessions[0]?.answer(HELLO_ANSWER);
+  sessions[0]?.lose();
+  clock.advance(100);
+  sessions[1]?.reach();
+  clock.advance(limits.agent.connectTimeoutMs);
+  assert.is(sessions.length, 3);
+  agent.stop();
 });
 
 test('agents that a busy broker turns away come back spread over the time that it names', () => {

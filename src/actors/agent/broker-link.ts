@@ -126,13 +126,15 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
   const counters = { acked: 0, rejected: 0 };
   /** Schemas that a broker did not know, although they were announced. */
   const refusedSchemas = new Set<number>();
-  const rejectionLoggedAt = new Map<string, Millis>();
+  const noteRejection = createRejectionLog(ports, () => counters.rejected++);
   let session: Session | null = null;
   let retryTimer: Timer | null = null;
   let membersTimer: Timer | null = null;
   let clockSkewMs: Millis | null = null;
   /** The reason for the last failure with each broker, since a broker last accepted a session. */
   const failures = new Map<string, string>();
+  /** Those of them that refused the last attempt. A frozen broker takes connections, too, but it has not refused one just before. */
+  const refusing = new Set<string>();
   /** The target of a redirect, until a broker accepts a session. It may be out of reach, on the brokers' private network. */
   let movedTo = '';
   const movesFailedAt = new Map<string, Millis>();
@@ -195,12 +197,16 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
   function connect(): void {
     disconnect();
     const address = candidates.next();
-    const wire = ports.clients(address).reportMetrics();
+    const hasRefused = refusing.delete(address);
+    const wire = ports.clients(address).reportMetrics(() => {
+      if (hasRefused && session?.wire === wire) machine.send({ type: 'queued', at: clock.monotonic() });
+    });
     const lost = (reason: string, error?: VedetteError) => {
       if (session?.wire !== wire) return;
       isTokenRefused ||= REFUSALS.has(error?.code ?? '');
       comeBackMs = comeBackWithinMs(error);
       if (session.accepted) warn(`lost the connection to ${address}: ${reason}`);
+      else refusing.add(address);
       failures.set(address, reason);
       disconnect();
       machine.send({ type: 'lost', at: clock.monotonic() });
@@ -259,6 +265,7 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
       isCutOff = false;
       isTokenRefused = false;
       failures.clear();
+      refusing.clear();
       say(`${ports.name} reports to ${current.address}`);
       machine.send({
         type: 'accepted',
@@ -300,18 +307,6 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
       acked++;
     }
     return acked;
-  }
-
-  /** Counts and logs a rejection. One with sequence 0 is a warning, and rejects nothing. */
-  function noteRejection({ code, reason, hostId, sequence }: vedette.v1.IRejection): void {
-    const isWarning = (sequence ?? 0) === 0;
-    if (!isWarning) counters.rejected++;
-    const now = clock.monotonic();
-    const key = code ?? '';
-    if (now - (rejectionLoggedAt.get(key) ?? Number.NEGATIVE_INFINITY) < REJECTION_SILENCE_MS) return;
-    rejectionLoggedAt.set(key, now);
-    if (isWarning) warn(reason ?? '');
-    else warn(`the broker rejected rows of ${hostId || ports.name} (${key}): ${reason}`);
   }
 
   /** The broker read its clock at some time of the round trip. */
@@ -395,6 +390,24 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
       machine.send({ type: 'stop', at: clock.monotonic() });
       machine.stop();
     },
+  };
+}
+
+/** Returns a function that counts and logs a rejection. One with sequence 0 is a warning, and rejects nothing. */
+function createRejectionLog(
+  { name, clock, warn }: BrokerLinkPorts,
+  count: () => void,
+): (rejection: vedette.v1.IRejection) => void {
+  const loggedAt = new Map<string, Millis>();
+  return ({ code, reason, hostId, sequence }) => {
+    const isWarning = (sequence ?? 0) === 0;
+    if (!isWarning) count();
+    const now = clock.monotonic();
+    const key = code ?? '';
+    if (now - (loggedAt.get(key) ?? Number.NEGATIVE_INFINITY) < REJECTION_SILENCE_MS) return;
+    loggedAt.set(key, now);
+    if (isWarning) warn(reason ?? '');
+    else warn(`the broker rejected rows of ${hostId || name} (${key}): ${reason}`);
   };
 }
 

@@ -33,8 +33,11 @@ export const clientOf = (
 /** All promises and streams fail with a VedetteError. */
 export interface MonitorClient extends CallClient {
   readonly address: string;
-  /** Opens the session of an agent. The wire's inbox fails if the call ends with an error. */
-  reportMetrics(): Wire<vedette.v1.ReportResponse, vedette.v1.IReportRequest>;
+  /**
+   * Opens the session of an agent. The wire's inbox fails if the call ends with an error.
+   * @param reached is called if the session needs a new connection, once that waits for its handshake of TLS.
+   */
+  reportMetrics(reached?: () => void): Wire<vedette.v1.ReportResponse, vedette.v1.IReportRequest>;
   /** Starts the call. `close` cancels it. */
   subscribe(request: vedette.v1.ISubscribeRequest, options?: CallOptions): Source<vedette.v1.SubscribeResponse>;
   close(): void;

@@ -11,6 +11,7 @@ import {
 } from '@grpc/grpc-js';
 import { type Certificates, roleIn } from './certificates.ts';
 import { BufferedChannel } from './grpc/buffered-channel.ts';
+import { SocketChannel } from './grpc/socket-channel.ts';
 import { splitAddress } from '../../core/units.ts';
 
 export interface Credentials {
@@ -28,13 +29,15 @@ export interface GrpcClient {
   metadata(): Metadata;
 }
 
+/** @param reached is called whenever TCP has connected, and the handshake of TLS begins. */
 export function createGrpcClient(
   address: string,
   { token, certificates }: Credentials,
   options: ChannelOptions,
+  reached: () => void = () => {},
 ): GrpcClient {
   const [channel, tlsOptions] =
-    certificates === null ? [grpcCredentials.createInsecure(), {}] : secure(address, certificates);
+    certificates === null ? [grpcCredentials.createInsecure(), {}] : secure(address, certificates, reached);
   const hasWideWindow = options['grpc-node.flow_control_window'] !== undefined;
   const connecting = hasWideWindow ? new BufferedChannel(channel) : channel;
   return {
@@ -54,11 +57,18 @@ export function checkBrokerIdentity(host: string, certificate: PeerCertificate):
   return checkServerIdentity(host, certificate);
 }
 
-function secure(address: string, { provider, role }: Certificates): [ChannelCredentials, ChannelOptions] {
+function secure(
+  address: string,
+  { provider, role }: Certificates,
+  reached: () => void,
+): [ChannelCredentials, ChannelOptions] {
   const { host } = splitAddress(address);
   const channel = experimental.createCertificateProviderChannelCredentials(provider, role === null ? null : provider, {
     checkServerIdentity: (_, certificate) => checkBrokerIdentity(host, certificate),
   });
   // grpc-js sends the host as the server's name, which must not be an IP address (RFC 6066).
-  return [channel, isIP(host) === 0 ? {} : { 'grpc.ssl_target_name_override': 'vedette' }];
+  return [
+    new SocketChannel(channel, { reached }),
+    isIP(host) === 0 ? {} : { 'grpc.ssl_target_name_override': 'vedette' },
+  ];
 }

@@ -3,8 +3,9 @@
 // its writes are done at once, and its socket is read whether or not HTTP/2 takes the bytes.
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
-import { type CallCredentials, ChannelCredentials, type ChannelOptions, type experimental } from '@grpc/grpc-js';
+import type { ChannelCredentials } from '@grpc/grpc-js';
 import { limits } from '../../../core/limits.ts';
+import { SocketChannel } from './socket-channel.ts';
 
 /** Flow control ends at one window. Only a peer that asks for answers, such as to pings, and does not read them gets beyond that. */
 const BUFFER_BYTES_MAX = 2 * limits.transport.windowBytes;
@@ -60,38 +61,9 @@ function buffered(socket: Socket): Duplex {
   return stream;
 }
 
-/** grpc-js gives its socket only to the credentials. */
-export class BufferedChannel extends ChannelCredentials {
-  readonly #inner: ChannelCredentials;
-
+export class BufferedChannel extends SocketChannel {
   constructor(inner: ChannelCredentials) {
-    super();
-    this.#inner = inner;
-  }
-
-  _isSecure(): boolean {
-    return this.#inner._isSecure();
-  }
-
-  _equals(other: ChannelCredentials): boolean {
-    return other === this;
-  }
-
-  _createSecureConnector(
-    target: experimental.GrpcUri,
-    options: ChannelOptions,
-    callCredentials?: CallCredentials,
-  ): experimental.SecureConnector {
-    const connector = this.#inner._createSecureConnector(target, options, callCredentials);
-    return {
-      async connect(tcp) {
-        const { socket, secure } = await connector.connect(tcp);
-        // HTTP/2 takes any duplex stream as its socket.
-        return { socket: buffered(socket) as Socket, secure };
-      },
-      waitForReady: () => connector.waitForReady(),
-      getCallCredentials: () => connector.getCallCredentials(),
-      destroy: () => connector.destroy(),
-    };
+    // HTTP/2 takes any duplex stream as its socket.
+    super(inner, { wrap: (socket) => buffered(socket) as Socket });
   }
 }

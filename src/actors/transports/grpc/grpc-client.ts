@@ -88,7 +88,7 @@ function createMonitorClient(address: string, credentials: Credentials, settings
       return runTransportWork(decodeAggregate(answer), options?.signal);
     },
     address,
-    reportMetrics() {
+    reportMetrics(reached) {
       const { path, requestSerialize, responseDeserialize } = streamDefinition.reportMetrics;
       const client = moving.current();
       const stream = client.client.makeBidiStreamRequest(
@@ -98,10 +98,12 @@ function createMonitorClient(address: string, credentials: Credentials, settings
         client.metadata(),
       );
       const inbox = new Subject<vedette.v1.ReportResponse>();
+      const handshakes = moving.handshakes.subscribe(reached);
       let isOpen = true;
       const end = (error?: ServiceError) => {
         if (!isOpen) return;
         isOpen = false;
+        handshakes.unsubscribe();
         moving.rest();
         if (error === undefined) inbox.complete();
         else inbox.error(fromStatus(error));

@@ -1,6 +1,7 @@
 // A gRPC client for a name that may move to another address, as that of a pod does.
 import { isIP } from 'node:net';
 import { type ChannelOptions, connectivityState } from '@grpc/grpc-js';
+import { type Observable, Subject } from 'rxjs';
 import { splitAddress } from '../../../core/units.ts';
 import { createGrpcClient, type Credentials, type GrpcClient } from '../credentials.ts';
 
@@ -10,6 +11,8 @@ const CONNECT_MAX_MS = 15_000;
 export interface MovingClient {
   /** The client for the next call. */
   current(): GrpcClient;
+  /** Emits whenever TCP has connected, and the handshake of TLS begins. */
+  readonly handshakes: Observable<void>;
   /**
    * Stops a channel that has failed to connect from trying again before the next call. Otherwise every agent would connect to every broker
    * that returns, although it needs only one.
@@ -24,17 +27,20 @@ export interface MovingClient {
  */
 export function createMovingClient(address: string, credentials: Credentials, settings: ChannelOptions): MovingClient {
   const mayMove = isIP(splitAddress(address).host) === 0;
-  let client = createGrpcClient(address, credentials, settings);
+  const handshakes = new Subject<void>();
+  const newClient = () => createGrpcClient(address, credentials, settings, () => handshakes.next());
+  let client = newClient();
   let unconnectedSince: number | null = null;
   const stateNow = () => client.client.getChannel().getConnectivityState(false);
 
   function renew(): void {
     client.client.close();
-    client = createGrpcClient(address, credentials, settings);
+    client = newClient();
     unconnectedSince = null;
   }
 
   return {
+    handshakes,
     current() {
       if (!mayMove) return client;
       const state = stateNow();

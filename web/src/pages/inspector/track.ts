@@ -34,7 +34,7 @@ const TONES: readonly (readonly [tone: Tone, states: RegExp])[] = [
   ['ok', /^(online|up$|live|serving|ready|streaming|following|writing)/],
   [
     'warn',
-    /^(suspect|stale|lagging|changedWhileLagging|resuming|connecting|degraded|backingOff|resting|starting|opening|joining|storageUncertain)/,
+    /^(suspect|stale|lagging|changedWhileLagging|resuming|connecting|inLine|degraded|backingOff|resting|starting|opening|joining|storageUncertain)/,
   ],
   ['bad', /^(offline|down|failed|crash|frozen|failingOver|backoff)/],
 ];
