@@ -33,6 +33,8 @@ const KILL_DELAY_MS = 1_000;
 /** Children of a process may keep its output open after it has exited. The runner does not wait for them. */
 const OUTPUT_GRACE_MS = 1_000;
 const GIST_LENGTH = 800;
+/** A simulation spends up to half of its processor time on optimizing code and collecting garbage. These flags save about a fifth of it all. */
+const SIMULATION_FLAGS = ['--max-inlined-bytecode-size-cumulative=100', '--max-semi-space-size=64'];
 
 interface Result {
   readonly passed: number;
@@ -86,7 +88,8 @@ function nodeArguments(file: TestFile): string[] {
   if (!mayCompile || !file.isCompiled)
     return ['--enable-source-maps', '--import', 'tsx', '--import', openHandles, file.path];
   const compiled = (source: string) => join(root, 'dist/tests', relative(root, source).replace(/\.ts$/, '.js'));
-  return ['--import', compiled(openHandles), compiled(file.path)];
+  const flags = nameOf(file).startsWith('sim/') ? SIMULATION_FLAGS : [];
+  return [...flags, '--import', compiled(openHandles), compiled(file.path)];
 }
 
 /** With NODE_EXTRA_CA_CERTS, each start of Node.js takes up to 90 ms more. Only the way to npm's registry may need these authorities. */
