@@ -4,6 +4,7 @@ import { type ClientHttp2Session, connect, constants, type IncomingHttpHeaders }
 import type { SecureContext } from 'node:tls';
 import { firstValueFrom, Subject } from 'rxjs';
 import type { ReporterPorts } from '../../src/actors/agent/broker-link.ts';
+import { connectionProblem } from '../../src/actors/transports/connection-problem.ts';
 import { agentChannelOptions } from '../../src/actors/transports/grpc/grpc-client.ts';
 import { callDefinition, type Method, streamDefinition } from '../../src/actors/transports/grpc/grpc-definitions.ts';
 import { unavailable, VedetteError } from '../../src/core/errors.ts';
@@ -75,7 +76,7 @@ function openCall<Request, FullRequest extends Request, Response, FullResponse e
     }
   });
   const cancel = () => stream.close(constants.NGHTTP2_CANCEL);
-  stream.on('error', () => {});
+  stream.on('error', ({ message }: Error) => inbox.error(unavailable(connectionProblem(message))));
   stream.on('end', () => setImmediate(cancel));
   stream.on('close', () => {
     clearInterval(pings);

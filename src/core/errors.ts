@@ -108,3 +108,6 @@ export function describeError(error: unknown): string {
 
 export const describeFileError = (path: string, error: unknown): string =>
   fileProblem(error, path) ?? `${path}: ${describeError(error)}`;
+
+/** The message for a refused connection: the broker's host is up, but its process is not. */
+export const NOTHING_LISTENS = 'nothing listens at this address; is the broker running?';

@@ -94,8 +94,11 @@ const SHRINK = 0.75;
 /** The wait for a session doubles after this many failures: in a usual cluster, when each broker was tried. */
 const FAILURES_PER_DOUBLING = 3;
 
-/** In line, the wait for a session is this many times the configured one: by default 30 s, in which a busy broker makes 1,000 handshakes. */
-const IN_LINE_TIMES = 15;
+/**
+ * In line, the wait for a session is this many times the configured one: by default 12 s. The broker may hang, so this must end before
+ * the others, which have started at the same time, call the host offline after 15 s.
+ */
+const IN_LINE_TIMES = 6;
 
 const boundedAckWait = ({ ackTimeoutMs }: AgentContext, waitMs: Millis): Millis =>
   Math.min(SLOWER_MAX * ackTimeoutMs, Math.max(ackTimeoutMs, Math.floor(waitMs)));

@@ -8,6 +8,7 @@ import * as assert from 'uvu/assert';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { openCertificates } from '../../src/actors/transports/certificates.ts';
 import { createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
+import { NOTHING_LISTENS } from '../../src/core/errors.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 import { startVedette } from '../support/vedette-process.ts';
@@ -113,7 +114,8 @@ test('an agent learns that its connection waits for the handshake', async () => 
   stop();
   let reached = 0;
   const report = () => secure.get(`127.0.0.1:${port}`).reportMetrics(() => reached++);
-  await new Promise((error) => report().inbox.subscribe({ error }));
+  const refusal = await new Promise<Error>((error) => report().inbox.subscribe({ error }));
+  assert.is(refusal.message, NOTHING_LISTENS);
   assert.is(reached, 0);
   const busy = await startRelay('127.0.0.1', port, true);
   const { outbox } = report();

@@ -304,7 +304,7 @@ test('the wait for a session doubles after three failures', () => {
 test('the agent leaves a line that does not move', () => {
   const agent = start();
   agent.send(QUEUED);
-  agent.clock.advance(74_999);
+  agent.clock.advance(29_999);
   assert.deepEqual(agent.effects(), ['connect']);
   agent.clock.advance(1);
   assert.deepEqual(agent.effects(), ['disconnect', 'retry 1']);

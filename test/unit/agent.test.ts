@@ -12,7 +12,7 @@ import { createAgent } from '../../src/actors/agent/agent.ts';
 import type { MonitorClient } from '../../src/actors/api/monitor-client.ts';
 import { openQueue } from '../../src/actors/stores/queue.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
-import { VedetteError } from '../../src/core/errors.ts';
+import { NOTHING_LISTENS, VedetteError } from '../../src/core/errors.ts';
 import type { AgentId, HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
 import { vedette } from '../../src/core/proto.ts';
@@ -39,10 +39,12 @@ const BROKERS = ['a:1', 'b:1', 'c:1'];
 function start({
   brokers = ['b:1'],
   refused = () => false,
+  reason = NOTHING_LISTENS,
   seed = 1,
 }: {
   brokers?: readonly string[];
   refused?: (address: string) => boolean;
+  reason?: string;
   seed?: number;
 } = {}) {
   const clock = createVirtualClock();
@@ -58,7 +60,7 @@ function start({
       const requests: vedette.v1.IReportRequest[] = [];
       if (refused(address)) {
         refusals++;
-        clock.after(1, () => inbox.error(new Error('connection refused')));
+        clock.after(1, () => inbox.error(new Error(reason)));
       } else
         sessions.push({
           lose: (error = new Error('it is gone')) => inbox.error(error),
@@ -184,9 +186,9 @@ test('after all brokers were down, the agent finds the first one that returns wi
 });
 
 /** All brokers refuse the agent for a while. Returns when one no longer does. */
-function afterRestart() {
+function afterRestart(reason = NOTHING_LISTENS) {
   let isDown = true;
-  const started = start({ brokers: BROKERS, refused: () => isDown });
+  const started = start({ brokers: BROKERS, refused: () => isDown, reason });
   started.clock.advance(5_000);
   isDown = false;
   while (started.sessions.length === 0) started.clock.advance(10);
@@ -196,10 +198,29 @@ function afterRestart() {
 test('after a restart of all brokers, the agent waits for its handshake, and begins no others', () => {
   const { clock, sessions, agent } = afterRestart();
   sessions[0]?.reach();
-  clock.advance(25_000);
+  clock.advance(11_000);
   sessions[0]?.answer(HELLO_ANSWER);
   assert.is(sessions.length, 1);
   assert.is(agent.status.state, 'streaming');
+  agent.stop();
+});
+
+test('the agent leaves a broker that hangs after its start before its host is offline, and waits so long only once', () => {
+  const { clock, sessions, agent } = afterRestart();
+  sessions[0]?.reach();
+  clock.advance(3 * limits.agent.heartbeatMs);
+  assert.is(sessions.length, 2);
+  sessions[1]?.reach();
+  clock.advance(8_000);
+  assert.is(sessions.length, 3);
+  agent.stop();
+});
+
+test("a fault of the agent's own network is no reason to wait longer", () => {
+  const { clock, sessions, agent } = afterRestart('there is no route to this address');
+  sessions[0]?.reach();
+  clock.advance(10_000);
+  assert.is(sessions.length, 2);
   agent.stop();
 });
 

@@ -5,7 +5,7 @@
 //         └───── acknowledged ◀─────┘
 import type { Subscription } from 'rxjs';
 import { clockSkew } from '../../core/clock-skew.ts';
-import { describeError, VedetteError } from '../../core/errors.ts';
+import { describeError, NOTHING_LISTENS, VedetteError } from '../../core/errors.ts';
 import type { AgentId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { sameLabels } from '../../core/names.ts';
@@ -133,7 +133,7 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
   let clockSkewMs: Millis | null = null;
   /** The reason for the last failure with each broker, since a broker last accepted a session. */
   const failures = new Map<string, string>();
-  /** Those of them that refused the last attempt. A frozen broker takes connections, too, but it has not refused one just before. */
+  /** The brokers that refused the last connection. If one of them takes the next, it has just started. */
   const refusing = new Set<string>();
   /** The target of a redirect, until a broker accepts a session. It may be out of reach, on the brokers' private network. */
   let movedTo = '';
@@ -199,14 +199,17 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
     const address = candidates.next();
     const hasRefused = refusing.delete(address);
     const wire = ports.clients(address).reportMetrics(() => {
-      if (hasRefused && session?.wire === wire) machine.send({ type: 'queued', at: clock.monotonic() });
+      if (!hasRefused || session?.wire !== wire) return;
+      // Several long waits in a row would make the host offline.
+      refusing.clear();
+      machine.send({ type: 'queued', at: clock.monotonic() });
     });
     const lost = (reason: string, error?: VedetteError) => {
       if (session?.wire !== wire) return;
       isTokenRefused ||= REFUSALS.has(error?.code ?? '');
       comeBackMs = comeBackWithinMs(error);
       if (session.accepted) warn(`lost the connection to ${address}: ${reason}`);
-      else refusing.add(address);
+      if (reason === NOTHING_LISTENS) refusing.add(address);
       failures.set(address, reason);
       disconnect();
       machine.send({ type: 'lost', at: clock.monotonic() });

@@ -35,7 +35,7 @@ export interface MonitorClient extends CallClient {
   readonly address: string;
   /**
    * Opens the session of an agent. The wire's inbox fails if the call ends with an error.
-   * @param reached is called if the session needs a new connection, once that waits for its handshake of TLS.
+   * @param reached is called if the session needs a new connection, once that waits for its TLS handshake.
    */
   reportMetrics(reached?: () => void): Wire<vedette.v1.ReportResponse, vedette.v1.IReportRequest>;
   /** Starts the call. `close` cancels it. */

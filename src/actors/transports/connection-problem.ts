@@ -1,9 +1,8 @@
 // Describes problems with connections: why a broker cannot be reached and what to do about it, and why a server cannot listen.
-import { describeError, VedetteError } from '../../core/errors.ts';
+import { describeError, NOTHING_LISTENS, VedetteError } from '../../core/errors.ts';
 
 const RENEW = 'run "vedette certs init" again, and copy the new files to its host';
 
-const NOTHING_LISTENS = 'nothing listens at this address; is the broker running?';
 const UNKNOWN_HOST = 'this host name is unknown';
 const NO_ROUTE = 'there is no route to this address';
 

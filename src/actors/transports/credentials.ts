@@ -29,7 +29,7 @@ export interface GrpcClient {
   metadata(): Metadata;
 }
 
-/** @param reached is called whenever TCP has connected, and the handshake of TLS begins. */
+/** @param reached is called whenever TCP has connected, and the TLS handshake begins. */
 export function createGrpcClient(
   address: string,
   { token, certificates }: Credentials,

@@ -11,7 +11,7 @@ const CONNECT_MAX_MS = 15_000;
 export interface MovingClient {
   /** The client for the next call. */
   current(): GrpcClient;
-  /** Emits whenever TCP has connected, and the handshake of TLS begins. */
+  /** Emits whenever TCP has connected, and the TLS handshake begins. */
   readonly handshakes: Observable<void>;
   /**
    * Stops a channel that has failed to connect from trying again before the next call. Otherwise every agent would connect to every broker

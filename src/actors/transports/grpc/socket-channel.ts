@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { type CallCredentials, ChannelCredentials, type ChannelOptions, type experimental } from '@grpc/grpc-js';
 
 export interface SocketHooks {
-  /** Called when TCP has connected, before the handshake of TLS. */
+  /** Called when TCP has connected, before the TLS handshake. */
   readonly reached?: () => void;
   /** Returns the socket that HTTP/2 uses instead. */
   readonly wrap?: (socket: Socket) => Socket;
