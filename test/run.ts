@@ -33,7 +33,7 @@ const KILL_DELAY_MS = 1_000;
 /** Children of a process may keep its output open after it has exited. The runner does not wait for them. */
 const OUTPUT_GRACE_MS = 1_000;
 const GIST_LENGTH = 800;
-/** A simulation spends up to half of its processor time on optimizing code and collecting garbage. These flags save about a fifth of it all. */
+/** A simulation spends up to half of its processor time on optimizing code and collecting garbage. These flags save about a fifth of its time. */
 const SIMULATION_FLAGS = ['--max-inlined-bytecode-size-cumulative=100', '--max-semi-space-size=64'];
 
 interface Result {

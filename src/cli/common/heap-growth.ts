@@ -8,7 +8,7 @@
 //
 // By default, V8 lets the old generation grow to four times its live size before a full collection, and dead buffers stay as long. A fixed
 // lower factor saves memory in a large heap. But new buffers count as growth, so a small heap would then be collected several times a second
-// under load. So it then gets a minimum of room.
+// under load. Such a heap gets more room.
 import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { trimMemory } from '../../actors/stores/native-functions.ts';
@@ -26,7 +26,7 @@ const PERCENT_MAX = 300;
 const BUSY_CORES = 0.08;
 /** With fewer collections of the young generation in an interval, a row is acknowledged before it has survived two of them. */
 const YOUNG_COLLECTIONS_MIN = 2;
-/** Full collections that are this far apart take less than 1 % of a core. */
+/** V8 sets the room at each full collection. It gives more only if the one before was within this time, so a moderate load gets both in turn. */
 const FULL_APART_MS = 30_000;
 const ADJUST_EVERY_MS = 1_000;
 /** Rows that have left memory, and the buffers of a peak, leave holes in the heap of malloc. Pages that are soon needed again cost a fault each. */
@@ -43,7 +43,7 @@ function cpuMs(): number {
   return (user + system) / 1000;
 }
 
-/** A load counts from its second interval on, so that a single query does not. */
+/** A load must last two intervals, so a single query does not grow the heap. */
 export function sizeHeapByLoad(clock: Clock): void {
   let last = { atMs: clock.monotonic(), usedMs: cpuMs(), cores: 0, youngCollections: 0 };
   let youngCollections = 0;

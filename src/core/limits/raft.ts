@@ -53,7 +53,7 @@ export const log = {
   preallocateBytes: 1 * MIB,
   /** Payload bytes of the newest entries, kept in memory. Older entries are read from disk. */
   cacheBytes: 16 * MIB,
-  /** They leave memory after this time in any case. Followers and subscribers that keep up need them for a few seconds. */
+  /** Entries that are older than this leave the cache at the next write. Followers and subscribers that keep up need them for a few seconds. */
   cacheMs: 30_000,
   /**
    * The log may take twice the size of the entries it needs, plus this many segments. Beyond that, the cleaner (actors/stores/log/cleaner.ts)

@@ -234,7 +234,7 @@ export const agent = {
   processFilesMax: 4_096,
   /** The file of schemas is written anew when it is this much larger than twice the schemas that rows still need. */
   unusedSchemaBytesMax: 256 * KIB,
-  /** If a broker has not responded to the Hello by then, the agent tries the next one. */
+  /** If a broker has not responded to the Hello by then, the agent tries the next one. After failures, it waits up to six times as long. */
   connectTimeoutMs: 2_000,
   /** If a broker acknowledges nothing for this time while batches wait, the agent tries the next one. */
   ackTimeoutMs: 2_000,

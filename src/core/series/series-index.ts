@@ -23,6 +23,7 @@ const LABEL_BYTES = 20;
 const LIST_BYTES = 100;
 const TEXT_BYTES = 24;
 
+/** A `Series` must not be an array. */
 export class Indexed<Series> {
   readonly definition: SeriesDefinition;
   /** The label `__name__`. */
