@@ -119,6 +119,10 @@ const { hostsPerHeartbeatMax } = limits.ingest;
 const comeBackWithinMs = (error?: VedetteError): Millis =>
   error?.code === 'RESOURCE_EXHAUSTED' ? Math.min(error.retryAfterMs || 0, limits.pacing.comeBackMs) : 0;
 
+/** The broker read its clock at some time of the round trip. */
+const skewOf = ({ serverTimeMs, echoSentAtMs }: Response, now: Millis): Millis =>
+  Math.round(clockSkew(serverTimeMs, echoSentAtMs, now));
+
 export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
   const { clock, random, rows, say, warn } = ports;
   const options = { ...limits.agent, ...ports.options };
@@ -248,7 +252,7 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
     if (response.machines ?? response.logs) return answerQuestion(ports, response, current, () => session === current);
     current.batcher.answered?.(response);
     if (response.serverTimeMs > 0) current.brokerClockMs = response.serverTimeMs - clock.monotonic();
-    if (response.echoSentAtMs > 0) noteSkew(response);
+    if (response.echoSentAtMs > 0) clockSkewMs = skewOf(response, clock.now());
     if (response.brokers.length > 0) candidates.learn(response.brokers);
     if (response.unknownSchemas.some((schema) => !refusedSchemas.has(schema))) {
       // The broker may have forgotten the schema, so a new session announces all schemas again. The rows are still in the queue. If the
@@ -310,11 +314,6 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
       acked++;
     }
     return acked;
-  }
-
-  /** The broker read its clock at some time of the round trip. */
-  function noteSkew(response: Response): void {
-    clockSkewMs = Math.round(clockSkew(response.serverTimeMs, response.echoSentAtMs, clock.now()));
   }
 
   function sendBatches(count: number): void {
