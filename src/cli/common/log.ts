@@ -3,9 +3,11 @@
 //   2026-01-31T12:00:00.000Z WARN  b2 does not answer
 //   {"time":"2026-01-31T12:00:00.000Z","level":"warn","message":"b2 does not answer"}      with --log-format json
 //
-// A message that was logged within the last minute is not repeated, but counted.
+// A message that was logged within the last minute is not repeated, but counted. After a warning, a message at the info level is
+// logged again, because it may say that the problem is over.
 import { invalidArgument } from '../../core/errors.ts';
 import { hideSecrets } from '../../core/secrets.ts';
+import { countText } from '../../core/units.ts';
 import type { Flag } from './flags.ts';
 import { jsonLine, printableLines } from './printable.ts';
 
@@ -24,7 +26,8 @@ export const logFormatFlag: Flag = {
 };
 
 let format: (typeof FORMATS)[number] = 'text';
-const recent = new Map<string, { readonly at: number; suppressed: number }>();
+let warningsLogged = 0;
+const recent = new Map<string, { readonly at: number; readonly warningsLogged: number; suppressed: number }>();
 
 /** @throws VedetteError INVALID_ARGUMENT for an unknown format. */
 export function setLogFormat(name: string): void {
@@ -44,18 +47,19 @@ export function logLine(level: Level, message: string): string {
 function log(level: Level, message: string): void {
   const now = performance.now();
   const before = recent.get(message);
-  if (before !== undefined && now - before.at < REPEAT_MS) {
+  const followsWarning = level === 'info' && before?.warningsLogged !== warningsLogged;
+  if (before !== undefined && now - before.at < REPEAT_MS && !followsWarning) {
     before.suppressed++;
     return;
   }
+  if (level === 'warn') warningsLogged++;
   recent.delete(message);
-  recent.set(message, { at: now, suppressed: 0 });
+  recent.set(message, { at: now, warningsLogged, suppressed: 0 });
   const [oldest = ''] = recent.keys();
   if (recent.size > REMEMBERED) recent.delete(oldest);
   const suppressed = before?.suppressed ?? 0;
-  process.stderr.write(
-    logLine(level, suppressed === 0 ? message : `${message} (and ${suppressed} times since it was last logged)`),
-  );
+  const repeats = suppressed === 0 ? '' : ` (and ${countText(suppressed, 'time')} since it was last logged)`;
+  process.stderr.write(logLine(level, message + repeats));
 }
 
 /** Logs at the info level. */
