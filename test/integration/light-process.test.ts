@@ -44,7 +44,8 @@ test('a stack trace names functions and their places in the source code, whereve
   assert.match(readFileSync('src/cli/main.ts', 'utf8').split('\n')[Number(line) - 1] ?? '', 'SUMMARIES');
 });
 
-test('the young generation stays small until the process is busy and makes much garbage', () => {
+/** Runs `story` in a process that sizes its heap, and returns its result. There, `live` takes processor time and makes garbage. */
+function withSizedHeap(story: string, semiSpaceMiB: number) {
   const built = pathToFileURL(resolve('dist/src')).href;
   const program = `
     import { setImmediate } from 'node:timers/promises';
@@ -56,27 +57,51 @@ test('the young generation stays small until the process is busy and makes much 
     process.cpuUsage = () => ({ user: 1000 * usedMs, system: 0 });
     sizeHeapByLoad(clock);
     const kept = new Array(100_000);
+    const sizeOf = (name) => getHeapSpaceStatistics().find((space) => space.space_name === name).space_size / 2 ** 20;
     async function live(seconds, cores, objects = 2_000_000) {
+      let oldPeak = 0;
       for (let second = 0; second < seconds; second++) {
         usedMs += 1000 * cores;
         clock.advance(1000);
         for (let at = 0; at < objects; at++) kept[at % kept.length] = { at };
+        oldPeak = Math.max(oldPeak, sizeOf('old_space'));
         // Node.js reports collections a few turns later.
         for (let turn = 0; turn < 3; turn++) await setImmediate();
       }
-      return getHeapSpaceStatistics().find((space) => space.space_name === 'new_space').space_size / 2 ** 20;
+      return { young: sizeOf('new_space'), oldPeak };
     }
+    console.log(JSON.stringify(await (async () => { ${story} })()));`;
+  // With one thread, the load of the machine does not change when a collection ends.
+  const v8Flags = [`--max-semi-space-size=${semiSpaceMiB}`, '--single-threaded-gc', '--no-incremental-marking'];
+  const flags = [...v8Flags, '--input-type=module', '--eval', program];
+  const { stdout, stderr } = spawnSync(process.execPath, flags, { encoding: 'utf8' });
+  assert.is(stderr, '');
+  return JSON.parse(stdout);
+}
+
+test('the young generation stays small until the process is busy and makes much garbage', () => {
+  const story = `
     const idle = await live(2, 0.03);
     const duringQuery = await live(1, 1);
     const afterQuery = await live(2, 0.03);
     const withLittleGarbage = await live(60, 0.5, 10_000);
-    const busy = await live(6, 0.5);
-    console.log(JSON.stringify({ small: [idle, duringQuery, afterQuery, withLittleGarbage], busy }));`;
-  const flags = ['--max-semi-space-size=32', '--input-type=module', '--eval', program];
-  const { stdout, stderr } = spawnSync(process.execPath, flags, { encoding: 'utf8' });
-  assert.is(stderr, '');
-  const { small, busy } = JSON.parse(stdout) as { small: number[]; busy: number };
-  assert.ok(Math.max(...small) <= 4 && busy >= 32, stdout);
+    return { small: [idle, duringQuery, afterQuery, withLittleGarbage], busy: await live(6, 0.5) };`;
+  const { small, busy } = withSizedHeap(story, 32);
+  for (const { young } of small) assert.ok(young <= 4, JSON.stringify(small));
+  assert.ok(busy.young >= 32, JSON.stringify(busy));
+});
+
+test('the old generation gets room while the process is busy, and gives it back afterwards', () => {
+  const story = `
+    globalThis.state = Array.from({ length: 500_000 }, (_, at) => ({ at }));
+    await live(30, 0.03, 100_000);
+    const idle = await live(20, 0.03, 100_000);
+    const busy = await live(50, 0.5, 100_000);
+    await live(40, 0.03, 100_000);
+    return { idle, busy, idleAgain: await live(20, 0.03, 100_000) };`;
+  const sizes = withSizedHeap(story, 1);
+  assert.ok(sizes.busy.oldPeak > 1.5 * sizes.idle.oldPeak, JSON.stringify(sizes));
+  assert.ok(sizes.busy.oldPeak > 1.5 * sizes.idleAgain.oldPeak, JSON.stringify(sizes));
 });
 
 test.run();
