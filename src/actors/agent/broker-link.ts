@@ -5,11 +5,11 @@
 //         └───── acknowledged ◀─────┘
 import type { Subscription } from 'rxjs';
 import { clockSkew } from '../../core/clock-skew.ts';
-import { describeError, NOTHING_LISTENS, VedetteError } from '../../core/errors.ts';
+import { describeError, VedetteError } from '../../core/errors.ts';
 import type { AgentId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { sameLabels } from '../../core/names.ts';
-import { vedette } from '../../core/proto.ts';
+import type { vedette } from '../../core/proto.ts';
 import { listToProto, sameLists, type ServiceList } from '../../core/services/host-service.ts';
 import { type AgentEffect, agentMachine } from '../../machines/agent.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
@@ -18,12 +18,11 @@ import type { Random } from '../../streams/random.ts';
 import { nextTargetDelay } from '../../streams/backoff.ts';
 import { runMachine } from '../../streams/run-machine.ts';
 import type { Wire } from '../../streams/wire.ts';
-import { answerOverChannel } from '../inspector/machine-channel.ts';
-import type { MachineQuestion } from '../inspector/machine-questions.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
+import { createAttempts } from './attempts.ts';
 import type { Batcher } from './batcher.ts';
+import { answerQuestion, logAccessOf, type QuestionPorts } from './broker-questions.ts';
 import { createCandidates } from './candidates.ts';
-import type { SearchLogs } from './logs/answer-searches.ts';
 
 /** The source of the rows to send. */
 export interface WaitingRows {
@@ -49,7 +48,7 @@ export interface ReporterPorts {
   readonly warn: (message: string) => void;
 }
 
-export interface BrokerLinkPorts extends Omit<ReporterPorts, 'agentId' | 'version'> {
+export interface BrokerLinkPorts extends Omit<ReporterPorts, 'agentId' | 'version'>, QuestionPorts {
   /** The name of the sender in warnings, and in the id of its statechart. */
   readonly name: string;
   readonly hello: vedette.v1.IHello & { readonly agentId: AgentId };
@@ -59,8 +58,6 @@ export interface BrokerLinkPorts extends Omit<ReporterPorts, 'agentId' | 'versio
   readonly hostsAlive: () => string[];
   /** The services of the host that the Hello names; null while they are not known. */
   readonly services?: () => ServiceList | null;
-  /** Missing without --logs. */
-  readonly searchLogs?: SearchLogs | undefined;
   readonly rows: WaitingRows;
   readonly options?: { readonly [Name in keyof typeof limits.agent]?: Millis };
 }
@@ -108,11 +105,8 @@ interface Session {
   told?: { readonly list: ServiceList; readonly at: Millis };
 }
 
-/** If a broker redirects the agent to one that does not answer, the agent ignores redirects to that address for this long. */
-const MOVE_AGAIN_MS = 10 * 60_000;
 /** Rejections with the same code are logged at most once per interval. */
 const REJECTION_SILENCE_MS = 60_000;
-const REFUSALS: ReadonlySet<string> = new Set(['UNAUTHENTICATED', 'PERMISSION_DENIED']);
 const { hostsPerHeartbeatMax } = limits.ingest;
 
 /** Only a broker that has too much to do is obeyed. After other errors, the next broker is tried at once. */
@@ -127,6 +121,7 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
   const { clock, random, rows, say, warn } = ports;
   const options = { ...limits.agent, ...ports.options };
   const candidates = createCandidates(ports.brokers, random.integer(0, ports.brokers.length - 1));
+  const attempts = createAttempts(clock);
   const counters = { acked: 0, rejected: 0 };
   /** Schemas that a broker did not know, although they were announced. */
   const refusedSchemas = new Set<number>();
@@ -135,17 +130,6 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
   let retryTimer: Timer | null = null;
   let membersTimer: Timer | null = null;
   let clockSkewMs: Millis | null = null;
-  /** The reason for the last failure with each broker, since a broker last accepted a session. */
-  const failures = new Map<string, string>();
-  /** The brokers that refused the last connection. If one of them takes the next, it has just started. */
-  const refusing = new Set<string>();
-  /** The target of a redirect, until a broker accepts a session. It may be out of reach, on the brokers' private network. */
-  let movedTo = '';
-  const movesFailedAt = new Map<string, Millis>();
-  /** True if all brokers were tried without success. */
-  let isCutOff = false;
-  /** True if a broker has refused the token since a broker last accepted a session. */
-  let isTokenRefused = false;
   /** The time over which a broker that has turned this agent away wants its agents to come back. */
   let comeBackMs: Millis = 0;
   let stopped = false;
@@ -201,20 +185,17 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
   function connect(): void {
     disconnect();
     const address = candidates.next();
-    const hasRefused = refusing.delete(address);
+    const hasRefused = attempts.begin(address);
     const wire = ports.clients(address).reportMetrics(() => {
       if (!hasRefused || session?.wire !== wire) return;
-      // Several long waits in a row would make the host offline.
-      refusing.clear();
+      attempts.queued();
       machine.send({ type: 'queued', at: clock.monotonic() });
     });
     const lost = (reason: string, error?: VedetteError) => {
       if (session?.wire !== wire) return;
-      isTokenRefused ||= REFUSALS.has(error?.code ?? '');
       comeBackMs = comeBackWithinMs(error);
       if (session.accepted) warn(`lost the connection to ${address}: ${reason}`);
-      if (reason === NOTHING_LISTENS) refusing.add(address);
-      failures.set(address, reason);
+      attempts.failed(address, reason, error);
       disconnect();
       machine.send({ type: 'lost', at: clock.monotonic() });
     };
@@ -242,14 +223,14 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
   function disconnect(): void {
     const ended = session;
     session = null;
-    if (ended?.accepted === false && ended.address === movedTo) movesFailedAt.set(movedTo, clock.monotonic());
-    if (ended !== null && !failures.has(ended.address)) failures.set(ended.address, 'no answer');
+    if (ended !== null) attempts.ended(ended.address, ended.accepted);
     ended?.subscription.unsubscribe();
     ended?.wire.outbox.complete();
   }
 
   function receive(current: Session, response: Response): void {
-    if (response.machines ?? response.logs) return answerQuestion(ports, response, current, () => session === current);
+    if (response.machines ?? response.logs)
+      return answerQuestion(ports, response, (answer) => session === current && current.wire.outbox.next(answer));
     current.batcher.answered?.(response);
     if (response.serverTimeMs > 0) current.brokerClockMs = response.serverTimeMs - clock.monotonic();
     if (response.echoSentAtMs > 0) clockSkewMs = skewOf(response, clock.now());
@@ -268,11 +249,7 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
     const heartbeatMs = response.heartbeatIntervalMs || options.heartbeatMs;
     if (!current.accepted) {
       current.accepted = true;
-      movedTo = '';
-      isCutOff = false;
-      isTokenRefused = false;
-      failures.clear();
-      refusing.clear();
+      attempts.accepted();
       say(`${ports.name} reports to ${current.address}`);
       machine.send({
         type: 'accepted',
@@ -287,9 +264,7 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
       machine.send({ type: 'answered', acked, tookMs, sendWindow: response.sendWindow, heartbeatMs, at });
     }
     const { moveTo } = response;
-    const failedAt = movesFailedAt.get(moveTo) ?? Number.NEGATIVE_INFINITY;
-    if (moveTo !== '' && moveTo !== current.address && clock.monotonic() - failedAt >= MOVE_AGAIN_MS) {
-      movedTo = moveTo;
+    if (moveTo !== '' && moveTo !== current.address && attempts.redirected(moveTo)) {
       candidates.prefer(moveTo);
       machine.send({ type: 'moved', at: clock.monotonic() });
     }
@@ -337,14 +312,8 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
 
   function scheduleRetry(attempt: number): void {
     retryTimer?.cancel();
-    if (!isCutOff && attempt >= candidates.count) {
-      isCutOff = true;
-      const reasons = [...failures].map(([address, reason]) => `${address}: ${reason}`).join(', ');
-      const problem = isTokenRefused
-        ? 'needs another token, and keeps its rows until it has one'
-        : 'reaches no broker, and keeps its rows until one answers';
-      warn(`${ports.name} ${problem} (${reasons})`);
-    }
+    const problem = attempt >= candidates.count ? attempts.exhausted() : null;
+    if (problem !== null) warn(`${ports.name} ${problem}`);
     const { backoffBaseMs: baseMs, backoffMaxMs: maxMs } = options;
     const delay = nextTargetDelay(attempt, candidates.count, { baseMs, maxMs }, random);
     const spreadMs = comeBackMs > 0 ? random.next() * comeBackMs : 0;
@@ -411,31 +380,6 @@ function createRejectionLog(
     if (isWarning) warn(reason ?? '');
     else warn(`the broker rejected rows of ${hostId || name} (${key}): ${reason}`);
   };
-}
-
-const logAccessOf = ({ searchLogs }: BrokerLinkPorts): vedette.v1.LogAccess =>
-  searchLogs === undefined ? vedette.v1.LogAccess.LOG_ACCESS_OFF : vedette.v1.LogAccess.LOG_ACCESS_ON;
-
-/** A search ends later, and rows are sent meanwhile. Without --logs, the agent refuses it, whatever the broker sends. */
-function answerQuestion(
-  ports: BrokerLinkPorts,
-  { machines, logs }: Response,
-  { wire }: Session,
-  isOpen: () => boolean,
-): void {
-  if (machines) wire.outbox.next({ machines: answerAboutMachines(ports, machines) });
-  if (!logs) return;
-  const search: SearchLogs = ports.searchLogs ?? (async () => ({ refusal: 'its agent has no --logs' }));
-  void search(logs).then((answer) => isOpen() && wire.outbox.next({ logs: { ...answer, number: logs.number ?? 0 } }));
-}
-
-/** The broker asks about the statecharts of this process, for the inspector. */
-function answerAboutMachines(
-  { inspector, clock }: BrokerLinkPorts,
-  { number = 0, question }: vedette.v1.IMachineQuestion,
-): vedette.v1.IMachineAnswer {
-  const answer = answerOverChannel(inspector, clock, JSON.parse(question ?? '') as MachineQuestion);
-  return { number, answer: JSON.stringify(answer) };
 }
 
 function outermost(value: string | object): string {
