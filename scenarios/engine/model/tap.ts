@@ -8,6 +8,7 @@ import { pack, seriesFromProto } from '../../../src/core/series-codec.ts';
 import type { Stage } from '../run/stage.ts';
 import type { Model, SentSample, SeriesName } from './model.ts';
 
+type Session = ReturnType<MonitorClient['reportMetrics']>;
 type SeriesList = readonly vedette.v1.ISeries[];
 
 /** Returns the same stage, except that the model sees the sessions of all its clients. */
@@ -22,19 +23,14 @@ export function tapStage(stage: Stage, model: Model): Stage {
       const clients = stage.clientsOf(caller);
       return (address) => {
         const client = clients(address);
-        return { ...client, reportMetrics: () => tapSession(client, model, byHash) };
+        return { ...client, reportMetrics: (reached) => tapSession(client.reportMetrics(reached), model, byHash) };
       };
     },
   };
 }
 
 /** @param byHash the schemas of all sessions, because a Hello may name an earlier one. */
-function tapSession(
-  client: MonitorClient,
-  model: Model,
-  byHash: Map<string, SeriesList>,
-): ReturnType<MonitorClient['reportMetrics']> {
-  const { inbox, outbox } = client.reportMetrics();
+function tapSession({ inbox, outbox }: Session, model: Model, byHash: Map<string, SeriesList>): Session {
   const schemas = new Map<number, SeriesList>();
   const reader = new DeltaReader();
   const names = new Map<string, readonly SeriesName[]>();

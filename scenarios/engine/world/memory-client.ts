@@ -5,7 +5,7 @@ import type { Codec } from '../../../src/actors/api/grpc-method.ts';
 import { METHODS } from '../../../src/actors/api/grpc-methods.ts';
 import type { CallContext, Handlers, MonitorService } from '../../../src/actors/api/monitor-service.ts';
 import { type CallOptions, clientOf, type MonitorClient } from '../../../src/actors/api/monitor-client.ts';
-import { unavailable, type VedetteError } from '../../../src/core/errors.ts';
+import { NOTHING_LISTENS, unavailable, type VedetteError } from '../../../src/core/errors.ts';
 import { vedette } from '../../../src/core/proto.ts';
 import type { Clock } from '../../../src/streams/clock.ts';
 import type { ClockView } from '../../../src/streams/clock-view.ts';
@@ -94,46 +94,55 @@ export function createMemoryClient(
       return call(ask, options?.signal);
     }),
     address,
-    reportMetrics() {
-      const pair = createMemoryWirePair<vedette.v1.IReportRequest, vedette.v1.ReportResponse>(clock);
-      const breakIt = () => pair.breakLink();
-      const process = running();
-      if (machine === undefined || process === null) {
-        clock.defer(breakIt);
-        return pair.a;
-      }
-      machine.breaks.add(breakIt);
-      const { enter } = process.clock;
-      const within = (run: () => void) => enter.call(process.clock, run);
-      const closed = new ReplaySubject<void>(1);
-      const requests = new Subject<vedette.v1.ReportRequest>();
-      pair.b.inbox.subscribe({
-        next: (request) => within(() => requests.next(copy(v1.ReportRequest, request))),
-        error: (error) => {
-          machine.breaks.delete(breakIt);
-          within(() => {
-            requests.error(error);
-            closed.next();
-          });
-        },
-        complete: () => {
-          machine.breaks.delete(breakIt);
-          within(() => requests.complete());
-        },
-      });
-      const responses: Sink<vedette.v1.IReportResponse> = {
-        send(response) {
-          pair.b.outbox.next(copy(v1.ReportResponse, response));
-          return true;
-        },
-        drained: new Subject<void>(),
-        closed,
-        close: (error?: VedetteError) => (error === undefined ? pair.b.outbox.complete() : pair.breakLink(error)),
-      };
-      process.broker.service.reportMetrics({ requests, responses, pause() {}, resume() {} }, context());
-      return pair.a;
-    },
+    reportMetrics: (reached) => openSession(clock, machine, context, reached),
     subscribe: (request, options) => subscribe(request, context(options)),
     close() {},
   };
+}
+
+function openSession(
+  clock: Clock,
+  machine: Callee | undefined,
+  context: () => CallContext,
+  reached?: () => void,
+): ReturnType<MonitorClient['reportMetrics']> {
+  const pair = createMemoryWirePair<vedette.v1.IReportRequest, vedette.v1.ReportResponse>(clock);
+  const breakIt = () => pair.breakLink();
+  const process = machine?.running ?? null;
+  if (machine === undefined || process === null) {
+    clock.defer(() => pair.breakLink(unavailable(NOTHING_LISTENS)));
+    return pair.a;
+  }
+  // The kernel takes the connection, even if the process is paused.
+  if (reached) clock.defer(reached);
+  machine.breaks.add(breakIt);
+  const { enter } = process.clock;
+  const within = (run: () => void) => enter.call(process.clock, run);
+  const closed = new ReplaySubject<void>(1);
+  const requests = new Subject<vedette.v1.ReportRequest>();
+  pair.b.inbox.subscribe({
+    next: (request) => within(() => requests.next(copy(v1.ReportRequest, request))),
+    error: (error) => {
+      machine.breaks.delete(breakIt);
+      within(() => {
+        requests.error(error);
+        closed.next();
+      });
+    },
+    complete: () => {
+      machine.breaks.delete(breakIt);
+      within(() => requests.complete());
+    },
+  });
+  const responses: Sink<vedette.v1.IReportResponse> = {
+    send(response) {
+      pair.b.outbox.next(copy(v1.ReportResponse, response));
+      return true;
+    },
+    drained: new Subject<void>(),
+    closed,
+    close: (error?: VedetteError) => (error === undefined ? pair.b.outbox.complete() : pair.breakLink(error)),
+  };
+  within(() => process.broker.service.reportMetrics({ requests, responses, pause() {}, resume() {} }, context()));
+  return pair.a;
 }

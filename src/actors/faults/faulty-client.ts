@@ -38,7 +38,7 @@ export function faultyClient(links: LinkFaults, clock: ClockView, from: string, 
       call(() => calls[name](request, options), options?.deadlineMs ?? METHODS[name].deadlineMs),
     ),
     address: client.address,
-    reportMetrics: (reached) => faultyWire(links, ends, client.reportMetrics(reached), enter),
+    reportMetrics: (reached) => faultyWire(links, ends, client.reportMetrics(reached && (() => enter(reached))), enter),
     subscribe: (request, options) => faultySource(links, ends, () => client.subscribe(request, options), enter),
     close: () => client.close(),
   };
