@@ -29,7 +29,8 @@ import {
   unwrapped,
 } from './json.ts';
 import { panelsOf } from './layout.ts';
-import { panelTranslator, type Surroundings } from './panel.ts';
+import { panelTranslator } from './panel.ts';
+import type { Surroundings } from './queries.ts';
 import { remarksOn } from './remarks.ts';
 import { sourcesOf } from './sources.ts';
 import { toClassic } from './v2.ts';

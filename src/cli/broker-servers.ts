@@ -1,0 +1,62 @@
+// Opens a broker's two ports, gRPC and HTTP, behind one check of tokens.
+import type { Route } from '../actors/api/http-route.ts';
+import { route } from '../actors/api/route.ts';
+import { withOpenApi } from '../actors/api/served-routes.ts';
+import { brokerRoutes } from '../actors/broker/broker-routes.ts';
+import type { Broker } from '../actors/broker/broker.ts';
+import { signOnRoutes } from '../actors/sign-on/sign-on-routes.ts';
+import { type Audit, createGate } from '../actors/transports/access.ts';
+import type { createGrpcPeers } from '../actors/transports/grpc/grpc-peers.ts';
+import { startGrpcServer } from '../actors/transports/grpc/grpc-server.ts';
+import type { createGrpcSnapshots } from '../actors/transports/grpc/grpc-snapshots.ts';
+import { startHttpServer } from '../actors/transports/http-server.ts';
+import type { Clock } from '../streams/clock.ts';
+import type { Inspector } from '../streams/inspector.ts';
+import type { Settings } from './broker-flags.ts';
+import { warn } from './common/log.ts';
+import { programVersion } from './common/process.ts';
+
+interface ServerPorts {
+  readonly clock: Clock;
+  readonly inspector: Inspector;
+  readonly peers: ReturnType<typeof createGrpcPeers>;
+  readonly snapshots: ReturnType<typeof createGrpcSnapshots>;
+  readonly metrics: () => string;
+  readonly faultRoutes: readonly Route[];
+}
+
+const loadOpenId = async () => (await import('../actors/transports/sign-on/openid.ts')).openId;
+
+export async function startServers(
+  broker: Broker,
+  { grpcAddress, httpAddress, publicHosts, credentials: { certificates } }: Settings,
+  { clock, inspector, peers, snapshots, metrics, faultRoutes }: ServerPorts,
+) {
+  const { tokens } = broker.access;
+  const gate = createGate({ tokens, noteUse: tokens.noteUse, clock, needsTokens: certificates !== null, warn });
+  const audit: Audit = ({ name }, what) => broker.access.record(name, what);
+  const grpc = await startGrpcServer({
+    address: grpcAddress,
+    service: broker.service,
+    admin: broker.admin,
+    peers,
+    snapshots,
+    certificates,
+    gate,
+    audit,
+  });
+  const routes = withOpenApi('broker', programVersion(), [
+    ...brokerRoutes(broker, clock, inspector, metrics),
+    ...signOnRoutes({
+      documents: broker.documents,
+      access: broker.access,
+      loadOpenId,
+      hasCertificates: certificates !== null,
+    }),
+    ...faultRoutes,
+    // `vedette doctor` reads the version and the clock here.
+    route('GET /api/v1/version', () => ({ version: programVersion(), nowMs: clock.now() })),
+  ]);
+  const http = await startHttpServer({ address: httpAddress, routes, publicHosts, certificates, gate, audit });
+  return { grpc, http };
+}
