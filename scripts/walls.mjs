@@ -28,7 +28,7 @@ const ACTORS = [
   ...['redis', 'history', 'compute', 'reader', 'queries', 'explain', 'logs', 'subscriptions'],
   ...['protocols', 'promql', 'targets', 'checks', 'upkeep', 'alerts', 'mcp'],
   ...['dashboards', 'annotations', 'status-pages'],
-  ...['broker', 'dashboard', 'sign-on', 'transports'],
+  ...['provisioning', 'broker', 'dashboard', 'sign-on', 'transports'],
 ];
 /** These folders get their data from the reader, and do not know where it is kept. */
 const QUERY_FOLDERS = ['src/actors/queries/', 'src/actors/explain/', 'src/actors/promql/', 'src/actors/alerts/'];

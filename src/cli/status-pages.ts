@@ -13,7 +13,7 @@ import { documentActions } from './common/document-actions.ts';
 import type { Command, Values } from './common/flags.ts';
 import { type EntryFormat, formatOf } from './common/named-entries.ts';
 import { jsonLine, printable } from './common/printable.ts';
-import { warnAbout } from './common/stored-documents.ts';
+import { warnAbout } from './common/print-documents.ts';
 import { cell, table } from './common/table.ts';
 import { parseTime } from './common/time-range.ts';
 import { SUMMARIES } from './summaries.ts';

@@ -4,7 +4,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createReadings } from '../../src/actors/alerts/readings.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
-import { readRuleObject } from '../../src/cli/alerts/cluster-rules.ts';
+import { readRuleObject } from '../../src/actors/provisioning/cluster-rules.ts';
 import { builtInRules } from '../../src/core/alerts/built-in.ts';
 import { present } from '../../src/core/assert.ts';
 import { createClusterEvents } from '../../src/core/control/cluster-events.ts';

@@ -5,10 +5,12 @@ import type { Caller } from '../../src/actors/api/caller.ts';
 import { isReply } from '../../src/actors/api/http-route.ts';
 import { brokerRoutes } from '../../src/actors/broker/broker-routes.ts';
 import { documentRoutes, type Listed } from '../../src/actors/control/document-routes.ts';
-import { applyRuleObjects, readRuleObject } from '../../src/cli/alerts/cluster-rules.ts';
-import { readSection } from '../../src/cli/alerts/rules.ts';
+import { applyRuleObjects, readRuleObject } from '../../src/actors/provisioning/cluster-rules.ts';
+import { readSection } from '../../src/actors/provisioning/plan-changes.ts';
+import { alertParts } from '../../src/actors/provisioning/stack/follow-alerts.ts';
+import type { Stack } from '../../src/actors/provisioning/stack/follow.ts';
+import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
 import type { AskBrokers } from '../../src/cli/common/ask-brokers.ts';
-import { alertParts } from '../../src/cli/compose/follow-alerts.ts';
 import { recordingRuleKind } from '../../src/core/promql/recording-rule.ts';
 import { memoryConfigFiles } from '../support/config-files.ts';
 import { answerOf, started } from '../support/scenes.ts';
@@ -113,11 +115,9 @@ test("a stack's rule file with a PrometheusRule keeps its rules when another fil
   };
   // With a known file, the rules do not wait for the first scrapes.
   const applied = { ruleFiles: ['/rules/b.yml'], receivers: [], hasRoutes: false, dashboards: {}, save() {} };
-  const [, rules = assert.fail()] = alertParts(admin as AskBrokers, applied, {
-    config: { path: '/prometheus.yml', version: 3, environment: {}, files: memoryConfigFiles(texts) },
-    alertmanager: { path: undefined, mounts: [] },
-    url: '',
-  });
+  const stack = { ask: admin, applied, files: { parseRuleFile }, say() {}, warn() {} } as unknown as Stack;
+  const config = { path: '/prometheus.yml', version: 3, environment: {}, files: memoryConfigFiles(texts) } as const;
+  const [, rules = assert.fail()] = alertParts(stack, config, '');
   async function storedAfterReading(): Promise<string[]> {
     assert.deepEqual(await (await rules.read()).apply(), []);
     return stored();

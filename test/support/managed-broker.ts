@@ -1,7 +1,7 @@
 // A broker on virtual time that takes an alertmanager.yml, and the messages that it sends.
 import type { Json } from '../../src/actors/api/table/json.ts';
 import { NotSent } from '../../src/actors/alerts/send-message.ts';
-import { planReceivers } from '../../src/cli/alerts/alertmanager-file.ts';
+import { planReceivers } from '../../src/actors/provisioning/receiver-names.ts';
 import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
 import type { Fault } from '../../src/core/alerts/messages/answers.ts';
 import type { Payload } from '../../src/core/alerts/messages/payloads.ts';

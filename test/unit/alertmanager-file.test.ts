@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { planReceivers } from '../../src/cli/alerts/alertmanager-file.ts';
+import { planReceivers } from '../../src/actors/provisioning/receiver-names.ts';
 import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
 import { readRuleFiles } from '../../src/cli/alerts/rule-files.ts';
 import { parseRouteTree, routeTreeKind } from '../../src/core/alerts/alertmanager/route-tree.ts';

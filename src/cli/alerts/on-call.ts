@@ -1,5 +1,6 @@
 // `vedette alerts receivers`, and what `check` and `apply` say about hours and rotations.
 import type { Json } from '../../actors/api/table/json.ts';
+import type { RuleFile } from '../../actors/provisioning/rule-file.ts';
 import { receiverKind, ruleKind } from '../../core/alerts/kinds.ts';
 import { dutyText, hoursText, rotationText } from '../../core/alerts/on-call/duty-text.ts';
 import { wallText } from '../../core/alerts/on-call/wall-clock.ts';
@@ -9,11 +10,10 @@ import type { AskBrokers } from '../common/ask-brokers.ts';
 import { printList } from '../common/document-actions.ts';
 import type { Values } from '../common/flags.ts';
 import { checkWritten } from '../common/named-entries.ts';
-import { warnAbout } from '../common/stored-documents.ts';
+import { warnAbout } from '../common/print-documents.ts';
 import { cell, table } from '../common/table.ts';
 import { localZone } from './drill.ts';
 import { print } from './output.ts';
-import type { RuleFile } from './rule-file.ts';
 
 type Receiver = Json<'Receiver'>;
 
@@ -63,10 +63,6 @@ export function checkOnCall(file: RuleFile): void {
       file.problems.push(`${name}: ${describeError(error)}`);
     }
 }
-
-/** Rotations come first. Until one names them, its new members would get every alert. */
-export const rotationsFirst = ({ receivers: all }: RuleFile): RuleFile['receivers'] =>
-  new Map([...[...all].filter(([, body]) => body['rotation']), ...all]);
 
 /** Call it when all is stored: a receiver that was missing at first may be there by then. */
 export async function warnOfGaps(ask: AskBrokers): Promise<void> {

@@ -5,11 +5,13 @@
 //   receivers:
 //     ops: { url: https://hooks.slack.com/services/… }
 //
-// A document of the file may also be a rule file of Prometheus (prometheus-rules.ts), a PrometheusRule or List of Kubernetes, or an
+// A document of the file may also be a rule file of Prometheus (provisioning/prometheus-rules.ts), a PrometheusRule or List of Kubernetes, or an
 // alertmanager.yml (alertmanager-file.ts).
+import { fromPrometheus, itemsOf, type Reporter } from '../../actors/provisioning/prometheus-rules.ts';
+import { KINDS, type Section, type RuleFile, emptyRuleFile } from '../../actors/provisioning/rule-file.ts';
+import { type Path, readDocuments, type YamlDocument } from '../../actors/stores/yaml-documents.ts';
 import { inhibitionName } from '../../core/alerts/alertmanager/inhibit-rules.ts';
 import { isAlertmanagerFile } from '../../core/alerts/alertmanager/read-file.ts';
-import type { ReadIntegration } from '../../core/alerts/alertmanager/read-receivers.ts';
 import { routeTreeKind, TREE_NAME } from '../../core/alerts/alertmanager/route-tree.ts';
 import { BUILT_IN_METRICS, withBuiltIn } from '../../core/alerts/built-in.ts';
 import { inhibitionKind } from '../../core/alerts/inhibitions/inhibition.ts';
@@ -28,49 +30,10 @@ import type { Mount } from '../common/mounts.ts';
 import { checkWritten } from '../common/named-entries.ts';
 import { skipWarning } from '../common/neighbours.ts';
 import { fromAlertmanager } from './alertmanager-file.ts';
-import { fromPrometheus, type ImportedRule, itemsOf, type Reporter } from './prometheus-rules.ts';
-import { type Path, readDocuments, type YamlDocument } from '../../actors/stores/yaml-documents.ts';
 
-/** The kind of each section of a file. */
-export const KINDS = {
-  receivers: receiverKind,
-  rules: ruleKind,
-  recording: recordingRuleKind,
-  inhibitions: inhibitionKind,
-  routes: routeTreeKind,
-};
-export type Section = keyof typeof KINDS;
 const SECTIONS = Object.keys(KINDS) as readonly Section[];
-
-/** The contents of one or more files. */
-export interface RuleFile extends Readonly<Record<Section, Map<string, RuleJson>>> {
-  readonly imported: ImportedRule[];
-  /** Present if one of the files is an alertmanager.yml. `losses` counts its parts that are not kept. */
-  alertmanager?: { readonly integrations: readonly ReadIntegration[]; readonly losses: number };
-  /** Where the files are that an alertmanager.yml names, if it is written for a container. */
-  readonly mounts?: readonly Mount[];
-  /** The interval of recording rules whose group has none. */
-  readonly recordEveryMs: number;
-  /** The files and resources with groups of Prometheus, as the stored rules name them. */
-  readonly sources: Set<string>;
-  /** `FILE:LINE: what is wrong`. */
-  readonly problems: string[];
-  /** Warnings that brokers would give, too. */
-  readonly warnings: string[];
-  /** Warnings about parts that brokers do not see. */
-  readonly ignored: string[];
-}
-
 const MEASURED = { metrics: [...Object.keys(hostMetrics), ...BUILT_IN_METRICS] };
 const EXPECTED = 'a file has rules and receivers, the groups of a Prometheus rule file, or a PrometheusRule';
-
-export const emptyRuleFile = (recordEveryMs = 60_000): RuleFile => ({
-  recordEveryMs,
-  inhibitions: new Map(),
-  routes: new Map(),
-  ...{ rules: new Map(), receivers: new Map(), recording: new Map(), imported: [], sources: new Set() },
-  ...{ problems: [], warnings: [], ignored: [] },
-});
 
 function reporterFor(file: RuleFile, shownPath: string, { lineOf }: YamlDocument): Reporter {
   const add = (list: string[]) => (path: Path, name: string, text: string) =>
@@ -134,12 +97,18 @@ function addSections(file: RuleFile, content: RuleJson, { attempt, warn }: Repor
   }
 }
 
-function addAlertmanager(file: RuleFile, content: RuleJson, path: string, { note }: Reporter): void {
+function addAlertmanager(
+  file: RuleFile,
+  content: RuleJson,
+  path: string,
+  mounts: readonly Mount[],
+  { note }: Reporter,
+): void {
   if (file.routes.size > 0)
     throw invalidArgument('route', 'an earlier file has routes, too; a cluster has one tree of them');
   // Each integration that uses a field of `global` reports it.
   const losses = new Map<string, readonly [Path, string]>();
-  const read = fromAlertmanager(content, path, file.mounts ?? [], (place, text) =>
+  const read = fromAlertmanager(content, path, mounts, (place, text) =>
     losses.set(`${place.join()} ${text}`, [place, text]),
   );
   for (const [place, text] of losses.values()) note(place, '', text);
@@ -185,6 +154,7 @@ function addDocument(file: RuleFile, content: unknown, base: Path, source: strin
  * Adds the contents of a file to `file`.
  * @param path the name of the file in messages. @param source its name in the stored rules.
  * @param given `alone` if the command got no other file, and `in a folder` if it got only its folder.
+ * @param mounts where the files are that an alertmanager.yml names, if it is written for a container.
  */
 export function parseRuleFile(
   text: string,
@@ -192,6 +162,7 @@ export function parseRuleFile(
   file = emptyRuleFile(),
   source = path,
   given: 'alone' | 'with others' | 'in a folder' = 'alone',
+  mounts: readonly Mount[] = [],
 ): RuleFile {
   const documents = readDocuments(text);
   if (!Array.isArray(documents)) file.problems.push(`${path}:${documents.line}: ${documents.message}`);
@@ -201,7 +172,7 @@ export function parseRuleFile(
       const { content } = document;
       // Debian keeps it beside the rules. Who applies that folder may still run Alertmanager, and would get every message twice.
       if (isAlertmanagerFile(content) && given !== 'in a folder') {
-        reporter.attempt([], '', () => addAlertmanager(file, content, source, reporter));
+        reporter.attempt([], '', () => addAlertmanager(file, content, source, mounts, reporter));
         continue;
       }
       const skipped = reporter.attempt([], '', () => skipWarning(content, 'alerts', given === 'alone'));

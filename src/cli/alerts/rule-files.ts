@@ -4,7 +4,8 @@ import { describeError } from '../../core/errors.ts';
 import { type FileSearch, findFiles } from '../common/find-files.ts';
 import { readTextFile } from '../common/read-file.ts';
 import { checkOnCall } from './on-call.ts';
-import { emptyRuleFile, parseRuleFile, type RuleFile } from './rule-file.ts';
+import { emptyRuleFile, type RuleFile } from '../../actors/provisioning/rule-file.ts';
+import { parseRuleFile } from './rule-file.ts';
 
 /** @throws VedetteError INVALID_ARGUMENT if a file cannot be read, or a folder has no rule file. */
 export function readRuleFiles(paths: readonly string[], recordEveryMs?: number): RuleFile {

@@ -11,7 +11,7 @@ import { jsonLine, printable } from '../common/printable.ts';
 import { hint } from '../common/process.ts';
 import { cell, table } from '../common/table.ts';
 import { timeOf } from '../common/time-range.ts';
-import { matchingText } from './matching.ts';
+import { matchingText } from '../../actors/provisioning/matching.ts';
 import { print, timeText } from './output.ts';
 
 export const silenceFlags: Flags = {

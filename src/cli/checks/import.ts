@@ -10,12 +10,13 @@ import { contentOf } from '../../core/control/document-kind.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { isObject } from '../../core/is-object.ts';
 import { limits } from '../../core/limits.ts';
-import { type Done, runSteps } from '../common/apply-steps.ts';
+import type { Done } from '../../actors/provisioning/plan-changes.ts';
+import { runSteps } from '../common/apply-steps.ts';
 import { findBrokers } from '../common/ask-brokers.ts';
 import type { Values } from '../common/flags.ts';
 import { hint } from '../common/process.ts';
 import { readTextFile } from '../common/read-file.ts';
-import { checkCurrent, readList, storeDocument, warningsAbout } from '../common/stored-documents.ts';
+import { checkCurrent, readList, storeDocument, warningsAbout } from '../../actors/provisioning/stored-documents.ts';
 import { checkFormat } from './check-files.ts';
 
 /** SQLite's own program also reads the changes in `kuma.db-wal`, even while Kuma writes them. */

@@ -1,6 +1,8 @@
 // Runs the changes of an `apply`, one document at a time, and says where it has stopped.
 //
 // Invariant: after an error, the output names each document: as done, not stored, unknown or not tried. No request is still on its way.
+import type { Done, Step } from '../../actors/provisioning/plan-changes.ts';
+import { leavesOutcomeOpen } from '../../actors/provisioning/stored-documents.ts';
 import { describeError, VedetteError } from '../../core/errors.ts';
 import { hideSecrets } from '../../core/secrets.ts';
 import { countText } from '../../core/units.ts';
@@ -9,26 +11,6 @@ import { print } from '../alerts/output.ts';
 import type { Values } from './flags.ts';
 import { jsonLine, printable } from './printable.ts';
 import { hint } from './process.ts';
-import { leavesOutcomeOpen } from './stored-documents.ts';
-
-export interface Done {
-  readonly outcome: string;
-  /** Further fields for --json. */
-  readonly fields?: object;
-  /** The text after the outcome, and the lines below it. */
-  readonly rest?: string;
-  readonly lines?: readonly string[];
-  /** For standard error. */
-  readonly hints?: readonly string[];
-}
-
-export interface Step {
-  /** The list of the JSON that gets its outcome. */
-  readonly section: string;
-  readonly name: string;
-  readonly isDeletion?: boolean;
-  run(): Promise<Done>;
-}
 
 export interface Plan {
   readonly sections: readonly string[];

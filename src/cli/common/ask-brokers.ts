@@ -1,6 +1,6 @@
 // Sends requests to the HTTP address of any broker that answers and accepts them.
 import { fillPath } from '../../actors/api/http-path.ts';
-import type { Answer, CallArguments, Json, RouteAt } from '../../actors/api/table/json.ts';
+import type { Answer, AskBrokers, CallArguments, Json, RouteAt } from '../../actors/api/table/json.ts';
 import { entryOf, splitKey } from '../../actors/api/table/routes.ts';
 import { isRefusal } from '../../actors/dashboard/cluster-routes.ts';
 import { unknownOutcome } from '../../actors/dashboard/unknown-outcome.ts';
@@ -15,7 +15,7 @@ import type { Values } from './flags.ts';
 
 const LIST_BROKERS_DEADLINE_MS = 2_000;
 
-export type AskBrokers = <Key extends RouteAt<'broker'>>(key: Key, ...call: CallArguments<Key>) => Promise<Answer<Key>>;
+export type { AskBrokers };
 
 type Texts = Readonly<Record<string, string>>;
 

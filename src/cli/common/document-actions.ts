@@ -11,12 +11,11 @@ import { hint } from './process.ts';
 import {
   askAbout,
   checkCurrent,
-  NOT_EXPORTED,
-  printExport,
   readList,
   storeDocument,
   warningsAbout,
-} from './stored-documents.ts';
+} from '../../actors/provisioning/stored-documents.ts';
+import { NOT_EXPORTED, printExport } from './print-documents.ts';
 
 type Words = readonly string[];
 

@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import type { FetchJson } from '../../actors/dashboard/cluster-routes.ts';
 import { checkBrokerIdentity, type Credentials } from '../../actors/transports/credentials.ts';
 import { connectionProblem } from '../../actors/transports/connection-problem.ts';
-import { http } from '../../actors/transports/node-http.ts';
+import { http, POOL } from '../../actors/transports/node-http.ts';
 import { unavailable, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -15,9 +15,6 @@ const TIMEOUT_MS = 2_000;
 const SLOW_LINKS_MS = 12_000;
 /** A test message to a receiver of alerts is a change, too. */
 const CHANGE_MS = Math.max(limits.control.deadlineMs + SLOW_LINKS_MS, limits.alerts.sendMs) + TIMEOUT_MS;
-
-/** Unused connections are closed before a broker closes them, so that no request is sent on a closing one. */
-export const POOL = { keepAlive: true, timeout: limits.http.idleMs };
 
 const problemOf = (error: Error, timeoutMs: Millis): string =>
   error.name === 'AbortError' ? `no answer within ${timeoutMs / 1000} s` : connectionProblem(error.message);

@@ -11,7 +11,7 @@ import { isWithin, mountAt, mountedFiles, realPath } from '../common/mounts.ts';
 import { readDashboards } from '../dashboards/dashboard-files.ts';
 import { examine, type Examined, type Remark, word } from '../prometheus/examine.ts';
 import { portFlags, type Stack } from './clients.ts';
-import { readAlertmanager } from './follow-alerts.ts';
+import { readAlertmanager } from './stack-files.ts';
 import { dashboardFolders, dashboardsBelow, provisioningOf } from './grafana-files.ts';
 import { addressesOf, configOf, OLD_ADDRESS, overrideText, pathOf, userOf, versionOf } from './override.ts';
 import { flagOf, isOurs, networksOf, type Project, readProject, type Service, servicesOf } from './project.ts';

@@ -1,42 +1,30 @@
 // `vedette prometheus serve`: a whole server in one container, in the place of Prometheus.
-//
-//   browsers ── HTTPS, login ──▶ dashboard ──┐
-//   Grafana ── prometheus-port.ts ───────────┼─▶ broker, on loopback
-//   targets ◀── agent ───────────────────────┤
-//   files ◀── follow.ts ─────────────────────┘
-//
-// The log never has a token, because many stacks send their logs to a place that everybody reads.
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { firstValueFrom, Subject } from 'rxjs';
-import { idIn } from '../../actors/access/tokens.ts';
-import { type ChildSpec, createSupervisor, type Supervisor } from '../../actors/processes/supervisor.ts';
+import { type ChildSpec, createSupervisor } from '../../actors/processes/supervisor.ts';
+import { runServer } from '../../actors/provisioning/stack/server.ts';
 import { openCertificates } from '../../actors/transports/certificates.ts';
 import { createChildProcesses } from '../../actors/transports/child-processes.ts';
-import { describeError, invalidArgument } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { DAY_MS, parseAddress } from '../../core/units.ts';
+import { openPrometheusPort } from '../../actors/transports/prometheus-port.ts';
+import { invalidArgument } from '../../core/errors.ts';
+import { parseAddress } from '../../core/units.ts';
 import { parseUrl } from '../../core/url.ts';
 import { createInspector } from '../../streams/inspector.ts';
 import { createRandom } from '../../streams/random.ts';
 import { createRealClock } from '../../streams/real-clock.ts';
 import { createCertificates, isCertificateName } from '../access/certs.ts';
-import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
+import { findBrokers } from '../common/ask-brokers.ts';
 import { checkFree } from '../common/check-free.ts';
 import type { Command, Values } from '../common/flags.ts';
 import { logFormatFlag, say, warn } from '../common/log.ts';
-import { mountFlag, mountsOf } from '../common/mounts.ts';
+import { mountFlag } from '../common/mounts.ts';
 import { randomName, reloadOnHangUp, stopSignal } from '../common/process.ts';
 import { protectData } from '../common/protect-data.ts';
 import { configFileOf, prometheusVersionFlag } from '../common/scrape-config.ts';
 import { createToken, needsCertificates } from '../install/set-up-server.ts';
-import { ownProgram, refusal } from '../up/children.ts';
-import { alertParts } from './follow-alerts.ts';
-import { dashboardsPart } from './follow-dashboards.ts';
-import { follow, openApplied } from './follow.ts';
+import { ownProgram } from '../up/children.ts';
 import { DASHBOARD_PORT, DATA } from './places.ts';
-import { openPrometheusPort } from './prometheus-port.ts';
+import { stackFilesOf } from './stack-files.ts';
 
 export const serveCommand: Command = {
   name: 'prometheus serve',
@@ -84,7 +72,6 @@ export const serveCommand: Command = {
 /** Commands find the broker at this address by default. */
 const GRPC = '127.0.0.1:7411';
 const HTTP = '127.0.0.1:7511';
-const RETRY_MS = 200;
 
 /** @throws VedetteError INVALID_ARGUMENT */
 async function settingsOf(values: Values) {
@@ -108,8 +95,7 @@ async function settingsOf(values: Values) {
     acceptsWrites: values.switch('accept-writes'),
     dashboard: parseAddress(values.text('dashboard'), 'dashboard'),
     config: await configFileOf(values.text('scrape-config'), values),
-    alertmanager: { path: values.optional('alertmanager-config'), mounts: mountsOf(values, 'alertmanager-mount') },
-    grafana: { path: values.optional('grafana-provisioning'), mounts: mountsOf(values, 'grafana-mount') },
+    files: stackFilesOf(values),
   };
   await checkFree(settings.listen, 'prometheus-listen');
   await checkFree(settings.dashboard, 'dashboard');
@@ -121,30 +107,6 @@ type Settings = Awaited<ReturnType<typeof settingsOf>>;
 async function renewCertificates({ certs, host }: Settings): Promise<void> {
   if (needsCertificates({ certs, names: [host], isFirst: true, advertised: GRPC }))
     await createCertificates(certs, [host], !existsSync(join(certs, 'broker.crt')));
-}
-
-/** Keeps a token in a file, and makes another if that one was revoked. */
-async function tokenFor(ask: AskBrokers, role: 'agent' | 'viewer', file: string): Promise<string> {
-  const kept = existsSync(file) ? readFileSync(file, 'utf8') : '';
-  const { tokens } = await ask('GET /api/v1/tokens');
-  if (tokens.some(({ id }) => id === idIn(kept))) return kept;
-  const token = await createToken(ask, role, role === 'agent' ? "the server's own agent" : "Prometheus's port");
-  writeFileSync(file, token);
-  return token;
-}
-
-/** Waits until the broker can make changes. After a crash, it first reads its log. */
-async function reachBroker(values: Values, { certs, data }: Settings) {
-  const certificates = openCertificates({ directory: certs, role: 'broker', say() {}, warn() {} });
-  for (; ; await sleep(RETRY_MS))
-    try {
-      const ask = await findBrokers({ ...values, text: () => GRPC }, { token: null, certificates });
-      await ask('GET /api/v1/cluster/config');
-      const agent = await tokenFor(ask, 'agent', join(data, 'agent.token'));
-      return { ask, agent, viewer: await tokenFor(ask, 'viewer', join(data, 'viewer.token')) };
-    } catch (error) {
-      if (process.uptime() > 30) warn(`waiting for the broker: ${describeError(error)}`);
-    }
 }
 
 function childrenOf(values: Values, { certs, data, dashboard, config }: Settings) {
@@ -179,63 +141,34 @@ function childrenOf(values: Values, { certs, data, dashboard, config }: Settings
 
 async function runServe(values: Values): Promise<number> {
   const settings = await settingsOf(values);
-  const { data, url } = settings;
+  const { data, certs } = settings;
   protectData(data);
   mkdirSync(data, { recursive: true });
   await renewCertificates(settings);
-  setInterval(() => void renewCertificates(settings).catch((error: unknown) => warn(describeError(error))), DAY_MS);
   // People send this signal after an edit. The files are read every few seconds anyway.
   reloadOnHangUp(() => {});
-  const endings = new Subject<{ reason: string; code: number }>();
-  const ended = firstValueFrom(endings);
-  const end = endings.next.bind(endings);
-  void stopSignal().then((signal) => end({ reason: `stopping: ${signal}`, code: 0 }));
-  const children = childrenOf(values, settings);
   const clock = createRealClock();
-  const supervisors: Supervisor[] = [];
-  let isStopping = false;
-
-  function start(...specs: ChildSpec[]): Supervisor {
-    const supervisor = createSupervisor({
-      specs,
-      hasLeft: () => false,
-      processes: createChildProcesses(ownProgram(), null, () => null),
-      clock,
-      random: createRandom(randomName()),
-      inspector: createInspector({ clock }),
-    });
-    supervisor.messages.subscribe(warn);
-    void refusal(supervisor).then(end);
-    supervisors.push(supervisor);
-    return supervisor;
-  }
-
-  async function serve(): Promise<void> {
-    start(children.broker);
-    const { ask, ...tokens } = await reachBroker(values, settings);
-    if (isStopping) return;
-    const others = start(children.agent, children.dashboard);
-    let alerts = { isLoaded: () => true };
-    await openPrometheusPort({
-      ...settings,
-      broker: HTTP,
-      viewerToken: tokens.viewer,
-      agentToken: settings.acceptsWrites ? tokens.agent : null,
-      isLoaded: () => alerts.isLoaded(),
-    });
-    while (!others.allReady) await sleep(limits.scrape.settleMs);
-    const applied = openApplied(join(data, 'applied.json'));
-    alerts = follow(alertParts(ask, applied, settings));
-    follow([dashboardsPart(ask, applied, settings.grafana)]);
-    const command = `docker compose exec ${values.text('compose-service')} vedette tokens create --role admin`;
-    say(`vedette is ready at ${url}/. To log in, make a token: ${command}`);
-  }
-
-  serve().catch((error: unknown) => end({ reason: describeError(error), code: 1 }));
-  const { reason, code } = await ended;
-  isStopping = true;
-  (code === 0 ? say : warn)(reason);
-  // The agent hands its last samples to the broker, so that one stops last.
-  for (const supervisor of supervisors.toReversed()) await new Promise<void>((done) => supervisor.stop(done));
-  return code;
+  const certificates = openCertificates({ directory: certs, role: 'broker', say() {}, warn() {} });
+  return runServer({
+    ...settings,
+    service: values.text('compose-service'),
+    children: childrenOf(values, settings),
+    clock,
+    say,
+    warn,
+    stopped: stopSignal(),
+    supervise: (specs) =>
+      createSupervisor({
+        specs,
+        hasLeft: () => false,
+        processes: createChildProcesses(ownProgram(), null, () => null),
+        clock,
+        random: createRandom(randomName()),
+        inspector: createInspector({ clock }),
+      }),
+    renewCertificates: () => renewCertificates(settings),
+    findBroker: () => findBrokers({ ...values, text: () => GRPC }, { token: null, certificates }),
+    createToken,
+    openPort: (access) => openPrometheusPort({ ...settings, ...access, broker: HTTP, warn }),
+  });
 }

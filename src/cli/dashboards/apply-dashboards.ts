@@ -9,7 +9,8 @@ import { runSteps } from '../common/apply-steps.ts';
 import { findBrokers } from '../common/ask-brokers.ts';
 import type { Values } from '../common/flags.ts';
 import { hint } from '../common/process.ts';
-import { askAbout, readList, storeDocument, warnAbout } from '../common/stored-documents.ts';
+import { askAbout, readList, storeDocument } from '../../actors/provisioning/stored-documents.ts';
+import { warnAbout } from '../common/print-documents.ts';
 import { type DashboardFiles, readDashboards } from './dashboard-files.ts';
 
 /** Such an error is about one dashboard, so the others are still tried. */

@@ -4,7 +4,7 @@ import { json } from 'node:stream/consumers';
 import { http } from '../../actors/transports/node-http.ts';
 import type { StorageStatus } from '../../actors/api/admin-service.ts';
 import type { Json } from '../../actors/api/table/json.ts';
-import { POOL } from '../common/fetch-json.ts';
+import { POOL } from '../../actors/transports/node-http.ts';
 
 export interface Figures {
   /** The leader of the control group. */

@@ -52,3 +52,6 @@ export type Call<Key extends RouteKey> = { readonly query?: Query<Key> } & (Tabl
 export type CallArguments<Key extends RouteKey> = Table[Key] extends { params: object } | { body: string }
   ? [call: Call<Key>]
   : [call?: Call<Key>];
+
+/** Calls a route of a broker. */
+export type AskBrokers = <Key extends RouteAt<'broker'>>(key: Key, ...call: CallArguments<Key>) => Promise<Answer<Key>>;

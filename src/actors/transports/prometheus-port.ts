@@ -8,12 +8,10 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Agent, request as requestHttps } from 'node:https';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
-import { http } from '../../actors/transports/node-http.ts';
 import { describeError } from '../../core/errors.ts';
 import { splitAddress } from '../../core/units.ts';
 import { parseUrl } from '../../core/url.ts';
-import { POOL } from '../common/fetch-json.ts';
-import { warn } from '../common/log.ts';
+import { http, POOL } from './node-http.ts';
 
 export interface PortSettings {
   readonly listen: string;
@@ -28,6 +26,7 @@ export interface PortSettings {
   readonly agentToken: string | null;
   /** False while a file has a mistake. */
   isLoaded(): boolean;
+  warn(message: string): void;
 }
 
 /** Anything may come before these paths, because Prometheus may have had a --web.route-prefix. */
@@ -51,7 +50,7 @@ export async function openPrometheusPort(settings: PortSettings): Promise<void> 
     /** The client may show the answer to nobody, so the log has it, too. */
     function refuse(what: string, variable: string): void {
       const message = `${settings.listen} has refused ${what} without a login. Use ${settings.url}/ with a token, or set ${variable}=true`;
-      warn(message);
+      settings.warn(message);
       answer(403, message);
     }
     function pass(path: string, token: string): void {

@@ -1,19 +1,13 @@
 // Grafana's provisioned dashboards. A file never replaces a dashboard that came from elsewhere.
-import { statSync } from 'node:fs';
 import { parse } from 'node:path';
-import { md5 } from '../../actors/agent/scrape/load-config.ts';
-import { dashboardKind } from '../../core/dashboards/dashboard.ts';
-import { nameFrom } from '../../core/dashboards/grafana/translate.ts';
-import { describeError, VedetteError } from '../../core/errors.ts';
-import { countText } from '../../core/units.ts';
-import type { AskBrokers } from '../common/ask-brokers.ts';
-import { say } from '../common/log.ts';
-import { realPath } from '../common/mounts.ts';
-import { checkCurrent, leavesOutcomeOpen, readList, storeDocument } from '../common/stored-documents.ts';
-import { readDashboards } from '../dashboards/dashboard-files.ts';
-import { deleteDocument, type Neighbour } from './follow-alerts.ts';
-import type { Applied, Part } from './follow.ts';
-import { dashboardFolders, dashboardsBelow } from './grafana-files.ts';
+import { dashboardKind } from '../../../core/dashboards/dashboard.ts';
+import { nameFrom } from '../../../core/dashboards/grafana/translate.ts';
+import { describeError, VedetteError } from '../../../core/errors.ts';
+import { countText } from '../../../core/units.ts';
+import { md5 } from '../../agent/scrape/load-config.ts';
+import { checkCurrent, leavesOutcomeOpen, readList, storeDocument } from '../stored-documents.ts';
+import { deleteDocument } from './follow-alerts.ts';
+import type { Part, Stack } from './follow.ts';
 
 function freeName(title: string, file: string, isFree: (name: string) => boolean): string {
   let name = title;
@@ -22,16 +16,12 @@ function freeName(title: string, file: string, isFree: (name: string) => boolean
   return name;
 }
 
-/** @param files maps each path in Grafana's container to the real one. */
-async function applyDashboards(
-  ask: AskBrokers,
-  applied: Applied,
-  files: ReadonlyMap<string, string>,
-): Promise<string[]> {
+async function applyDashboards(stack: Stack, files: ReadonlyMap<string, string>): Promise<string[]> {
+  const { ask, applied, say } = stack;
   const own = applied.dashboards;
   async function forget(file: string): Promise<void> {
     const name = own[file]?.name;
-    if (name !== undefined) await deleteDocument(ask, dashboardKind, name);
+    if (name !== undefined) await deleteDocument(stack, dashboardKind, name);
     delete own[file];
     applied.save();
   }
@@ -41,7 +31,7 @@ async function applyDashboards(
   const taken = new Set([...list.items.keys(), ...Object.values(own).map(({ name }) => name)]);
 
   async function store(file: string, path: string): Promise<readonly string[]> {
-    const { dashboards, problems } = readDashboards([path], () => {});
+    const { dashboards, problems } = stack.files.readDashboards(path);
     const [found] = dashboards;
     if (found === undefined) return problems.length > 0 ? problems.slice(0, 1) : [`${path}: it has no dashboard`];
     const before = own[file];
@@ -70,17 +60,11 @@ async function applyDashboards(
   return problems;
 }
 
-export const dashboardsPart = (ask: AskBrokers, applied: Applied, { path, mounts }: Neighbour): Part => ({
+export const dashboardsPart = (stack: Stack): Part => ({
   name: 'the dashboards',
   async read() {
+    const found = stack.files.findDashboards();
     // Without the flag, Grafana is gone, and its dashboards are now vedette's own.
-    if (path === undefined) return { key: '', apply: async () => [] };
-    const found = dashboardFolders(mounts, path).flatMap((folder) => dashboardsBelow(mounts, folder));
-    const files = new Map(found.map((file) => [file, realPath(mounts, file)]));
-    const stamps = [...files].map(([file, real]) => {
-      const { ino, size, ctimeMs } = statSync(real, { throwIfNoEntry: false }) ?? {};
-      return [file, ino, size, ctimeMs];
-    });
-    return { key: JSON.stringify(stamps), apply: () => applyDashboards(ask, applied, files) };
+    return { key: found?.key ?? '', apply: async () => (found === null ? [] : applyDashboards(stack, found.paths)) };
   },
 });

@@ -1,13 +1,8 @@
 // Reads, stores and exports the documents of any kind (core/control/document-kind.ts) through the brokers.
 import { isDeepStrictEqual } from 'node:util';
-import { Document, visit } from 'yaml';
 import { contentOf, type Fields, type ServedKind } from '../../core/control/document-kind.ts';
 import { unavailable, VedetteError } from '../../core/errors.ts';
-import { print } from '../alerts/output.ts';
-import type { AskBrokers } from './ask-brokers.ts';
-import type { Values } from './flags.ts';
-import { jsonLine, printableLines } from './printable.ts';
-import { hint } from './process.ts';
+import type { AskBrokers } from '../api/table/json.ts';
 
 type Kind = ServedKind<unknown>;
 /** Brokers of release 0.2.0 leave out `complete` for some kinds. */
@@ -40,9 +35,6 @@ export function checkCurrent<Given extends Answer>(answer: Given, outcome: strin
   if (answer.complete === false) throw unavailable(`${outcome}: ${answer.incompleteReason}`);
   return answer;
 }
-
-/** An export may be kept as the only copy, so it is never made from an old list. */
-export const NOT_EXPORTED = 'nothing is exported';
 
 export interface Outcome {
   readonly outcome: 'stored' | 'stored already';
@@ -77,25 +69,3 @@ export async function storeDocument(
 
 export const warningsAbout = (name: string, warnings: readonly string[]): string[] =>
   warnings.map((warning) => `warning: ${name}: ${warning}`);
-
-export function warnAbout(name: string, warnings: readonly string[]): void {
-  for (const warning of warningsAbout(name, warnings)) hint(warning);
-}
-
-/** Prints a file for `apply`, with a section for each kind. */
-export function printExport(values: Values, sections: Readonly<Record<string, ReadonlyMap<string, Fields>>>): void {
-  const file = Object.fromEntries(Object.entries(sections).map(([section, all]) => [section, Object.fromEntries(all)]));
-  print(values.switch('json') ? jsonLine(file, 2) : printableYaml(file));
-}
-
-/** Only in double quotes does YAML read an escaped character as that character. */
-function printableYaml(value: unknown): string {
-  const document = new Document(value, { aliasDuplicateObjects: false });
-  visit(document, {
-    Scalar(_, scalar) {
-      if (typeof scalar.value === 'string' && printableLines(scalar.value) !== scalar.value)
-        scalar.type = 'QUOTE_DOUBLE';
-    },
-  });
-  return printableLines(document.toString({ lineWidth: 0, doubleQuotedAsJSON: true }));
-}

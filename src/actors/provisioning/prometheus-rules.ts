@@ -18,7 +18,7 @@ import { limits } from '../../core/limits.ts';
 import { promqlDuration } from '../../core/promql/literals.ts';
 import { parseStoredRecordingRule, recordingJson } from '../../core/promql/recording-rule.ts';
 import { durationText } from '../../core/units.ts';
-import type { Path } from '../../actors/stores/yaml-documents.ts';
+import type { Path } from '../stores/yaml-documents.ts';
 
 /** A rule that has no name yet: names must be unique in the cluster (rule-names.ts). */
 export interface ImportedRule {

@@ -3,13 +3,37 @@
 // Invariants
 //   1. A file that is broken or unreadable changes nothing: what it last stored stays, and the other files are still followed.
 //   2. Only what came from these files is deleted. `Applied` knows that, also after a restart.
-import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { describeError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { say, warn } from '../common/log.ts';
+import type { Translation } from '../../../core/dashboards/grafana/translate.ts';
+import { describeError } from '../../../core/errors.ts';
+import { limits } from '../../../core/limits.ts';
+import { keepRunning, sleep } from '../../../streams/sleep.ts';
+import type { ConfigPorts } from '../../agent/scrape/config-ports.ts';
+import type { AskBrokers } from '../../api/table/json.ts';
+import type { RuleFile } from '../rule-file.ts';
 
-const MOUNTS = '/proc/self/mountinfo';
+/** The functions throw if a file cannot be read or written. */
+export interface StackFiles {
+  parseRuleFile(text: string, path: string, file?: RuleFile, source?: string, given?: 'in a folder'): RuleFile;
+  /** Null if the stack has no alertmanager.yml. */
+  readAlertmanager(): RuleFile | null;
+  /** Null if the stack has no Grafana. `paths` maps each path in its container to the real one, and `key` changes when the files do. */
+  findDashboards(): { readonly paths: ReadonlyMap<string, string>; readonly key: string } | null;
+  readDashboards(path: string): { readonly dashboards: readonly Translation[]; readonly problems: readonly string[] };
+  checkMounts(): void;
+  /** Reads one of the server's own files. Null if it does not exist. */
+  load(path: string): string | null;
+  save(path: string, text: string): void;
+}
+
+export interface StackPorts extends Pick<ConfigPorts, 'clock' | 'say' | 'warn'> {
+  readonly files: StackFiles;
+}
+
+/** What the parts use. */
+export interface Stack extends StackPorts {
+  readonly ask: AskBrokers;
+  readonly applied: Applied;
+}
 
 export interface Reading {
   /** Changes when the files do. */
@@ -35,19 +59,16 @@ export interface Applied {
   save(): void;
 }
 
-export function openApplied(path: string): Applied {
+export function openApplied({ files, warn }: StackPorts, path: string): Applied {
   const applied: Applied = {
     ruleFiles: [],
     receivers: [],
     hasRoutes: false,
     dashboards: {},
-    save() {
-      writeFileSync(`${path}.new`, JSON.stringify(applied), { flush: true });
-      renameSync(`${path}.new`, path);
-    },
+    save: () => files.save(path, JSON.stringify(applied)),
   };
   try {
-    if (existsSync(path)) Object.assign(applied, JSON.parse(readFileSync(path, 'utf8')));
+    Object.assign(applied, JSON.parse(files.load(path) ?? '{}'));
   } catch (error) {
     warn(`${path}: ${describeError(error)}. The rules and dashboards of files that are gone by now will stay`);
   }
@@ -56,18 +77,8 @@ export function openApplied(path: string): Applied {
 
 const { filesEveryMs, settleMs } = limits.scrape;
 
-/** Git may delete a folder and make it anew. Its mount then stays empty, which would look as if all its files were gone. */
-function checkMounts(): void {
-  const table = existsSync(MOUNTS) ? readFileSync(MOUNTS, 'utf8') : '';
-  for (const [, point = ''] of table.matchAll(/\/\/deleted (\S+)/g)) {
-    const path = point.replaceAll('\\040', ' ');
-    if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true)
-      throw new Error(`the folder that is mounted at ${path} was deleted on the host. Restart this service`);
-  }
-}
-
 /** Returns a function that applies what has changed, and gives the current mistakes. It logs each of them once. */
-function follower({ name, read }: Part): () => Promise<readonly string[]> {
+function follower({ clock, say, warn, files }: StackPorts, { name, read }: Part): () => Promise<readonly string[]> {
   let appliedKey: string | null = null;
   let problems: readonly string[] = [];
   return async () => {
@@ -76,10 +87,10 @@ function follower({ name, read }: Part): () => Promise<readonly string[]> {
       const { key } = await read();
       if (key === appliedKey) return problems;
       // Half of a file may be valid, and would delete the rules of the other half.
-      await sleep(settleMs);
+      await sleep(clock, settleMs);
       const reading = await read();
       if (reading.key !== key) return problems;
-      checkMounts();
+      files.checkMounts();
       problems = await reading.apply();
       appliedKey = key;
     } catch (error) {
@@ -93,15 +104,13 @@ function follower({ name, read }: Part): () => Promise<readonly string[]> {
 }
 
 /** Runs until the process ends. */
-export function follow(parts: readonly Part[]): { isLoaded(): boolean } {
-  const followers = parts.map(follower);
+export function follow(ports: StackPorts, parts: readonly Part[]): { isLoaded(): boolean } {
+  const followers = parts.map((part) => follower(ports, part));
   let isLoaded = true;
-  void (async () => {
-    for (; ; await sleep(filesEveryMs)) {
-      let count = 0;
-      for (const update of followers) count += (await update()).length;
-      isLoaded = count === 0;
-    }
-  })();
+  void keepRunning(ports.clock, filesEveryMs, async () => {
+    let count = 0;
+    for (const update of followers) count += (await update()).length;
+    isLoaded = count === 0;
+  });
   return { isLoaded: () => isLoaded };
 }

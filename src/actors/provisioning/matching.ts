@@ -1,7 +1,7 @@
 // Says which of the active alerts a silence or a receiver selects.
-import type { Json } from '../../actors/api/table/json.ts';
+import { printable } from '../../core/printable.ts';
 import { countText } from '../../core/units.ts';
-import { printable } from '../common/printable.ts';
+import type { Json } from '../api/table/json.ts';
 
 const SHOWN = 10;
 

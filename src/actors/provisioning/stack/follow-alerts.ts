@@ -1,53 +1,24 @@
 // The rule files of prometheus.yml, and where alerts go: as alertmanager.yml says, or else to the Alertmanagers of prometheus.yml.
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { ConfigFile } from '../../actors/agent/scrape/config-ports.ts';
-import {
-  type LoadedConfig,
-  loadConfig,
-  readMatching,
-  readTexts,
-  type Texts,
-} from '../../actors/agent/scrape/load-config.ts';
-import { routeTreeKind, TREE_NAME } from '../../core/alerts/alertmanager/route-tree.ts';
-import { receiverKind } from '../../core/alerts/kinds.ts';
-import type { ServedKind } from '../../core/control/document-kind.ts';
-import { describeError, VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import type { Config } from '../../core/scrape-targets/config.ts';
-import { ageText, MINUTE_MS } from '../../core/units.ts';
-import { emptyRuleFile, parseRuleFile, type RuleFile } from '../alerts/rule-file.ts';
-import { type ApplyOptions, planChanges } from '../alerts/rules.ts';
-import type { AskBrokers } from '../common/ask-brokers.ts';
-import { say, warn } from '../common/log.ts';
-import { type Mount, realPath } from '../common/mounts.ts';
-import { readTextFile } from '../common/read-file.ts';
-import { askAbout } from '../common/stored-documents.ts';
-import type { Applied, Part } from './follow.ts';
-
-/** A file or a folder of another service. Without a path, the stack has none. */
-export interface Neighbour {
-  readonly path: string | undefined;
-  readonly mounts: readonly Mount[];
-}
+import { routeTreeKind, TREE_NAME } from '../../../core/alerts/alertmanager/route-tree.ts';
+import { receiverKind } from '../../../core/alerts/kinds.ts';
+import type { ServedKind } from '../../../core/control/document-kind.ts';
+import { VedetteError } from '../../../core/errors.ts';
+import { limits } from '../../../core/limits.ts';
+import type { Config } from '../../../core/scrape-targets/config.ts';
+import { ageText, MINUTE_MS } from '../../../core/units.ts';
+import { sleep } from '../../../streams/sleep.ts';
+import type { ConfigFile } from '../../agent/scrape/config-ports.ts';
+import { type LoadedConfig, loadConfig, readMatching, readTexts, type Texts } from '../../agent/scrape/load-config.ts';
+import { type ApplyOptions, planChanges } from '../plan-changes.ts';
+import { emptyRuleFile, type RuleFile } from '../rule-file.ts';
+import { askAbout } from '../stored-documents.ts';
+import type { Part, Stack } from './follow.ts';
 
 const LABELS_MS = 22_000;
 const FIRST_WAIT_MAX_MS = 2 * MINUTE_MS;
 const STAYS = '(the last good file stays in use)';
 
-/** Its mistakes are in `problems`. */
-export function readAlertmanager(path: string, mounts: readonly Mount[]): RuleFile {
-  const file: RuleFile = { ...emptyRuleFile(), mounts };
-  try {
-    parseRuleFile(readTextFile(realPath(mounts, path)), path, file);
-  } catch (error) {
-    file.problems.push(describeError(error));
-  }
-  if (file.alertmanager === undefined && file.problems.length === 0)
-    file.problems.push(`${path}:1: it has no route and no receivers`);
-  return file;
-}
-
-export async function deleteDocument(ask: AskBrokers, kind: ServedKind<unknown>, name: string): Promise<void> {
+export async function deleteDocument({ ask, say }: Stack, kind: ServedKind<unknown>, name: string): Promise<void> {
   await askAbout(ask, kind, 'DELETE', name).then(
     () => say(`${name} is deleted`),
     (error: unknown) => {
@@ -57,7 +28,12 @@ export async function deleteDocument(ask: AskBrokers, kind: ServedKind<unknown>,
 }
 
 /** Logs what changes. @throws the first error; with `goesOn`, only after all other steps. */
-async function change(ask: AskBrokers, file: RuleFile, options: Omit<ApplyOptions, 'prunes'>, goesOn: boolean) {
+async function change(
+  { ask, say, warn }: Stack,
+  file: RuleFile,
+  options: Omit<ApplyOptions, 'prunes'>,
+  goesOn: boolean,
+) {
   const { stages, remarks } = await planChanges(ask, file, { ...options, prunes: true });
   const errors: unknown[] = [];
   for (const { name, run } of stages.flatMap(({ steps }) => steps))
@@ -89,12 +65,13 @@ function configReader(file: ConfigFile): () => Promise<{ config: Config | null; 
   };
 }
 
-async function applyRules(ask: AskBrokers, applied: Applied, texts: Texts, everyMs: number): Promise<string[]> {
+async function applyRules(stack: Stack, texts: Texts, everyMs: number): Promise<string[]> {
+  const { applied, files } = stack;
   const file = emptyRuleFile(everyMs);
   const problems: string[] = [];
   for (const [path, text] of new Map(texts)) {
     const own =
-      typeof text === 'string' ? parseRuleFile(text, path, emptyRuleFile(everyMs), path, 'in a folder') : null;
+      typeof text === 'string' ? files.parseRuleFile(text, path, emptyRuleFile(everyMs), path, 'in a folder') : null;
     const mistakes = typeof text === 'string' ? (own?.problems ?? []) : [text.problem];
     problems.push(...mistakes.map((mistake) => `${mistake} ${STAYS}`));
     if (own === null || mistakes.length > 0) continue;
@@ -112,10 +89,10 @@ async function applyRules(ask: AskBrokers, applied: Applied, texts: Texts, every
   applied.save();
   const options = { dashboardUrl: '', exists: (path: string) => !gone.includes(path) };
   try {
-    await change(ask, file, options, true);
+    await change(stack, file, options, true);
   } finally {
     // This comes second, so that the rules of a renamed file keep their names and their alerts.
-    if (gone.length > 0) await change(ask, { ...emptyRuleFile(), sources: new Set(gone) }, options, true);
+    if (gone.length > 0) await change(stack, { ...emptyRuleFile(), sources: new Set(gone) }, options, true);
     applied.ruleFiles = applied.ruleFiles.filter((path) => !gone.includes(path));
     applied.save();
   }
@@ -123,65 +100,53 @@ async function applyRules(ask: AskBrokers, applied: Applied, texts: Texts, every
 }
 
 /** Replaces the earlier way of alerts, so that nobody is told twice. */
-async function applyReceivers(
-  ask: AskBrokers,
-  applied: Applied,
-  file: RuleFile,
-  dashboardUrl: string,
-): Promise<string[]> {
+async function applyReceivers(stack: Stack, file: RuleFile, dashboardUrl: string): Promise<string[]> {
+  const { applied } = stack;
+  const options = { dashboardUrl, exists: () => true };
   if (file.problems.length > 0) return file.problems.map((problem) => `${problem} ${STAYS}`);
-  for (const name of applied.receivers) if (!file.receivers.has(name)) await deleteDocument(ask, receiverKind, name);
+  for (const name of applied.receivers) if (!file.receivers.has(name)) await deleteDocument(stack, receiverKind, name);
   if (applied.hasRoutes && file.alertmanager === undefined) {
-    await deleteDocument(ask, routeTreeKind, TREE_NAME);
-    await change(ask, { ...emptyRuleFile(), alertmanager: { integrations: [], losses: 0 } }, { dashboardUrl }, false);
+    await deleteDocument(stack, routeTreeKind, TREE_NAME);
+    await change(stack, { ...emptyRuleFile(), alertmanager: { integrations: [], losses: 0 } }, options, false);
   }
   applied.receivers = [...file.receivers.keys()];
   applied.hasRoutes = file.alertmanager !== undefined;
   applied.save();
-  await change(ask, file, { dashboardUrl }, false);
+  await change(stack, file, options, false);
   return [];
 }
 
-function forwarding({ alertmanagers }: Config, dashboard: string): RuleFile {
+function forwarding({ files }: Stack, { alertmanagers }: Config, dashboard: string): RuleFile {
   const receivers = alertmanagers.map((url, at) => [
     at === 0 ? 'to-alertmanager' : `to-alertmanager-${at + 1}`,
     { url: `${url}/api/v2/alerts`, dashboard },
   ]);
-  return parseRuleFile(JSON.stringify({ receivers: Object.fromEntries(receivers) }), 'alerting');
+  return files.parseRuleFile(JSON.stringify({ receivers: Object.fromEntries(receivers) }), 'alerting');
 }
 
 /**
  * A new server has no samples, so `absent(up{job="shop"})` would fire. And its first alerts would lack the external labels: the agent
  * reports them, and the broker reads them, only every few seconds.
  */
-async function awaitFirstScrapes({ jobs, externalLabels }: Config): Promise<void> {
+async function awaitFirstScrapes({ clock, say }: Stack, { jobs, externalLabels }: Config): Promise<void> {
   const labelsMs = Object.keys(externalLabels).length > 0 ? LABELS_MS : 0;
   const scrapesMs = Math.max(0, ...jobs.map(({ intervalMs }) => intervalMs)) + limits.scrape.filesEveryMs;
   const ms = Math.min(Math.max(labelsMs, scrapesMs), FIRST_WAIT_MAX_MS);
   say(`the rules begin in ${ageText(ms)}, when the targets have been scraped`);
-  await sleep(ms);
+  await sleep(clock, ms);
 }
 
-export function alertParts(
-  ask: AskBrokers,
-  applied: Applied,
-  {
-    config: file,
-    alertmanager,
-    url,
-  }: { readonly config: ConfigFile; readonly alertmanager: Neighbour; readonly url: string },
-): Part[] {
+export function alertParts(stack: Stack, file: ConfigFile, url: string): Part[] {
   const readConfig = configReader(file);
-  let isNew = applied.ruleFiles.length === 0;
+  let isNew = stack.applied.ruleFiles.length === 0;
   const receivers: Part = {
     name: 'the receivers',
     async read() {
       const { config } = await readConfig();
-      const { path, mounts } = alertmanager;
-      const read = path === undefined ? config && forwarding(config, url) : readAlertmanager(path, mounts);
+      const read = stack.files.readAlertmanager() ?? (config && forwarding(stack, config, url));
       return {
         key: JSON.stringify(read, (_, value: unknown) => (value instanceof Map ? [...value] : value)),
-        apply: async () => (read === null ? [] : applyReceivers(ask, applied, read, url)),
+        apply: async () => (read === null ? [] : applyReceivers(stack, read, url)),
       };
     },
   };
@@ -189,14 +154,14 @@ export function alertParts(
     name: 'the rules',
     async read() {
       const { config, isBroken } = await readConfig();
-      if (isNew && config !== null && config.ruleFiles.length > 0) await awaitFirstScrapes(config);
+      if (isNew && config !== null && config.ruleFiles.length > 0) await awaitFirstScrapes(stack, config);
       isNew &&= config === null;
       const texts = await readMatching(config?.ruleFiles ?? [], file.files);
       return {
         key: JSON.stringify([isBroken, config?.evaluationMs, texts]),
         apply: async () => [
           ...(isBroken ? [`${file.path} has a mistake, so its rule_files are not read anew`] : []),
-          ...(config === null ? [] : await applyRules(ask, applied, texts, config.evaluationMs)),
+          ...(config === null ? [] : await applyRules(stack, texts, config.evaluationMs)),
         ],
       };
     },
