@@ -12,7 +12,7 @@ import { tableOf } from './outages/table.ts';
 import { createReport } from './support/figures.ts';
 
 /** The programs of this host, with their Debian packages. The servers come with the files of the machines. */
-const FOR_MACHINES = { debootstrap: 'debootstrap', 'systemd-nspawn': 'systemd-container', ip: 'iproute2' };
+const FOR_MACHINES = { mmdebstrap: 'mmdebstrap', 'systemd-nspawn': 'systemd-container', ip: 'iproute2' };
 const FOR_DOCKER = { dockerd: 'docker.io', busybox: 'busybox-static', curl: 'curl' };
 /** The slowest proofs need three restarts of 25 seconds each. */
 const SECONDS_MIN = 100;

@@ -60,7 +60,7 @@ const NEEDS = {
   journalctl: { programs: ['journalctl'], debian: 'systemd', variable: 'VEDETTE_JOURNALCTL' },
   pebble: { programs: ['pebble'], debian: 'pebble', variable: 'VEDETTE_PEBBLE' },
   lintian: { programs: ['lintian'], debian: 'lintian', variable: 'VEDETTE_LINTIAN' },
-  debootstrap: { programs: ['debootstrap'], debian: 'debootstrap', variable: 'VEDETTE_DEBOOTSTRAP' },
+  mmdebstrap: { programs: ['mmdebstrap'], debian: 'mmdebstrap', variable: 'VEDETTE_MMDEBSTRAP' },
   'systemd-nspawn': { programs: ['systemd-nspawn'], debian: 'systemd-container', variable: 'VEDETTE_SYSTEMD_NSPAWN' },
   dockerd: { programs: ['dockerd'], debian: 'docker.io', variable: 'VEDETTE_DOCKERD' },
   podman: { programs: ['podman'], debian: 'podman', variable: 'VEDETTE_PODMAN' },

@@ -1,50 +1,53 @@
-// The files of a small Debian 12 with systemd. debootstrap makes them once for each list of packages, and they stay in .cache/debian.
+// The files of a small Debian with systemd. mmdebstrap makes them once for each release and list of packages, and they stay in .cache/debian.
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { chmodSync, existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { packageRoot } from '../../src/actors/stores/package-root.ts';
-import { checkRoot, ownDirectory, removeLeftovers } from './sandbox.ts';
+import { checkRoot } from './sandbox.ts';
 
-const SUITE = 'bookworm';
+/** Without its hook, Debian 12 would install all of Perl to merge /usr. */
+const RELEASES = {
+  12: { suite: 'bookworm', flags: ['--hook-dir=/usr/share/mmdebstrap/hooks/merged-usr'] },
+  13: { suite: 'trixie', flags: [] },
+};
+export type Release = keyof typeof RELEASES;
+
 const BASE = ['systemd', 'systemd-sysv', 'dbus', 'curl'];
 const CACHE = fileURLToPath(new URL('.cache/debian', packageRoot));
-const roots = new Map<string, Promise<string>>();
+
+/**
+ * It runs under a lock, so whoever needs the same root waits for the first. A root gets its name only when it is complete.
+ * mmdebstrap mounts /proc, /sys and /dev in the root. In namespaces, no mount and no process outlasts it.
+ */
+const MAKE = `
+root=$1 suite=$2
+shift 2
+[ ! -d "$root" ] || exit 0
+rm -rf --one-file-system "$root.new"
+unshare --mount --pid --fork --kill-child --mount-proc "\${VEDETTE_MMDEBSTRAP:-mmdebstrap}" \\
+  --variant=minbase --dpkgopt=force-unsafe-io "$@" "$suite" "$root.new" </dev/null
+sync --file-system "$root.new"
+mv "$root.new" "$root"`;
 
 /** Resolves to a directory that nobody may change. */
-export function debianRoot(packages: readonly string[]): Promise<string> {
+export async function debianRoot(packages: readonly string[], release: Release = 12): Promise<string> {
   checkRoot();
+  const { suite, flags } = RELEASES[release];
   const list = [...new Set([...BASE, ...packages])].sort().join();
-  const root = roots.get(list) ?? provide(list);
-  roots.set(list, root);
-  return root;
-}
-
-async function provide(list: string): Promise<string> {
+  const root = join(CACHE, `${suite}-${createHash('sha256').update(list).digest('hex').slice(0, 12)}`);
   // The root has programs with the setuid bit, which get no updates. So other users must not reach it.
   mkdirSync(CACHE, { recursive: true });
   chmodSync(CACHE, 0o700);
-  removeLeftovers([CACHE]);
-  const root = join(CACHE, `${SUITE}-${createHash('sha256').update(list).digest('hex').slice(0, 12)}`);
   if (existsSync(root)) return root;
-  const unfinished = ownDirectory(CACHE);
-  chmodSync(unfinished, 0o755);
-  // debootstrap mounts /proc in the root. In namespaces, no mount and no process outlasts it.
-  const unshare = ['--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
-  const debootstrap = [process.env['VEDETTE_DEBOOTSTRAP'] ?? 'debootstrap', '--variant=minbase', `--include=${list}`];
+  const make = ['sh', '-ec', MAKE, 'make', root, suite, `--include=${list}`, ...flags];
   try {
-    await promisify(execFile)('unshare', [...unshare, ...debootstrap, SUITE, unfinished]);
-    // Another process may have been faster.
-    if (!existsSync(root)) renameSync(unfinished, root);
+    await promisify(execFile)('flock', [`${root}.lock`, ...make]);
     return root;
   } catch (error) {
-    const { stdout = '', message } = error as Error & { stdout?: string };
-    throw new Error(`Debian's debootstrap could not make a root: ${message}\n${stdout.slice(-1_000)}`, {
-      cause: error,
-    });
-  } finally {
-    rmSync(unfinished, { recursive: true, force: true });
+    const { stderr, message } = error as Error & { stderr?: string };
+    throw new Error(`mmdebstrap could not make a root of Debian ${release}:\n${(stderr || message).slice(-2_000)}`);
   }
 }

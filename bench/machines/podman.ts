@@ -1,9 +1,10 @@
-// A real Podman with its service, in the namespaces of a Docker machine, which ends it. Its containers have that machine's network.
+// A real Podman with its service and one image. Its containers have the network of their machine.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { until } from '../../scenarios/engine/live/until.ts';
 import { quoted } from './commands.ts';
 import { type DockerMachine, IMAGE } from './docker.ts';
+import { bootSystemd, type SystemdMachine, type SystemdOptions } from './systemd.ts';
 
 const PODMAN = process.env['VEDETTE_PODMAN'] ?? 'podman';
 
@@ -27,6 +28,7 @@ network_config_dir = "$PWD/networks"
 END
 printf '[storage]\\ndriver = "vfs"\\ngraphroot = "%s"\\nrunroot = "/run/containers"\\n' "$PWD/podman" >storage.conf`;
 
+/** Runs this host's Podman in the namespaces of a Docker machine, which ends it. */
 export async function startPodman(machine: DockerMachine) {
   const { directory } = machine;
   const pathOf = (file: string) => quoted(join(directory, file));
@@ -37,4 +39,31 @@ export async function startPodman(machine: DockerMachine) {
   machine.start(`${podman} system service --time=0 unix://${quoted(socket)} >podman.log 2>&1`);
   await until('Podman listens', () => existsSync(socket), 60_000);
   return { socket, podman: (...args: string[]) => machine.run(`${podman} ${args.map(quoted).join(' ')}`) };
+}
+
+/**
+ * The machine's files are an overlay, which cannot carry another one. It may not change /proc/sys, as a bridge would need, and its control
+ * groups may have no controllers.
+ */
+const SET_UP_INSIDE = `
+set -e
+printf '[storage]\\ndriver = "vfs"\\ngraphroot = "/var/lib/containers/storage"\\nrunroot = "/run/containers/storage"\\n' >/etc/containers/storage.conf
+printf '[containers]\\nnetns = "host"\\npids_limit = 0\\n' >/etc/containers/containers.conf
+mkdir -p /run/image/bin /run/image/tmp
+cp /usr/bin/busybox /run/image/bin
+chroot /run/image /bin/busybox --install -s /bin
+tar -C /run/image -c . | podman import --quiet --change 'ENV PATH=/bin' - ${IMAGE}
+systemctl enable --now podman.socket`;
+
+/** Boots a Debian 13 whose own Podman 5 runs under its systemd. */
+export async function bootPodman(options: Omit<SystemdOptions, 'release'> = {}): Promise<SystemdMachine> {
+  const packages = ['podman', 'crun', 'busybox-static', ...(options.packages ?? [])];
+  const machine = await bootSystemd({ ...options, release: 13, packages });
+  try {
+    await machine.run(SET_UP_INSIDE);
+    return machine;
+  } catch (error) {
+    await machine.stop();
+    throw error;
+  }
 }

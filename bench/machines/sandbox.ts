@@ -84,10 +84,10 @@ export function checkRoot(): void {
 }
 
 /** Names a directory after this process, so that `removeLeftovers` can tell when nobody needs it. */
-export const ownDirectory = (parent: string): string => mkdtempSync(join(parent, `${PREFIX}${process.pid}-`));
+const ownDirectory = (parent: string): string => mkdtempSync(join(parent, `${PREFIX}${process.pid}-`));
 
 /** Removes the directories and control groups in these places whose process is gone. */
-export function removeLeftovers(places: readonly string[]): void {
+function removeLeftovers(places: readonly string[]): void {
   const isLeft = (name: string) => {
     const [, pid] = new RegExp(`^${PREFIX}(\\d+)-\\w{6}$`).exec(name) ?? [];
     return pid !== undefined && !existsSync(`/proc/${pid}`);

@@ -1,15 +1,17 @@
-// A Debian 12 with a real systemd, in a container of systemd-nspawn. Each machine writes to an overlay of its own, above the cached root.
+// A Debian with a real systemd, in a container of systemd-nspawn. Each machine writes to an overlay of its own, above the cached root.
 // That overlay has 4 GiB and is in memory. So a machine cannot fill the host's disk, and removing its files takes no time.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createReadStream, readdirSync, readFileSync } from 'node:fs';
 import { type Commands, createCommands, quoted } from './commands.ts';
-import { debianRoot } from './debian-root.ts';
+import { debianRoot, type Release } from './debian-root.ts';
 import { packingArguments } from './program-files.ts';
 import { mountedHierarchies, openSandbox, type Sandbox } from './sandbox.ts';
 
 export interface SystemdOptions {
   readonly hostname?: string;
+  /** Debian 12 has systemd 252 and Podman 4, and is the default. Debian 13 has systemd 257 and Podman 5. */
+  readonly release?: Release;
   /** Further packages of Debian. */
   readonly packages?: readonly string[];
   /** Files, directories or sockets of this host, by their paths in the machine. They are read-only, but a socket takes connections. */
@@ -60,11 +62,11 @@ function findSystemd({ name }: Sandbox): string | undefined {
 
 /** Resolves when systemd has started its units. */
 export async function bootSystemd(options: SystemdOptions = {}): Promise<SystemdMachine> {
-  const { hostname = 'machine', packages = [], shared = {}, masked = [], networkOf } = options;
+  const { hostname = 'machine', release, packages = [], shared = {}, masked = [], networkOf } = options;
   const binds = Object.entries(shared).map(([inside, outside]) => `--bind-ro=${outside}:${inside}`);
   const sandbox = await openSandbox({
     script: BOOT,
-    args: [await debianRoot(packages), hostname, ...binds, ...masked.map((unit) => `systemd.mask=${unit}`)],
+    args: [await debianRoot(packages, release), hostname, ...binds, ...masked.map((unit) => `systemd.mask=${unit}`)],
     networkOf,
     hierarchies: mountedHierarchies(['.', 'systemd', 'unified']),
   });

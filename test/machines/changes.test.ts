@@ -1,6 +1,6 @@
 // level: slow
 // watchdog: 600s
-// needs: dockerd busybox ip debootstrap systemd-nspawn
+// needs: dockerd busybox ip mmdebstrap systemd-nspawn
 // An installed agent annotates what a real dpkg, systemd and Docker change.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -1,6 +1,6 @@
 // level: slow
 // watchdog: 600s
-// needs: dockerd podman busybox ip debootstrap systemd-nspawn
+// needs: dockerd podman busybox ip mmdebstrap systemd-nspawn
 // Containers crash and are stopped in a real Docker and a real Podman. The stories run at the same time, because they mostly wait.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

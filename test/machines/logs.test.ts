@@ -1,6 +1,6 @@
 // level: slow
 // watchdog: 300s
-// needs: dockerd busybox ip debootstrap systemd-nspawn
+// needs: dockerd busybox ip mmdebstrap systemd-nspawn
 // An installed agent searches the journal of a real systemd, and the logs of a real Docker through its relay.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

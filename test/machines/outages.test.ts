@@ -1,7 +1,7 @@
 // level: slow
 // watchdog: 1200s
 // runs: alone
-// needs: debootstrap systemd-nspawn dockerd busybox ip curl
+// needs: mmdebstrap systemd-nspawn dockerd busybox ip curl
 // Runs `vedette bench outages`. The seconds depend on the machine, so they are not judged.
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';

@@ -1,6 +1,6 @@
 // level: slow
 // watchdog: 900s
-// needs: debootstrap systemd-nspawn ip ping pebble lintian registry
+// needs: mmdebstrap systemd-nspawn ip ping pebble lintian registry
 // compile: never
 // The life of a server under a real systemd: installed from the last release, upgraded by the package, and restored on another machine.
 import { execFile } from 'node:child_process';

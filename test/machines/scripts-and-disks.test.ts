@@ -1,6 +1,6 @@
 // level: slow
 // watchdog: 600s
-// needs: debootstrap systemd-nspawn ip nagios-plugins
+// needs: mmdebstrap systemd-nspawn ip nagios-plugins
 // An installed server runs a real plugin of Nagios, and its timer runs stand-ins for smartctl and dmsetup. A webhook gets the messages.
 import { dirname } from 'node:path';
 import { suite } from 'uvu';

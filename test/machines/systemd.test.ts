@@ -1,6 +1,6 @@
 // level: slow
 // watchdog: 600s
-// needs: debootstrap systemd-nspawn ip
+// needs: mmdebstrap systemd-nspawn ip
 // `vedette install server` under a real systemd. The machine is a container, so the agent's unit sees another boot id than the journal has.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -1,6 +1,6 @@
 // level: slow
 // watchdog: 600s
-// needs: debootstrap systemd-nspawn ip
+// needs: mmdebstrap systemd-nspawn ip
 // Units and programs break under a real systemd, beside harmless events. The agent is installed, so it has no privileges.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
