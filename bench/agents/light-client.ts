@@ -1,12 +1,12 @@
-// The two calls of an agent, on bare HTTP/2. Brokers get the same messages and pings as from grpc-js. Real agents have processors of their
+// The session of an agent, on bare HTTP/2. Brokers get the same messages and pings as from grpc-js. Real agents have processors of their
 // own, and here a thousand copies of grpc-js would take those of the brokers.
 import { type ClientHttp2Session, connect, constants, type IncomingHttpHeaders } from 'node:http2';
 import type { SecureContext } from 'node:tls';
-import { firstValueFrom, Subject } from 'rxjs';
+import { Subject } from 'rxjs';
 import type { ReporterPorts } from '../../src/actors/agent/broker-link.ts';
 import { connectionProblem } from '../../src/actors/transports/connection-problem.ts';
 import { agentChannelOptions } from '../../src/actors/transports/grpc/grpc-client.ts';
-import { callDefinition, type Method, streamDefinition } from '../../src/actors/transports/grpc/grpc-definitions.ts';
+import { type Method, streamDefinition } from '../../src/actors/transports/grpc/grpc-definitions.ts';
 import { unavailable, VedetteError } from '../../src/core/errors.ts';
 import type { Wire } from '../../src/streams/wire.ts';
 
@@ -34,11 +34,6 @@ export function createLightClients(secureContext: SecureContext, token: string):
   return {
     get: (address) => ({
       reportMetrics: (reached) => openCall(sessionWith(address, reached), token, streamDefinition.reportMetrics),
-      listBrokers() {
-        const { inbox, outbox } = openCall(sessionWith(address), token, callDefinition.listBrokers);
-        outbox.next({});
-        return firstValueFrom(inbox);
-      },
     }),
     close: () => sessions.forEach((session) => session.destroy()),
   };

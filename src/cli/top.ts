@@ -126,7 +126,6 @@ function topPrograms(values: Values, by: string, period: Period, k: number): Pro
   if ((values.optional('fn') ?? 'avg') !== 'avg')
     throw invalidArgument('fn', 'programs are ranked by their mean; leave out --fn');
   const subject = values.switch('workloads') ? 'workloads' : 'programs';
-  // Brokers of release 0.2.0 refuse the parameter `workloads`.
   const grouping =
     subject === 'workloads'
       ? ({ workloads: 'true' } as const)

@@ -146,7 +146,7 @@ test('--hold-formats refuses the directory of 0.1.0, and changes no file', async
   const started = stage.startBroker(stage.at(THIS_CHECKOUT, NOW), data, '--hold-formats');
   await assert.rejects(
     started.then((broker) => broker.stop()),
-    /lacks the formats samples, alerts/,
+    /lacks formats of release 0\.3\.0/,
   );
   assert.deepEqual(files(), before);
 });

@@ -5,7 +5,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
-import type { StartChange, World } from '../../scenarios/engine/world/world.ts';
+import type { World } from '../../scenarios/engine/world/world.ts';
 import { openSchemaTable } from '../../src/actors/agent/schema-table.ts';
 import { openQueue } from '../../src/actors/stores/queue.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
@@ -20,9 +20,9 @@ const STEADY = Array.from({ length: 60 }, (_, at) => series('steady.value', { nu
 const programAt = (ms: number) => `job-${Math.floor(ms / 3_000)}`;
 const valueAt = (ms: number) => (ms % 100_000) / 1e4;
 
-async function clusterOf(how: StartChange = {}): Promise<World> {
+async function clusterOf(): Promise<World> {
   const cluster = createWorld({ brokers: 3, shards: 1, replicas: 3, seed: 1 });
-  for (const id of cluster.ids) cluster.start(id, how);
+  for (const id of cluster.ids) cluster.start(id);
   await cluster.until('all brokers are ready', allReady(cluster));
   return cluster;
 }
@@ -151,21 +151,14 @@ test('brokers that have never seen the series get them whole, and no row is lost
   await assertStored(cluster, host.times);
 });
 
-test('an older broker gets neither changes of schemas nor of rows, and its log has none', async () => {
-  const cluster = await clusterOf({ readsFormats: ['samples', 'alerts'] });
+test('a broker that does not offer to read changes gets whole schemas and rows', async () => {
+  const cluster = await clusterOf();
   await cluster.advance(250);
   const host = hostOf(cluster);
-  const first = host.start();
-  await cluster.advance(7_000);
-  await drain(cluster, first);
-  const programs = new Set(host.times.map(programAt)).size;
-  assert.equal([host.wholeSchemas(), copiesIn(cluster, cluster.ids[0] as BrokerId, '/data/log')], [1, programs]);
-
-  host.batches.length = 0;
   host.overrides = { readsChanges: false, knowsSchema: false };
-  const second = host.start();
+  const agent = host.start();
   await cluster.advance(7_000);
-  await drain(cluster, second);
+  await drain(cluster, agent);
   assert.ok(host.wholeSchemas() >= 3);
   assert.not.ok(host.batches.some(({ frames }) => frames?.some(({ deltas }) => deltas?.length)));
   await assertStored(cluster, host.times);

@@ -108,14 +108,6 @@ test('matchers choose alerts, a fallback gets the rest, and saving says what is 
   assert.equal(rest.matching.alerts.map(({ id }) => id.split('/')[1]).sort(), ['lab', 'pay']);
 });
 
-test('matchers and fallbacks are refused while their format is off', async () => {
-  const { alerts, done } = await alone({}, { holdsFormats: true });
-  const refusal = /the format "matchers" is off/;
-  await rejects(done(alerts().putSilence(null, { matchers: ['a=b'], for: '1h' }, undefined)), refusal);
-  for (const fields of [{ fallback: true }, { match: { matchers: ['a=b'] } }])
-    await rejects(done(alerts().putReceiver('ops', { url: 'https://ops/', ...fields })), refusal);
-});
-
 test('rules and queries understand a metric as PromQL spells it', async () => {
   const { cluster, putRule, active, done } = await alone({});
   startAgent(cluster, 'web', 0, 2_000);

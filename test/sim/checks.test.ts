@@ -659,23 +659,6 @@ test('a title can be changed alone, and needs its format', async () => {
   await assert.rejects(older.put('shop', { ...SHOP, title: 'Web shop' }), /title needs the new formats/);
 });
 
-test('a job of release 0.2.0 gets its secret URL with the new format, which schedules, pauses and failures need', async () => {
-  const { cluster, call, put, get } = await started(1, { holdsFormats: true });
-  async function restart(options = {}) {
-    for (const id of cluster.ids) cluster.crash(id);
-    for (const id of cluster.ids) cluster.start(id, options);
-    await cluster.until('the brokers are ready', allReady(cluster));
-    await cluster.advance(3_000);
-  }
-  await restart({ readsFormats: ['samples', 'alerts'] });
-  assert.equal((await put('backup', { heartbeat: '1h' })).pingUrl, undefined);
-  for (const body of [{ cron: '@daily' }, { paused: true }]) await assert.rejects(put('backup', body), /"cron" is off/);
-  await assert.rejects(call('/api/v1/checks/backup/ping/fail'), /"cron" is off/);
-  await restart();
-  await call((await get('backup')).pingUrl ?? '');
-  assert.equal((await get('backup')).state, 'up');
-});
-
 test('only the agents get the secrets of a check, and a change need not repeat them', async () => {
   const { cluster, told, service, call, put, get, agent, query, receive } = await started();
   const { runs } = agent('a');
@@ -734,17 +717,8 @@ test('an address that means another one gets a warning', async () => {
     assert.equal(await warning(url), '');
 });
 
-test('fields that an older broker cannot read wait for their format, and their defaults are not stored', async () => {
-  const { put } = await started(1, { readsFormats: ['samples', 'alerts'] });
-  const urls = ['ping', 'smtp', 'IMAP'].map((scheme) => ({ url: `${scheme}://shop.test` }));
-  for (const fields of [
-    ...urls,
-    { method: 'HEAD' },
-    { body: 'a' },
-    { expect: { absent: 'a' } },
-    { expect: { status: '2xx' } },
-  ])
-    await assert.rejects(put('shop', { ...SHOP, ...fields }), /the format "probes" is off/);
+test('the defaults of a request are not stored', async () => {
+  const { put } = await started(1);
   const { method, body, expect } = await put('shop', { ...SHOP, method: 'GET', body: '', expect: { absent: '' } });
   assert.deepEqual([method, body, expect], [undefined, undefined, {}]);
 });
@@ -755,15 +729,6 @@ test('retries, the name for the greeting of SMTP, and more kinds of mail wait fo
   for (const url of ['smtp://mail.test?hello=mon.example.com', 'smtps://mail.test', 'POP3://mail.test'])
     await assert.rejects(put('mail', { url }), /"release-0.4" is off/);
   await assert.rejects(put('shop', { ...SHOP, retries: 0 }), /retries needs the new formats/);
-});
-
-test('a token is not bound to labels while older brokers could ignore them', async () => {
-  const create = (world: Awaited<ReturnType<typeof started>>, labels: object) =>
-    world.call('/api/v1/tokens', 'POST', { role: 'agent', labels });
-  await create(await started(), { region: 'eu' });
-  const held = await started(1, { holdsFormats: true });
-  await assert.rejects(create(held, { region: 'eu' }), /a token with labels needs the new formats/);
-  await create(held, {});
 });
 
 test('a wrong check is refused with its field', async () => {

@@ -194,12 +194,11 @@ test('both survive restarts of one broker after another, and snapshots', async (
   }
 });
 
-test('only a dashboard that 0.2.0 cannot read waits for its format, and a large one survives a snapshot', async () => {
+test('a dashboard is stored without its defaults, and a large one survives a snapshot', async () => {
   const cluster = createWorld({ brokers: 3, shards: 1, replicas: 3, seed: 1 });
-  for (const id of cluster.ids) cluster.start(id, id === THIRD ? { readsFormats: ['samples', 'alerts'] } : {});
+  for (const id of cluster.ids) cluster.start(id);
   await cluster.until('the brokers are ready', allReady(cluster));
   const { state } = cluster.broker(FIRST).documents;
-  await cluster.until('the formats of 0.2.0 are on', () => state.features.has('alerts'));
   const { save, call } = clientOf(cluster);
   const queries = [{ name: 'n', promql: 'up', instant: false }];
   await save('old', { variables: [], panels: [{ queries, thresholds: [], unit: 'By', title: 'a' }] });
@@ -209,21 +208,6 @@ test('only a dashboard that 0.2.0 cannot read waits for its format, and a large 
   );
   const variables = [{ name: 'job', kind: 'query', query: 'label_values(up, job)' }];
   const long = { query: `up # ${'x'.repeat(30_000)}` };
-  for (const [body, what] of [
-    [{ variables }, 'the field variables'],
-    [{ panels: [{ ...UP, kind: 'pie' }] }, 'a panel of the kind pie'],
-    [{ panels: [{ ...UP, unit: 'ms' }] }, 'the unit ms'],
-    [{ panels: [{ queries: [{ promql: 'up', instant: true }] }] }, 'the field instant'],
-    [{ panels: [{ query: 'rate(up[$__rate_interval])' }] }, 'a macro'],
-    [{ panels: [{ queries: Array(13).fill('up') }] }, 'more than 12 queries'],
-    [{ panels: Array(101).fill(UP) }, 'more than 100 panels'],
-    [{ panels: Array(5).fill(long) }, 'more than 128 KiB'],
-  ] as const)
-    await rejects(save('new', body), new RegExp(`a dashboard with ${what}.*"grafana-dashboards" is off`));
-
-  cluster.crash(THIRD);
-  cluster.start(THIRD);
-  await cluster.until('the format is on', () => state.features.has('grafana-dashboards'));
   const panels = [{ kind: 'row', repeat: 'job' }, { query: 'sum by ($job) (up{job="$job"})' }, ...Array(30).fill(long)];
   const saved = await save('new', { title: 'A / B', variables, panels });
   await answerOf(cluster, 'a snapshot', cluster.broker(FIRST).admin.snapshot('control'));

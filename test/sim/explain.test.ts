@@ -8,7 +8,6 @@ import type { Json } from '../../src/actors/api/table/json.ts';
 import { paintFor } from '../../src/cli/common/paint.ts';
 import { searchedRange, whyLines } from '../../src/cli/why.ts';
 import { VedetteError } from '../../src/core/errors.ts';
-import { decodeQuestion, encodeQuestion } from '../../src/core/explain/codec.ts';
 import { seriesName } from '../../src/core/explain/sentences.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { labelsFrom } from '../../src/core/names.ts';
@@ -225,19 +224,6 @@ test('`metric` limits the changes and the onset to a resource, a word or a selec
   const lines = whyLines(view, await why('db-1', view.metric), 100, paintFor({}));
   assert.match(lines.join('\n'), /no series for --metric process.cpu.usgae[^]*did you mean.*process.cpu.usage/);
   assert.match(JSON.stringify((await ask(cluster, 'metric=a{b')).body), 'has no closing brace');
-
-  // Brokers of release 0.2.0 do not know the field.
-  for (const id of cluster.ids) {
-    const { service } = cluster.broker(id);
-    const compare = service.compare.bind(service);
-    service.compare = (bytes, context) => {
-      const asked = decodeQuestion(bytes);
-      return compare(encodeQuestion({ ...asked, request: { ...asked.request, metrics: [] } }), context);
-    };
-  }
-  const mixed = await explain(cluster, `${RANGE}&metric=cpu&k=100`);
-  assert.equal([...new Set(mixed.changes.map(({ metric }) => metric))], ['process.cpu.usage']);
-  assert.match(mixed.incompleteReason ?? '', 'a broker of release 0.2.0');
 });
 
 test('the best of many shards are merged, and brokers that fail make the answer incomplete', async () => {

@@ -4,10 +4,14 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
+import { openDocuments } from '../../src/actors/control/document-store.ts';
+import type { RaftGroup } from '../../src/actors/raft/raft-group.ts';
 import { readIdentity } from '../../src/actors/stores/identity.ts';
 import { type Feature, FEATURES, REQUIRED_FEATURES } from '../../src/core/control/features.ts';
+import { dashboardKind } from '../../src/core/dashboards/dashboard.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
-import { allReady } from '../support/scenes.ts';
+import { vedette } from '../../src/core/proto.ts';
+import { allReady, answerOf } from '../support/scenes.ts';
 
 const test = suite('formats');
 const [ONE, TWO, THREE] = [1, 2, 3].map((n) => `broker-${n}`) as [BrokerId, BrokerId, BrokerId];
@@ -17,6 +21,7 @@ const allUse = (cluster: World, features: readonly Feature[]) => () =>
   cluster.ids.every((id) => formatsAt(cluster, id)?.enabled.join() === features.join());
 /** The formats of a release that lacks only the last one. */
 const [OLD, NEW] = [FEATURES.slice(0, -1), FEATURES.slice(-1)];
+const OF_0_2_0: Feature[] = ['samples', 'alerts'];
 
 async function restart(cluster: World, id: BrokerId, how: Parameters<World['start']>[1] = {}): Promise<void> {
   cluster.crash(id);
@@ -106,15 +111,15 @@ test('a format is turned on when all members can read it, although one cannot re
   assert.equal(formatsAt(cluster, ONE)?.obstacles, ['broker-3 runs an older version']);
 });
 
-test('--hold-formats refuses a directory of release 0.1.0, and that release still opens it', async () => {
+test('--hold-formats refuses a directory of release 0.2.0, and that release still opens it', async () => {
   const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 10 });
-  cluster.start(ONE, { readsFormats: [] });
+  cluster.start(ONE, { readsFormats: OF_0_2_0 });
   await cluster.until('it is ready', allReady(cluster));
   cluster.crash(ONE);
-  const refusal = /\/data lacks the formats samples, alerts.*Make a backup and start without the flag.*0\.3\.0/;
+  const refusal = /\/data lacks formats of release 0\.3\.0.*Make a backup and start without the flag.*0\.3\.0/;
   assert.throws(() => cluster.start(ONE, { holdsFormats: true }), refusal);
-  assert.equal(storedAt(cluster, ONE), []);
-  cluster.start(ONE, { readsFormats: [] });
+  assert.equal(storedAt(cluster, ONE), OF_0_2_0);
+  cluster.start(ONE, { readsFormats: OF_0_2_0 });
   await cluster.until('it is ready again', allReady(cluster));
 });
 
@@ -136,16 +141,36 @@ test('a cluster that holds all formats gets the required ones from its first upg
   assert.equal(cluster.failures, []);
 });
 
-test('a broker of release 0.1.0 is told what to do, and the cluster works again when all are upgraded', async () => {
+test('a change right after an upgrade from 0.2.0 is applied by the new rules, although the entry of the switch is late', async () => {
+  const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 11 });
+  cluster.start(ONE, { readsFormats: OF_0_2_0 });
+  await cluster.until('it is ready', allReady(cluster));
+  cluster.crash(ONE);
+  cluster.start(ONE);
+  const { documents, groups } = cluster.broker(ONE);
+  const control = groups.find(({ id }) => id === 'control') as RaftGroup;
+  const propose = control.propose.bind(control);
+  control.propose = (entry, ...rest) => {
+    if (!vedette.v1.ControlEntry.decode(entry.subarray(1)).announced) propose(entry, ...rest);
+  };
+  await cluster.until('it is ready again', allReady(cluster));
+
+  const tooLargeFor020 = { panels: Array(5).fill({ query: `up # ${'x'.repeat(30_000)}` }) };
+  const dashboards = openDocuments(dashboardKind, documents);
+  await answerOf(cluster, 'the dashboard is stored', dashboards.put('large', tooLargeFor020));
+  assert.is(dashboards.all().get('large')?.panels.length, 5);
+});
+
+test('a broker of release 0.2.0 is told what to do, and the cluster works again when all are upgraded', async () => {
   const cluster = createWorld({ brokers: 3, shards: 1, replicas: 3, seed: 9 });
-  for (const id of cluster.ids) cluster.start(id, { readsFormats: [] });
+  for (const id of cluster.ids) cluster.start(id, { readsFormats: OF_0_2_0 });
   await cluster.until('all brokers are ready', allReady(cluster));
   cluster.crash(ONE);
   cluster.start(ONE);
   const refusal =
-    /broker-2 runs vedette 0\.1\.0, which cannot be in one cluster with the version of broker-1\. Stop all/;
+    /broker-2 runs vedette 0\.2\.0 or older, which cannot be in one cluster with the version of broker-1\. Stop all/;
   await cluster.until('it is refused', () => cluster.warnings.some((warning) => refusal.test(warning)));
-  assert.equal(storedAt(cluster, TWO), []);
+  assert.equal(storedAt(cluster, TWO), OF_0_2_0);
 
   for (const id of [TWO, THREE]) cluster.crash(id);
   for (const id of [TWO, THREE]) cluster.start(id);

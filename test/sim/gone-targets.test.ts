@@ -5,10 +5,9 @@
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { StartChange, World, WorldOptions } from '../../scenarios/engine/world/world.ts';
+import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
 import type { Shard } from '../../src/actors/shard/shard.ts';
-import { FEATURES } from '../../src/core/control/features.ts';
 import { unavailable } from '../../src/core/errors.ts';
 import type { BrokerId, HostId } from '../../src/core/ids.ts';
 import { vedette } from '../../src/core/proto.ts';
@@ -28,7 +27,7 @@ const SERIES = ['up', 'jobs_total'].map((metric) => ({
   kind: 'gauge' as const,
 }));
 
-async function started(change: StartChange = {}, options: Partial<WorldOptions> = {}): Promise<World> {
+async function started(options: Partial<WorldOptions> = {}): Promise<World> {
   const world = createWorld({
     brokers: 1,
     shards: 1,
@@ -38,7 +37,7 @@ async function started(change: StartChange = {}, options: Partial<WorldOptions> 
     heartbeatMs: 500,
     ...options,
   });
-  world.start(ONE, change);
+  world.start(ONE);
   await world.until('it is ready', allReady(world));
   await world.advance(2_000);
   return world;
@@ -55,10 +54,10 @@ async function passHours(world: World, hours: number, steps = 6): Promise<void> 
   }
 }
 
-async function restart(world: World, change?: StartChange): Promise<void> {
+async function restart(world: World): Promise<void> {
   await answerOf(world, 'the snapshot', world.broker(ONE).admin.snapshot('shard-0'));
   world.crash(ONE);
-  world.start(ONE, change);
+  world.start(ONE);
   await world.until('it is ready again', allReady(world));
   await world.advance(2_000);
 }
@@ -131,16 +130,14 @@ test('every kind of query finds a target that is gone, also after a restart and 
   assert.equal(await instancesOf(world), ['pod-1']);
 });
 
-test('a host that release 0.2.0 has deleted and forgotten stays deleted', async () => {
-  const world = await started({ readsFormats: FEATURES.filter((feature) => feature !== 'targets') });
-  await runPods(world, ['old', 'pod']);
-  await passHours(world, 6);
+test('a host that was deleted and forgotten before the first record was dropped stays deleted', async () => {
+  const world = await started();
+  await runPods(world, ['old']);
   assert.is((await deleteHost(world, 'old')).status, 200);
   await passHours(world, 30);
   while (shardOf(world).hosts.has('old' as HostId)) await write(world, 'busy', world.clock.now(), [['load', 1]]);
-  assert.ok(shardOf(world).hosts.has('pod' as HostId), 'no record is dropped while the format is off');
 
-  await restart(world);
+  await runPods(world, ['pod']);
   await passHours(world, 48, 12);
   assert.equal(
     [...shardOf(world).hosts.values()].map(({ host, state }) => `${host} ${state}`),
@@ -203,7 +200,7 @@ test('an aggregate knows the labels that a target which is gone had from up and 
 });
 
 test('nothing keeps a target that is gone: no subscription, no writer of Redis, and no slab of samples', async () => {
-  const world = await started({}, { redis: true });
+  const world = await started({ redis: true });
   const keptBy = watchKey('pod-1');
   const request = { delivery: vedette.v1.Delivery.LATEST, maxRateHz: 1, events: true };
   const subscription = world

@@ -4,8 +4,7 @@ import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { StartChange, World, WorldOptions } from '../../scenarios/engine/world/world.ts';
-import { FEATURES } from '../../src/core/control/features.ts';
+import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
 import { describeError, unavailable, type VedetteError } from '../../src/core/errors.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { prometheus, vedette } from '../../src/core/proto.ts';
@@ -17,7 +16,7 @@ import { storedParts } from '../support/stored-parts.ts';
 
 const test = suite('import');
 
-async function started(options: Partial<WorldOptions> = {}, change: StartChange = {}): Promise<World> {
+async function started(options: Partial<WorldOptions> = {}): Promise<World> {
   const world = createWorld({
     brokers: 3,
     shards: 1,
@@ -27,7 +26,7 @@ async function started(options: Partial<WorldOptions> = {}, change: StartChange 
     heartbeatMs: 500,
     ...options,
   });
-  for (const id of world.ids) world.start(id, change);
+  for (const id of world.ids) world.start(id);
   await world.until('all are ready', allReady(world));
   await world.advance(5_000);
   return world;
@@ -99,11 +98,6 @@ test('its age limit is the retention, and it needs its format', async () => {
   );
   assert.equal([stored, rejected], [1, 1]);
   assert.match(reason ?? '', '--retention');
-  const old = await started(one, { readsFormats: FEATURES.filter((name) => name !== 'imports') });
-  assert.match(
-    await importUp(old, 'old', [old.clock.now()]).then(String, describeError),
-    'the format "imports" is off',
-  );
 });
 
 test('it waits while files cannot be written, and live samples do not', async () => {

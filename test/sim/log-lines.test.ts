@@ -3,7 +3,7 @@
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { StartChange, World, WorldOptions } from '../../scenarios/engine/world/world.ts';
+import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
 import { startLastWords } from '../../src/actors/agent/last-words.ts';
 import { NotSent } from '../../src/actors/alerts/send-message.ts';
 import { type Caller, localCaller } from '../../src/actors/api/caller.ts';
@@ -27,9 +27,9 @@ const SERIES = [
   own('system.memory.oom_kills'),
 ];
 
-async function started(options: Partial<WorldOptions> = {}, change: StartChange = {}): Promise<World> {
+async function started(options: Partial<WorldOptions> = {}): Promise<World> {
   const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, startMs: 1_700_000_000_000, ...options });
-  for (const id of cluster.ids) cluster.start(id, change);
+  for (const id of cluster.ids) cluster.start(id);
   await cluster.until('all brokers are ready', allReady(cluster));
   return cluster;
 }
@@ -148,17 +148,11 @@ test('lines whose failure had no alert are not shown for the next, though journa
   assert.equal(linesAt(cluster).active, [['second']]);
 });
 
-test('an agent repeats its lines until the format is on, and a repeat or a restart then changes nothing', async () => {
-  const cluster = await started({}, { readsFormats: ['samples', 'alerts'] });
-  const refused = cluster.broker(FIRST).alerts.putReceiver('a', { url: 'https://hook/a', logLines: true });
-  assert.match(await answerOf(cluster, 'refused', refused.then(String, describeError)), '"log-lines" is off');
+test('a repeat of the lines or a restart of the agent changes nothing', async () => {
+  const cluster = await started();
   const host = startHost(cluster, { isFailed: true });
   host.log('dump failed');
   await untilFiring(cluster);
-  await cluster.advance(30_000);
-  assert.match(host.warnings.join('\n'), /^sending log lines: --journal needs the new formats[^\n]*$/);
-  cluster.crash(FIRST);
-  cluster.start(FIRST);
   await cluster.advance(30_000);
   assert.equal(linesAt(cluster).active, [['dump failed']]);
   await cluster.advance(limits.logLines.repeatMs);

@@ -126,33 +126,14 @@ test('many requests cause one write, and every broker then knows the last use', 
   assert.ok((accessOf(world, 2).tokens.list()[0]?.lastUsedMs ?? 0) >= began);
 });
 
-test('release 0.2.0 gets no token that it would misread: neither its brokers nor its dashboards', async () => {
+test('a dashboard of release 0.2.0 gets no token that it would misread', async () => {
   const world = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1 });
-  world.start(ONE, { readsFormats: ['samples', 'alerts'] });
-  await world.until('it is ready', allReady(world));
-  const news = [
-    () => create(world, { role: 'operator', name: 'operator' }),
-    () => create(world, { role: 'admin', name: 'expiring', expires: '1d' }),
-    () => logIn(world, 'login'),
-  ];
-  await create(world, { role: 'admin', name: 'plain' });
-  for (const make of news) await assert.rejects(make(), /"people" is off/);
-  await answerOf(
-    world,
-    'a silence',
-    world.broker(ONE).alerts.putSilence('s', { hosts: ['a'], for: '1h', by: 'Anna' }, 0),
-  );
-  assert.deepEqual(
-    world
-      .broker(ONE)
-      .alerts.silences()
-      .map(({ by }) => by),
-    [undefined],
-  );
-  world.crash(ONE);
   world.start(ONE);
-  await world.advance(30_000);
-  for (const make of news) await make();
+  await world.until('it is ready', allReady(world));
+  await create(world, { role: 'admin', name: 'plain' });
+  await create(world, { role: 'operator', name: 'operator' });
+  await create(world, { role: 'admin', name: 'expiring', expires: '1d' });
+  await logIn(world, 'login');
 
   async function known(query: string) {
     const route = accessRoutes(accessOf(world), world.clock).find(({ path }) => path === '/api/v1/tokens/known');

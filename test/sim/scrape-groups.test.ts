@@ -188,22 +188,22 @@ for (const workedMs of [20_000, 0])
     assert.equal(await valueOf('max(up)'), '0', 'with brokers, a failure is recorded');
   });
 
-test('if the brokers do not know the call, an agent of a group scrapes all and says so', async () => {
+test('if the brokers refuse the call, an agent of a group scrapes all and says so', async () => {
   const cluster = await started(4, 1, 1);
-  let isOld = false;
+  let refuses = false;
   const clients: TargetSyncPorts['clients'] = (address) =>
-    isOld ? { syncTargets: () => Promise.reject(new VedetteError('UNIMPLEMENTED', '')) } : cluster.client(address);
+    refuses
+      ? { syncTargets: () => Promise.reject(new VedetteError('PERMISSION_DENIED', 'wrong role')) }
+      : cluster.client(address);
   const [a, b] = [agentOf(cluster, 'a', some(30), { clients }), agentOf(cluster, 'b', some(30), { clients })];
-  const alone = agentOf(cluster, 'c', some(1), { clients, group: '' });
   await cluster.advance(6_000);
   assert.equal(ownedBy(a, b).length, 30);
-  isOld = true;
+  refuses = true;
   await cluster.advance(30_000);
   assert.equal(ownedBy(a, b).length, 60);
   assert.deepEqual(a.warnings, [
-    'sharing the targets of main: the brokers must be newer than release 0.2.0; meanwhile this agent scrapes all of its targets',
+    'sharing the targets of main: wrong role; meanwhile this agent scrapes all of its targets',
   ]);
-  assert.deepEqual(alone.warnings, []);
 });
 
 test('a token for some hosts takes no target of another host, not even with its key', async () => {

@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
 import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
-import { FEATURES } from '../../src/core/control/features.ts';
+import { FEATURES, REQUIRED_FEATURES } from '../../src/core/control/features.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { parseSelector } from '../../src/core/names.ts';
 import { STALE, writeBody } from '../support/exporters.ts';
@@ -285,32 +285,22 @@ test("no built-in message follows the end of a user's alert with a higher thresh
   assert.match((await news(4 * MINUTE)).join('\n'), /^ops: over: Crowded of cache-1.*$/);
 });
 
-test('the rules begin when no broker of release 0.2.0 can lead any more', async () => {
-  const { news, cluster, id } = await watched({ 'db-1': { pg_up: 0 } }, { readsFormats: ['samples', 'alerts'] });
-  assert.equal(await news(MINUTE), []);
-  cluster.crash(id);
-  cluster.start(id);
-  await cluster.until('the broker is ready', allReady(cluster));
-  assert.equal(await news(MINUTE), ['ops: PostgreSQL on db-1 is down']);
-});
-
-test('no other rule that release 0.2.0 lacks begins while it can lead, because it would end the alerts', async () => {
-  const { cluster, id, alerts, ask } = await watched({}, { readsFormats: ['samples', 'alerts'] });
+test('no rule that release 0.3.0 lacks begins while it can lead, because it would end the alerts', async () => {
+  const { cluster, id, alerts, ask } = await watched({}, { readsFormats: [...REQUIRED_FEATURES] });
   const names = () => Array.from(alerts().rules(), ({ name }) => name);
-  assert.not.ok(names().includes('oom-kill'));
-  // Release 0.2.0 has 44 rules. `target-down` and `job-silent` are listed, too, but have no values without the format `jobs`.
-  assert.is(names().length, 44 + 2, 'a new built-in rule needs a line in FORMAT_OF_RULE');
+  assert.not.ok(names().includes('mysql-down'));
+  assert.is(names().length, 68, 'a new built-in rule needs a line in FORMAT_OF_RULE');
   const change = () =>
     ask(
       alerts()
-        .putRule('rule-failing', { for: '5m' }, undefined)
+        .putRule('rule-blind', { for: '5m' }, undefined)
         .then(() => 'stored', String),
     );
-  assert.match(await change(), '"built-in-alerts" is off');
+  assert.match(await change(), '"release-0.4" is off');
   cluster.crash(id);
   cluster.start(id);
   await cluster.until('the broker is ready', allReady(cluster));
-  await cluster.until('oom-kill is listed', () => names().includes('oom-kill'));
+  await cluster.until('mysql-down is listed', () => names().includes('mysql-down'));
   assert.is(await change(), 'stored');
 });
 

@@ -17,7 +17,7 @@ const test = suite('status pages');
 const TODAY = Date.UTC(2026, 5, 1);
 const PAGE = { title: 'Acme <i>', checks: { 'Export & more': 'inner-job' } };
 
-async function started(change = {}) {
+async function started() {
   const world = createWorld({
     brokers: 1,
     shards: 1,
@@ -28,7 +28,7 @@ async function started(change = {}) {
     startMs: TODAY + 12 * HOUR_MS,
   });
   const id = world.ids[0] as BrokerId;
-  world.start(id, change);
+  world.start(id);
   await world.until('it is ready', allReady(world));
   await world.advance(3_000);
   async function call(method: Route['method'], path: string, body?: object) {
@@ -140,11 +140,6 @@ test('a short outage does not end in the future, and the headline tells of maint
   const { outages } = await json();
   assert.ok((outages[0]?.endMs ?? Number.POSITIVE_INFINITY) <= world.clock.now(), JSON.stringify(outages));
   assert.match(await visit(), /Under maintenance.*was down for a minute or less/s);
-});
-
-test('a page waits for its format', async () => {
-  const { call } = await started({ readsFormats: ['samples', 'alerts'] });
-  await assert.rejects(call('PUT', 'status-pages/acme', PAGE), /status-pages\W+is off/);
 });
 
 test.run();

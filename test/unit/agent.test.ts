@@ -1,5 +1,4 @@
 // The agent with a fake broker: what it sends, when it drops rows, and what a host with many series reports.
-import { setImmediate } from 'node:timers/promises';
 import { Subject } from 'rxjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -70,7 +69,6 @@ function start({
         });
       return { inbox, outbox: { next: (request) => requests.push(request), error() {}, complete() {} } };
     },
-    listBrokers: async () => vedette.v1.ListBrokersResponse.create({ brokers: [{ grpcAddress: 'listed:1' }] }),
     subscribe() {
       throw new Error('not asked for');
     },
@@ -267,22 +265,16 @@ test('an agent that cannot reach the broker it was sent to returns, and is not s
   agent.stop();
 });
 
-test('an agent moves on to a broker that its responses name, and asks for the list only if they name none', async () => {
-  async function nextAfter(answer: object) {
-    let isDown = false;
-    const { clock, sessions, agent } = start({ refused: (address) => address === 'b:1' && isDown });
-    sessions[0]?.answer({ ...HELLO_ANSWER, ...answer });
-    await setImmediate();
-    isDown = true;
-    sessions[0]?.lose();
-    clock.advance(1_000);
-    sessions[1]?.answer(HELLO_ANSWER);
-    const { broker } = agent.status;
-    agent.stop();
-    return broker;
-  }
-  assert.is(await nextAfter({ brokers: ['b:1', 'named:1'] }), 'named:1');
-  assert.is(await nextAfter({}), 'listed:1');
+test('an agent moves on to a broker that its responses name', () => {
+  let isDown = false;
+  const { clock, sessions, agent } = start({ refused: (address) => address === 'b:1' && isDown });
+  sessions[0]?.answer({ ...HELLO_ANSWER, brokers: ['b:1', 'named:1'] });
+  isDown = true;
+  sessions[0]?.lose();
+  clock.advance(1_000);
+  sessions[1]?.answer(HELLO_ANSWER);
+  assert.is(agent.status.broker, 'named:1');
+  agent.stop();
 });
 
 const gauge = (metric: string) => ({ metric, labels: {}, unit: '1', kind: 'gauge' }) as const;

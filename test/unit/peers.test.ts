@@ -1,6 +1,7 @@
 // Connections between brokers: which side dials, who is refused, and how other parts of a broker are notified.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
+import { FEATURES, REQUIRED_FEATURES } from '../../src/core/control/features.ts';
 import type { BrokerId, ClusterId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
 import type { PeerHello, PeerMessage, RaftEnvelope } from '../../src/streams/envelope.ts';
@@ -495,14 +496,14 @@ test('a stopped broker neither dials nor accepts connections', () => {
 test('a broker that cannot read the formats of the cluster is told what to do, and stops nobody else', () => {
   for (const [current, outdated] of ['ab', 'ba']) {
     const network = createPeerNetwork(['a', 'b']);
-    const features = { readable: ['samples', 'alerts', 'people'], enabled: [] as string[], isHeld: false };
+    const features = { readable: FEATURES, enabled: [] as string[], isHeld: false };
     const node = network.start(current ?? '', { hello: { features } });
     const old = network.start(outdated ?? '', {
-      hello: { features: { ...features, readable: ['samples', 'alerts'], enabled: [] } },
+      hello: { features: { ...features, readable: REQUIRED_FEATURES, enabled: [] } },
     });
     network.clock.advance(1_000);
     assert.equal(node.state(old.id), 'up');
-    features.enabled.push('people');
+    features.enabled.push('blocks');
     node.peers.repeatHello();
     network.clock.advance(5_000);
     assert.deepEqual(node.events, [`opened ${old.id}`, `closed ${old.id}`]);

@@ -233,7 +233,7 @@ test('a large host whose series grow is not sorted into jobs every second, but i
   const watcher = createJobWatcher({
     series: () => store,
     hosts,
-    mayLogJobs: () => true,
+    mayLogIntervals: () => true,
     announce: (update) => announced.push(update),
     clock,
   });

@@ -7,7 +7,7 @@ import { changed, fieldsOf, type Route } from '../api/http-route.ts';
 import { documentRoutes } from '../control/document-routes.ts';
 import { completenessOf } from '../control/document-store.ts';
 import type { ClusterAccess } from './cluster-access.ts';
-import { hashOf, peopleFormatOf, tokenKind, type Tokens } from './tokens.ts';
+import { hashOf, isForPeople, tokenKind, type Tokens } from './tokens.ts';
 import { route } from '../api/route.ts';
 
 export function accessRoutes({ tokens, logins, audit, recordLogin }: ClusterAccess, clock: Clock): Route[] {
@@ -24,7 +24,7 @@ export function accessRoutes({ tokens, logins, audit, recordLogin }: ClusterAcce
     route('GET /api/v1/tokens/known', async ({ query }) => {
       // A dashboard of release 0.2.0 does not send `people`. The role `rules` is only for brokers, and older dashboards would fail on it.
       const known = () =>
-        tokens.all.filter((one) => one.role !== 'rules' && (query.get('people') === 'true' || !peopleFormatOf(one)));
+        tokens.all.filter((one) => one.role !== 'rules' && (query.get('people') === 'true' || !isForPeople(one)));
       // The ids are enough for a version, because tokens are only added or removed, never changed.
       const versionOf = () =>
         tokens.areLoaded

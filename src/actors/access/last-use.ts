@@ -59,7 +59,6 @@ export function openLastUse(ports: DocumentPorts, exists: (id: string) => boolea
   return {
     of: (id: string): Millis | undefined => store.all().get(nameOf(id))?.get(id),
     async record(used: readonly string[]): Promise<void> {
-      if (!ports.state.features.has('people')) return;
       const ids = used.filter(exists);
       // Another broker may have written the document meanwhile.
       for (const name of new Set(ids.map(nameOf))) await write(name, ids).catch(() => write(name, ids));

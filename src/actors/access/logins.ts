@@ -46,7 +46,6 @@ export const loginKind: StoredKind<StoredLogin> = {
       throw invalidArgument('login', `${slot} is not a login`);
     return { ...parseToken(id, stored), person: { issuer, subject }, ...(typeof givesMs === 'number' && { givesMs }) };
   },
-  formats: () => [{ feature: 'people', field: 'login', what: 'a login' }],
 };
 
 export interface LoginPorts extends Pick<DocumentPorts, 'caughtUp' | 'clock'> {

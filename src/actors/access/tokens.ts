@@ -3,7 +3,7 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import type { Observable } from 'rxjs';
 import { labelsOf } from '../../core/alerts/fields.ts';
 import { cached } from '../../core/cached.ts';
-import type { Format, ServedKind } from '../../core/control/document-kind.ts';
+import type { ServedKind } from '../../core/control/document-kind.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { formerHostId, instanceName } from '../../core/instances.ts';
@@ -85,11 +85,8 @@ export function lifetimeOf(expires: string, maxMs: Millis): Millis {
 /** Names the owner of a token in the audit log. */
 export const ownerOf = ({ role, id, name }: Token): string => `${role} ${id}${name === '' ? '' : ` (${name})`}`;
 
-/** Returns the reason why release 0.2.0 must not get this token: it would never end it, or fail on its role. */
-export function peopleFormatOf({ role, expiresMs }: Token): Format | undefined {
-  if (expiresMs !== undefined) return { feature: 'people', field: 'expires', what: 'a token that expires' };
-  return role === 'operator' ? { feature: 'people', field: 'role', what: 'the role operator' } : undefined;
-}
+/** A dashboard of release 0.2.0 must not get such a token: it would never end it, or fail on its role. */
+export const isForPeople = ({ role, expiresMs }: Token): boolean => expiresMs !== undefined || role === 'operator';
 
 const HASH = /^[0-9a-f]{64}$/;
 const isRole = (value: unknown): value is Role => TOKEN_ROLES.some((role) => role === value);
@@ -124,13 +121,7 @@ export const tokenKind: ServedKind<Token, '/api/v1/tokens'> = {
   key: 'id',
   read: parseToken,
   stored: ({ id: _, ...token }) => token,
-  formats(token) {
-    const ofLabels: Format = { feature: 'token-labels', field: 'labels', what: 'a token with labels' };
-    const ofRules: Format = { feature: 'release-0.4', field: 'role', what: 'the role rules' };
-    return [token.labels && ofLabels, peopleFormatOf(token), token.role === 'rules' ? ofRules : undefined].filter(
-      (format) => format !== undefined,
-    );
-  },
+  formats: ({ role }) => (role === 'rules' ? [{ feature: 'release-0.4', field: 'role', what: 'the role rules' }] : []),
   audit: {
     deleted: (id, token) => (token?.person ? `ended the login ${id} of ${token.name}` : `revoked the token ${id}`),
   },

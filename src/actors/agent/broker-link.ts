@@ -40,7 +40,7 @@ export interface ReporterPorts {
   readonly version: string;
   /** Seed addresses, at least one. */
   readonly brokers: readonly string[];
-  readonly clients: (address: string) => Pick<MonitorClient, 'reportMetrics' | 'listBrokers'>;
+  readonly clients: (address: string) => Pick<MonitorClient, 'reportMetrics'>;
   readonly clock: Clock;
   readonly random: Random;
   readonly inspector: Inspector;
@@ -128,7 +128,6 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
   const noteRejection = createRejectionLog(ports, () => counters.rejected++);
   let session: Session | null = null;
   let retryTimer: Timer | null = null;
-  let membersTimer: Timer | null = null;
   let clockSkewMs: Millis | null = null;
   /** The time over which a broker that has turned this agent away wants its agents to come back. */
   let comeBackMs: Millis = 0;
@@ -258,8 +257,6 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
         backlog: current.batcher.backlog,
         at,
       });
-      membersTimer?.cancel();
-      if (response.brokers.length === 0) learnMembers();
     } else {
       machine.send({ type: 'answered', acked, tookMs, sendWindow: response.sendWindow, heartbeatMs, at });
     }
@@ -321,23 +318,6 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
     retryTimer = clock.after(delay + spreadMs, () => machine.send({ type: 'retry.due', at: clock.monotonic() }));
   }
 
-  /** A broker of an older release does not list the brokers in its responses. So it is asked, now and periodically. */
-  function learnMembers(): void {
-    if (stopped || session === null) return;
-    membersTimer = clock.after(options.membersIntervalMs, learnMembers);
-    ports
-      .clients(session.address)
-      .listBrokers({})
-      .then(
-        ({ brokers }) => {
-          const addresses = brokers.map((broker) => broker.grpcAddress ?? '').filter((address) => address !== '');
-          if (!stopped && addresses.length > 0) candidates.learn(addresses);
-        },
-        // A failure is harmless: the seed addresses remain, and the next round asks again.
-        () => {},
-      );
-  }
-
   return {
     get status() {
       return {
@@ -357,7 +337,6 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
       if (stopped) return;
       stopped = true;
       retryTimer?.cancel();
-      membersTimer?.cancel();
       machine.send({ type: 'stop', at: clock.monotonic() });
       machine.stop();
     },

@@ -124,8 +124,6 @@ export function createActiveAlerts(
     },
     async end(id) {
       await ports.caughtUp();
-      // A leader of release 0.2.0 would record an ended alert again.
-      if (!ports.features.has('jobs')) throw needsFormat('jobs', 'id', 'ending an alert');
       const dispatch = ports.dispatch();
       const ended: AgreedAlert = { ...firedAlert(dispatch, id), state: 'ended', sinceMs: dispatch.now };
       await ports.change({ alertsChanged: { alerts: [alertToProto(ended)] } });

@@ -131,7 +131,7 @@ function createDispatching(ports: AlertsPorts, documents: AlertDocuments, stores
     });
   function router(): Router {
     const current = dispatch();
-    return createRouter(current, { labelsOf, hasJobs: control.features.has('jobs'), alertTies: alertTiesOf(current) });
+    return createRouter(current, { labelsOf, alertTies: alertTiesOf(current) });
   }
   return { dispatch, router };
 }
@@ -215,14 +215,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     ...createActiveAlerts({ dispatch, linesOf, features: control.features, change, caughtUp }),
     ...silenceStore,
     ...createRules({ ...ports, documents, store: stores.rules, names }),
-    ...createReceivers({
-      state,
-      features: control.features,
-      documents,
-      store: stores.receivers,
-      readNames: names.read,
-      clock,
-    }),
+    ...createReceivers({ state, documents, store: stores.receivers, readNames: names.read, clock }),
     inhibitions: createInhibitions({ state, documents, store: stores.inhibitions, readNames: names.read }),
     routes: stores.routes,
     completeness: stores.rules.completeness,

@@ -1,7 +1,7 @@
 // Rules, silences and receivers as they are stored now.
 import { routeTreeKind, TREE_NAME } from '../../core/alerts/alertmanager/route-tree.ts';
 import { createRouted, type Routed } from '../../core/alerts/alertmanager/routed.ts';
-import { builtInRules, withFormerMetric } from '../../core/alerts/built-in.ts';
+import { builtInRules } from '../../core/alerts/built-in.ts';
 import { inhibitionKind } from '../../core/alerts/inhibitions/inhibition.ts';
 import { receiverKind, ruleKind, silenceKind } from '../../core/alerts/kinds.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
@@ -36,7 +36,8 @@ export interface AlertDocuments {
   routed(): Routed | undefined;
 }
 
-const OF_SERVICE_ALERTS = [
+/** The rules about services that release 0.3.0 has. */
+const OF_RELEASE_0_3 = [
   'postgresql-down',
   'postgresql-connections-full',
   'postgresql-replication-broken',
@@ -56,28 +57,22 @@ const OF_SERVICE_ALERTS = [
 ];
 
 /** An older broker that became the leader would end the alerts of a rule that it lacks. So each new built-in rule waits for a format. */
-const FORMAT_OF_RULE: ReadonlyMap<string, Feature> = new Map<string, Feature>([
-  ...[...SERVICE_RULES.keys(), ...THING_RULES.keys(), ...Object.keys(UPKEEP_RULES)].map(
-    (name) => [name, 'release-0.4'] as const,
-  ),
-  ...OF_SERVICE_ALERTS.map((name) => [name, 'service-alerts'] as const),
-  ['disk-damaged', 'built-in-alerts'],
-  ['history-fills-disk', 'built-in-alerts'],
-  ['history-missing', 'built-in-alerts'],
-  ['history-removed-early', 'release-0.4'],
-  ['oom-kill', 'built-in-alerts'],
-  ['remote-write-failing', 'release-0.4'],
-  ['rule-blind', 'release-0.4'],
-  ['rule-failing', 'built-in-alerts'],
-  ['samples-dropped', 'release-0.4'],
-  ['scrape-config-failing', 'built-in-alerts'],
-]);
+const FORMAT_OF_RULE: ReadonlyMap<string, Feature> = new Map(
+  [
+    ...[...SERVICE_RULES.keys()].filter((name) => !OF_RELEASE_0_3.includes(name)),
+    ...THING_RULES.keys(),
+    ...Object.keys(UPKEEP_RULES),
+    'history-removed-early',
+    'remote-write-failing',
+    'rule-blind',
+    'samples-dropped',
+  ].map((name) => [name, 'release-0.4']),
+);
 
 function* usableBuiltIn(has: (feature: Feature) => boolean): Iterable<[string, Rule]> {
-  for (const [name, newest] of builtInRules) {
+  for (const [name, rule] of builtInRules) {
     const format = FORMAT_OF_RULE.get(name);
-    if (format !== undefined && !has(format)) continue;
-    yield [name, has('jobs') ? newest : withFormerMetric(newest)];
+    if (format === undefined || has(format)) yield [name, rule];
   }
 }
 

@@ -29,7 +29,7 @@ function advance(real: Dispatch, before: AgreedAlert, now: Millis): { dispatch: 
     const others = [...real.alerts.active.values()].filter((other) => alertKey(other) !== alertKey(imagined));
     return createDispatch({ ...real, alerts: createAlertLog([...others, imagined]), now });
   }
-  const router = createRouter(dispatchWith(before), { labelsOf: () => before.hostLabels, hasJobs: true });
+  const router = createRouter(dispatchWith(before), { labelsOf: () => before.hostLabels });
   const state = router.isSilenced(before, before) ? 'silenced' : 'firing';
   const alert: AgreedAlert = { ...before, ...router.fieldsOf(before, state, before), state };
   return { dispatch: dispatchWith(alert), alert };

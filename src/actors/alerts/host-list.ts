@@ -31,7 +31,7 @@ function withLeavingNodes(hosts: readonly HostAnswer[]): readonly HostAnswer[] {
   if (nodes.size === 0) return hosts;
   return hosts.map((host) => ({
     ...host,
-    // The leader of its shard may be of an older release, or may not have removed it yet.
+    // The leader of its shard may not have removed it yet.
     state: isLeaving(host) && host.state === 'offline' ? 'removed' : host.state,
     jobs: host.jobs.map((job) =>
       isLeaving(host) || nodes.has(job.labels['node'])

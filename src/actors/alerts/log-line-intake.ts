@@ -2,7 +2,7 @@
 //
 // Invariant: the changes of a broker wait in one queue, with those that record alerts. So only a few calls may be in it, and none waits.
 import type { ControlChange, ControlState } from '../../core/control/control-state.ts';
-import { type Feature, needsFormat } from '../../core/control/features.ts';
+import type { Feature } from '../../core/control/features.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { type Millis, parseHostId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -58,7 +58,6 @@ export function createLogLineIntake(ports: LogLineIntakePorts): MonitorService['
 
   return async ({ hostId, excerpts }, { hosts = [] }) => {
     hostCheck(hosts)(parseHostId(hostId, 'host_id'));
-    if (!ports.features().has('log-lines')) throw needsFormat('log-lines', 'excerpts', '--journal');
     if (excerpts.length > perHostMax)
       throw invalidArgument('excerpts', `a call has ${excerpts.length} excerpts; at most ${perHostMax} are allowed`);
     const now = clock.monotonic();

@@ -174,7 +174,7 @@ function recordsOf(
   const delivery = {
     atMs,
     refusedVersion: isRefused ? dispatch.versionOf(name) : 0,
-    ...(ports.hasFeature('pagerduty-keys') && { target: targetOf(receiver) }),
+    target: targetOf(receiver),
   };
   const naming = new Set(due.filter((each) => isNaming(receiver, each)).map(({ alert }) => alert));
   const marksOf = (alert: AgreedAlert) =>

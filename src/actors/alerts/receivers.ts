@@ -14,7 +14,6 @@ import {
   USE_MATCHERS,
 } from '../../core/alerts/warnings.ts';
 import type { ControlState } from '../../core/control/control-state.ts';
-import type { Feature } from '../../core/control/features.ts';
 import { didYouMean } from '../../core/did-you-mean.ts';
 import { foreignHint } from '../../core/foreign-patterns.ts';
 import { instanceName } from '../../core/instances.ts';
@@ -31,13 +30,10 @@ export interface ReceiversPorts {
   readonly documents: AlertDocuments;
   readonly store: AlertStores['receivers'];
   readonly readNames: () => Promise<KnownNames | null>;
-  readonly features: Pick<ReadonlySet<Feature>, 'has'>;
   readonly clock: Clock;
 }
 
 const NO_ROUTES = 'it gets no alerts, because the cluster has no routes: apply alertmanager.yml again';
-const NOT_MOVED =
-  'the open incidents stay at the former key of PagerDuty, because the format "pagerduty-keys" is off: resolve them yourself. The new key gets only new alerts';
 
 export function createReceivers(
   ports: ReceiversPorts,
@@ -121,10 +117,9 @@ export function createReceivers(
       // This broker may not have applied the change yet.
       const all = new Map([...documents.receivers(), [name, saved.value] as const].filter(getsAlerts));
       const { warnings, ...answer } = answerOf(saved, all);
-      const unmoved = saved.value.former === undefined || ports.features.has('pagerduty-keys') ? [] : [NOT_MOVED];
       return {
         ...answer,
-        warnings: [...warnings, ...unmoved, ...(await selectionWarnings(saved.value))],
+        warnings: [...warnings, ...(await selectionWarnings(saved.value))],
         matching: matchingOf(saved, all),
       };
     },

@@ -21,20 +21,18 @@ export interface Router {
 export interface RouterPorts {
   /** Undefined if the host is not known now, for example because its shard has no leader. */
   readonly labelsOf: (host: string) => Labels | undefined;
-  /** True once the cluster has the format `jobs`. */
-  readonly hasJobs?: boolean;
   /** Missing without the format `release-0.4`. */
   readonly alertTies?: Pick<AlertTies, 'tiesOf' | 'awaitedBy'> | undefined;
 }
 
-export function createRouter(dispatch: Dispatch, { labelsOf, hasJobs, alertTies }: RouterPorts): Router {
+export function createRouter(dispatch: Dispatch, { labelsOf, alertTies }: RouterPorts): Router {
   function withHost(alert: Watched, before: AgreedAlert | undefined) {
     const ties = alertTies?.tiesOf(alert, before) ?? before?.ties ?? NO_TIES;
     const isSameHost = ties.host === (before?.ties?.host ?? '');
     return {
       ...alert,
       ties,
-      seriesLabels: (hasJobs === true && alert.seriesLabels) || {},
+      seriesLabels: alert.seriesLabels ?? {},
       hostLabels: labelsOf(alert.host || ties.host) ?? (isSameHost ? before?.hostLabels : undefined) ?? {},
     };
   }
@@ -46,7 +44,7 @@ export function createRouter(dispatch: Dispatch, { labelsOf, hasJobs, alertTies 
       const { hostLabels, seriesLabels } = alert;
       const same = before?.beganMs === watched.beganMs ? before : undefined;
       const { to = [], notified = [], deliveries = [], raisedMs: raisedBefore = 0, acknowledged = null } = same ?? {};
-      const waitsUntilMs = hasJobs ? dispatch.waitsUntil({ ...alert, waitsUntilMs: same?.waitsUntilMs ?? 0 }) : 0;
+      const waitsUntilMs = dispatch.waitsUntil({ ...alert, waitsUntilMs: same?.waitsUntilMs ?? 0 });
       const isSent = state === 'firing' && dispatch.heldBy(alert) === undefined;
       const mayWait = isSent && deliveries.length === 0 && (!same?.firedMs || Boolean(same.ties?.awaits));
       const awaits = (mayWait && alertTies?.awaitedBy(alert)) || '';

@@ -44,7 +44,6 @@ export interface BrokerServicePorts {
   readonly directory: Directory;
   readonly config: () => ClusterConfig;
   /** True once all brokers can read imported samples. */
-  readonly takesImports: () => boolean;
   readonly isPlanned: BrokerHistoryPorts['isPlanned'];
   readonly clusterEvents: ClusterEvents;
   readonly schemas: SchemaCache;
@@ -69,7 +68,7 @@ function createIntakes(
   router: Gatherer,
   room: BrokerIntakePorts['room'],
 ) {
-  const { broker, directory, stops, queue, config, takesImports } = ports;
+  const { broker, directory, stops, queue, config } = ports;
   const common: BrokerIntakePorts = {
     ...{ router, queue, config, clock: broker.clock, heapBytes: broker.heapBytes },
     room,
@@ -80,7 +79,7 @@ function createIntakes(
   };
   return {
     samples: stops.add(createBrokerIntake({ ...common, definitions: ports.schemas.definitions })),
-    imports: stops.add(createImportIntake({ ...common, takesImports, history: broker.history })),
+    imports: stops.add(createImportIntake({ ...common, history: broker.history })),
   };
 }
 

@@ -155,7 +155,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     newClusterId: ports.newClusterId,
   });
   stops.add(control);
-  const schemas = createSchemaCache(undefined, () => control.features.has('schema-changes'));
+  const schemas = createSchemaCache();
   const memoryBytes = () => control.config['memory.windowBytes'] || ports.memoryBytes;
   const { budget, seriesMemory, guard } = createBrokerMemory(ports, stops, {
     memoryBytes,
@@ -186,8 +186,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
         budget,
         seriesMemory,
         seriesLimits,
-        mayLogJobs: (format) => control.features.has(format),
-        mayDrop: () => control.features.has('targets'),
+        mayLogIntervals: () => control.features.has('release-0.4'),
         filedHosts: async () => (history === null ? [] : history.allHosts(shard)),
         schemas,
         tick,
@@ -256,7 +255,6 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     guard,
     refusal: lifecycle.refusal,
     config: () => control.config,
-    takesImports: () => control.features.has('imports'),
     isPlanned: (shard) => layouts.current.replicas[shard]?.includes(id) === true,
     control,
     controlClients: () => clients,

@@ -34,10 +34,7 @@ export function reportOwnRows({ self, broker, metrics, ...ports }: OwnRowsPorts)
     labels: { 'vedette.process': 'broker' },
     intervalMs: OWN_ROWS_EVERY_MS,
     brokers: [self],
-    clients: () => ({
-      reportMetrics: () => openLocalSession(service, clock),
-      listBrokers: async () => vedette.v1.ListBrokersResponse.create(),
-    }),
+    clients: () => ({ reportMetrics: () => openLocalSession(service, clock) }),
     collector: createOwnCollector(broker.durations, metrics),
     // The broker itself logs whether it can take rows.
     say: () => {},

@@ -45,7 +45,6 @@ const keyKind: StoredKind<{ readonly key: string }> = {
     if (isObject(stored) && typeof stored['key'] === 'string') return { key: stored['key'] };
     throw invalidArgument('key', 'key is missing');
   },
-  formats: () => [{ feature: 'cron', field: 'pingUrl' }],
 };
 
 /** No check can have this name. */

@@ -6,7 +6,7 @@
 // Without the brokers, the agent goes on with the checks that it has. Their samples wait in a queue of their own, and are no votes.
 import SnappyJS from 'snappyjs';
 import { createCheckSamples } from '../../core/checks/samples.ts';
-import { describeError, VedetteError } from '../../core/errors.ts';
+import { describeError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { vedette } from '../../core/proto.ts';
@@ -63,9 +63,7 @@ export function startCheckRunner(ports: RunnerPorts): AgentScraper {
       failures = 0;
       report('');
     } catch (error) {
-      const isOld = error instanceof VedetteError && error.code === 'UNIMPLEMENTED';
-      if (++failures >= FAILURES_BEFORE_WARNING && !signal.aborted)
-        report(isOld ? 'the brokers must be newer than release 0.1.0' : describeError(error));
+      if (++failures >= FAILURES_BEFORE_WARNING && !signal.aborted) report(describeError(error));
     }
     isSyncing = false;
     syncWithin(failures > 0 && failures < FAILURES_BEFORE_WARNING ? RETRY_MS : syncMs);

@@ -58,6 +58,12 @@ export interface ControlChanges {
 /** One attempt to transfer a leadership. The leader first records the messages that it is sending. */
 const TRANSFER_MS: Millis = limits.control.attemptMs + limits.supervisor.leaderWorkMs;
 
+/** Adds the features that the group's state lacks. The leader's entry for them may come later, and no older rule may apply the change. */
+const withFeatures = (change: ControlChange, { features, state }: ControlGroup): ControlChange => ({
+  ...change,
+  features: [...features].filter((feature) => !state.features.has(feature)),
+});
+
 export function createAdminService(ports: AdminServicePorts): AdminService & ControlChanges & { stop(): void } {
   const { control, view, leaderOf, shardOf, clock, random, ask } = ports;
   const leader = () => control.raft.status.leader;
@@ -71,7 +77,7 @@ export function createAdminService(ports: AdminServicePorts): AdminService & Con
   /** @returns the value in the result of the change. */
   function change(requested: ControlChange, call?: SessionCall): Promise<number> {
     return new Promise((resolve, reject) => {
-      proposer.propose(requested, (outcome) => settle(outcome, resolve, reject), call);
+      proposer.propose(withFeatures(requested, control), (outcome) => settle(outcome, resolve, reject), call);
     });
   }
 

@@ -14,6 +14,8 @@
 //   2. A feature is in identity.json before this broker stores anything in its formats, so older versions refuse the directory. The control
 //      group's entry may arrive late, but a peer's hello always comes before its log entries.
 //   3. A broker with a feature has no link to one that cannot read it (peers/handshake.ts).
+//   4. No change that this broker asks for is applied by the rule from before a feature that it has. While the group's state lacks the
+//      feature, the change's own entry turns it on (create-admin-service.ts).
 import {
   type BrokerFeatures,
   type Feature,
@@ -60,11 +62,10 @@ export interface FeatureSwitchPorts {
  */
 export function checkHold(directory: string, stored: Identity | null): void {
   if (stored === null || stored.cluster === '') return;
-  const missing = REQUIRED_FEATURES.filter((feature) => !stored.features.includes(feature));
-  if (missing.length === 0) return;
+  if (REQUIRED_FEATURES.every((feature) => stored.features.includes(feature))) return;
   throw new VedetteError(
     'FAILED_PRECONDITION',
-    `--hold-formats cannot keep the way back open: ${directory} lacks the formats ${missing.join(', ')}. This version must turn them on, and release 0.1.0 cannot read them. Make a backup and start without the flag, or go through release 0.3.0 first and let it turn on its formats`,
+    `--hold-formats cannot keep the way back open: ${directory} lacks formats of release 0.3.0. This version must turn them on, and releases before 0.3.0 cannot read them. Make a backup and start without the flag, or first let the cluster turn on its formats with release 0.3.0`,
     { field: 'hold-formats' },
   );
 }

@@ -22,8 +22,7 @@ export function createBrokerLogins(ask: AskBrokers, tokens: Tokens, clock: Clock
   async function post(key: RouteKey, body: object, token?: string): Promise<unknown> {
     const answer = await ask(key, splitKey(key)[1], { method: 'POST', body, ...(token && { token }) });
     if (answer.status === 200) return answer.body;
-    // A broker of release 0.2.0 answers a report with 405.
-    if ([404, 405].includes(answer.status) || (answer.status === 401 && token !== undefined)) return null;
+    if (answer.status === 404 || (answer.status === 401 && token !== undefined)) return null;
     throw unavailable(`a broker answered ${key} with the status ${answer.status}`);
   }
   const uses = createUseReporter(clock, (ids) => post('POST /api/v1/tokens/used', { ids }));

@@ -1,7 +1,7 @@
 // GET /api/v1/explain, on the dashboard and on every broker.
 import { invalidArgument, renameField } from '../../core/errors.ts';
 import { chartedFromProto } from '../../core/explain/change.ts';
-import { isWord, keepSelected } from '../../core/explain/topics.ts';
+import { isWord } from '../../core/explain/topics.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Route } from '../api/http-route.ts';
@@ -30,14 +30,14 @@ export const explainRoutes = (pool: QueryPool, clock: Clock): Route[] => [
       )
       .catch((error: unknown) => Promise.reject(renameField(error, FIELDS)));
     const { seriesCompared, beforeMs, startMs, endMs } = answer;
-    const { changes, reason } = keepSelected(answer.changes.map(chartedFromProto), metrics);
+    const changes = answer.changes.map(chartedFromProto);
     const names = { metrics: ['*', ...metrics.filter((metric) => !isWord(metric))], hosts: hostIds, by: [] };
     const mayBeMisspelled = changes.length === 0 && hostIds.length + metrics.length > 0;
     const warnings = mayBeMisspelled ? await nameWarnings(pool, clock, names, signal) : [];
     return {
       changes,
       ...{ seriesCompared, beforeMs, startMs, endMs },
-      ...completeJson(reason === '' ? answer : { complete: false, incompleteReason: reason }),
+      ...completeJson(answer),
       ...(warnings.length === 0 ? {} : { warnings }),
     };
   }),

@@ -10,7 +10,7 @@ import {
   periodsOf,
 } from '../../core/explain/change.ts';
 import { decodeChanges, decodeQuestion, encodeChanges, encodeQuestion } from '../../core/explain/codec.ts';
-import { keepSelected, matchTopics } from '../../core/explain/topics.ts';
+import { matchTopics } from '../../core/explain/topics.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { isGlob, matchSeries } from '../../core/names.ts';
@@ -60,17 +60,13 @@ export function createExplain(ports: GatheringPorts & { readonly reader: Reader 
 
   async function find(request: ExplainRequest, signal: AbortSignal): Promise<vedette.v1.IExplainResponse> {
     const { partials, missing, unconfirmed } = await gathering.gather(request, true, signal);
-    const { changes: all, reason } = keepSelected(
-      partials.flatMap(({ changes }) => changes),
-      request.metrics,
-    );
+    const all = partials.flatMap(({ changes }) => changes);
     const missingThrough = partials.flatMap(({ missingThroughMs }) => missingThroughMs ?? []);
     const reasons = [
       ...(missing.length === 0 ? [] : [missingReason(missing)]),
       ...(unconfirmed.length === 0 ? [] : [`${missingReason(unconfirmed)}: recent rows may be missing`]),
       ...(missingThrough.length === 0 ? [] : [missingRows(Math.max(...missingThrough))]),
       ...(partials.some(({ isEstimate }) => isEstimate) ? [ESTIMATE] : []),
-      ...(reason === '' ? [] : [reason]),
     ];
     return {
       changes: (await runWork(sorted(all, 50, byScore), clock, signal)).slice(0, request.k).map(chartedToProto),

@@ -3,7 +3,7 @@ import { describeError } from '../../core/errors.ts';
 import type { Leader } from '../api/leader.ts';
 import { failingRules, type RuleRuns } from './rule-runs.ts';
 
-/** A path of the method `Prometheus` that only brokers ask for. Release 0.2.0 answers it with 404. */
+/** A path of the method `Prometheus` that only brokers ask for. */
 export const RULE_ERRORS_PATH = 'vedette/rule-errors';
 
 export interface RunsByKind {
@@ -29,7 +29,7 @@ export function createRuleErrors(leader: Leader, own: () => RunsByKind): AskRule
     if (leader.isLeading()) return ownRuleErrors(own());
     if (!leader.isElsewhere()) return 'this broker reaches no leader';
     const { status, body } = await leader.ask.prometheus({ path: RULE_ERRORS_PATH });
-    if (status !== 200) return 'the leader runs an older version';
+    if (status !== 200) return `the leader answers with status ${status}`;
     return (JSON.parse(new TextDecoder().decode(body)) as { data: AllErrors }).data;
   }
 

@@ -1,7 +1,7 @@
 // /prometheus/api/v1/status/tsdb: the metrics, labels and values with the most active series in the whole cluster.
 //
 // Shards with a replica on this broker are counted here. For each other one, a broker with a replica sends its most frequent values.
-import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
+import { describeError, invalidArgument } from '../../core/errors.ts';
 import type { Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
@@ -59,13 +59,7 @@ export function createTsdbStatus({ directory, reach, clock }: TsdbStatusPorts): 
       async askBroker(client, options) {
         const request = { path: TSDB_PATH, parameters: `shard=${shard}` };
         const { body } = await client.prometheus(request, { ...options, signal });
-        try {
-          const answer = JSON.parse(new TextDecoder().decode(body)) as Partial<ShardCounts>;
-          if (answer.pairs !== undefined) return answer as ShardCounts;
-        } catch {
-          // The error below says it.
-        }
-        throw new VedetteError('UNAVAILABLE', 'a broker with an older version cannot count series');
+        return JSON.parse(new TextDecoder().decode(body)) as ShardCounts;
       },
     });
 

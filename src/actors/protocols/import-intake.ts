@@ -3,7 +3,6 @@
 //   body ─▶ an intake of its own ─▶ entries that have only imported samples ─▶ files, cut by the days of these samples
 //
 // So they count toward no limit on series, change the state of no host, and reach no subscriber.
-import { needsFormat } from '../../core/control/features.ts';
 import { VedetteError } from '../../core/errors.ts';
 import type { SeriesDefinition } from '../../core/frame.ts';
 import type { Retention } from '../../core/history/retention.ts';
@@ -14,8 +13,6 @@ import { type BrokerIntakePorts, createBrokerIntake } from './broker-intake.ts';
 import type { SampleIntake } from './sample-intake.ts';
 
 export interface ImportIntakePorts extends BrokerIntakePorts {
-  /** True once the format `imports` is on. */
-  readonly takesImports: () => boolean;
   /** Missing if the broker keeps no history. */
   readonly history: { readonly retention: Retention | null } | undefined;
 }
@@ -35,7 +32,6 @@ export function createImportIntake({ history, ...ports }: ImportIntakePorts): Pi
     async write(request, caller) {
       if (history === undefined)
         throw new VedetteError('FAILED_PRECONDITION', 'this broker keeps no history, so it cannot import samples');
-      if (!ports.takesImports()) throw needsFormat('imports', 'body', 'an import');
       intake ??= createBrokerIntake({
         ...ports,
         isImport: true,

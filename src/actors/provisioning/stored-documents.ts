@@ -5,7 +5,6 @@ import { unavailable, VedetteError } from '../../core/errors.ts';
 import type { AskBrokers } from '../api/table/json.ts';
 
 type Kind = ServedKind<unknown>;
-/** Brokers of release 0.2.0 leave out `complete` for some kinds. */
 type Answer = Fields & { readonly complete?: boolean; readonly incompleteReason?: string };
 
 /** Calls a route of a kind: that of one document, or without a name, that of the list. */

@@ -1,5 +1,5 @@
 // Schemas in proposals, log entries and snapshots (SchemaSeries in log.proto). One that has a `change` is written as that if the reader knows
-// its base. Only a cluster with the format `schema-changes` has such schemas (schemas.ts).
+// its base.
 import { cached } from '../../core/cached.ts';
 import type { InternSchema } from '../../core/frame-check.ts';
 import type { Schema, SchemaChange, SeriesDefinition } from '../../core/frame.ts';

@@ -49,11 +49,7 @@ const COLUMN_BYTES = 5;
 const isSmall = ({ added, runs }: SchemaChange, columns: readonly PooledDefinition[]): boolean =>
   5 * (seriesBytes(added) + 2 * runs.length) <= columns.reduce((sum, { bytes }) => sum + bytes, 0);
 
-/** @param keepsChanges false until all brokers can read schemas as changes. No schema has a `change` then. */
-export function createSchemaCache(
-  bytesMax: number = limits.schemas.cacheBytesMax,
-  keepsChanges: () => boolean = () => true,
-): SchemaCache {
+export function createSchemaCache(bytesMax: number = limits.schemas.cacheBytesMax): SchemaCache {
   const byHash = new Map<
     string,
     { readonly schema: Schema; readonly columns: readonly PooledDefinition[]; isUsed: boolean }
@@ -91,7 +87,7 @@ export function createSchemaCache(
       if (known !== undefined) return known;
       const columns = series.map((definition) => pool.hold('schemas', definition));
       columnCount += columns.length;
-      const change = made !== undefined && keepsChanges() && isSmall(made.change, columns) ? made.change : undefined;
+      const change = made !== undefined && isSmall(made.change, columns) ? made.change : undefined;
       const shared = columns.map(({ definition }) => definition);
       const schema = new SeriesList(hash, shared, change);
       // A host seldom returns to the series that it had two changes ago. Without this, they would fill the cache.

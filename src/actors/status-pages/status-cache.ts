@@ -74,8 +74,7 @@ export function createStatusCache(ports: StatusPorts): StatusCache {
     // A call with a method gets the long timeout, which a busy broker needs.
     const call = { method: 'GET', body: undefined } as const;
     const { status, body } = await ports.ask('GET /api/v1/status-pages', '/api/v1/status-pages', call);
-    // A broker of release 0.2.0 lacks the route.
-    const list = status === 404 ? { 'status-pages': [], complete: true } : (body as Partial<Json<'StatusPageList'>>);
+    const list = body as Partial<Json<'StatusPageList'>>;
     const pages = list['status-pages'];
     if (pages === undefined) throw unavailable(`a broker answers with status ${status}`);
     if (!list.complete) throw unavailable('a broker cannot confirm that its states are current');

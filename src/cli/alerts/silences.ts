@@ -139,8 +139,7 @@ export async function silence(values: Values, words: readonly string[]): Promise
   print(values.switch('json') ? jsonLine(answer) : `${printable(what)} is silenced ${whenText(answer)}\n`);
   if (weekly !== undefined && answer.window !== null)
     hint(`${answer.active ? 'now' : 'next'}: ${timeText(answer.window.from)} to ${timeText(answer.window.until)}`);
-  // Brokers of release 0.2.0 do not send it.
-  if ('matching' in answer && !values.switch('json')) hint(matchingText('it', answer.matching));
+  if (!values.switch('json')) hint(matchingText('it', answer.matching));
   hint(`to end it sooner: vedette alerts unsilence ${answer.id}`);
   for (const warning of answer.warnings) hint(`warning: ${warning}`);
   return 0;

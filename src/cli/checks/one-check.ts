@@ -61,7 +61,7 @@ export const oneCheckActions = {
   resume: setPaused('resume'),
   url: withCheck(async (_, { name, url, pingUrl }, values) => {
     if (pingUrl !== undefined) return urlAnswer(name, pingUrl, values);
-    const why = url === '' ? 'only admins see it, and it needs the format "cron"' : 'it is no scheduled job';
+    const why = url === '' ? 'only admins see it' : 'it is no scheduled job';
     throw new VedetteError('FAILED_PRECONDITION', `${name} shows no secret URL: ${why}`);
   }),
   'replace-url': withCheck(async (ask, { name }, values) => {

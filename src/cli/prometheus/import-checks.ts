@@ -1,5 +1,4 @@
 // Makes sure that the cluster can take an import, and will keep it.
-import { needsFormat } from '../../core/control/features.ts';
 import { VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -57,7 +56,6 @@ const refused = (field: string, message: string) => new VedetteError('FAILED_PRE
  * @throws VedetteError FAILED_PRECONDITION, which names the setting to change.
  */
 export async function checkCluster(values: Values, status: vedette.v1.ClusterStatus, from: Prometheus, range: Range) {
-  if (status.formats?.enabled?.includes('imports') !== true) throw needsFormat('imports', 'brokers', 'an import');
   const found = await retentionsOf(values, status);
   checkAllKnown(status, found);
   const all = found.length === 0 && status.retention ? [{ id: 'the broker', retention: status.retention }] : found;
@@ -80,7 +78,7 @@ export async function checkCluster(values: Values, status: vedette.v1.ClusterSta
     const held = status.shards.filter(({ replicas }) => found.length === 0 || replicas?.includes(broker.id));
     checkSize(broker, Math.round((estimate * held.length) / status.shards.length), spanMs);
   }
-  if (limited.length > 0 && !status.formats.enabled.includes('release-0.4'))
+  if (limited.length > 0 && !status.formats?.enabled?.includes('release-0.4'))
     hint(
       'warning: the format "release-0.4" is off. A broker of release 0.3.0 does not stop an import at its --retention-bytes, and may remove older samples. Upgrade all brokers first.',
     );

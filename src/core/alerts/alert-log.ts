@@ -59,7 +59,7 @@ export interface Alert {
   readonly to: string[];
   /** The labels of the host. They are recorded, because a new leader may not know them at first. */
   readonly hostLabels: Readonly<Record<string, string>>;
-  /** The labels of its failing series that `labels` lacks, with all their values (core/labels.ts). Needs the format `jobs`, like the next. */
+  /** The labels of its failing series that `labels` lacks, with all their values (core/labels.ts). */
   readonly seriesLabels?: Readonly<Record<string, string>>;
   /** A built-in alert waits after the end of one that stood in for it (stand-ins.ts). */
   readonly waitsUntilMs?: Millis;

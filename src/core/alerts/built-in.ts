@@ -133,10 +133,6 @@ export const builtInRules: ReadonlyMap<string, Rule> = new Map(
   Object.entries(RULES).map(([name, json]) => [name, parseRule(name, json)]),
 );
 
-/** Until the format `jobs` is on, nothing else reports a target that is down, and release 0.2.0 knows only this metric. */
-export const withFormerMetric = (rule: Rule): Rule =>
-  rule.metric === MACHINE_OFFLINE_METRIC ? { ...rule, metric: HOST_OFFLINE_METRIC } : rule;
-
 /** The least time between two evaluations. Most rules about services and the parts of hosts wait for minutes anyway, and each is a query of all hosts. */
 export const restOf = ({ name, forMs }: Rule): Millis =>
   SERVICE_RULES.has(name) ||

@@ -5,35 +5,16 @@ import { invalidArgument } from '../errors.ts';
 import { limits } from '../limits.ts';
 import { tooLarge } from '../promql/regex.ts';
 import { checkLogin } from '../url-login.ts';
-import {
-  JOB_SILENT_METRIC,
-  RULE_BLIND_METRIC,
-  RULE_FAILING_METRIC,
-  TARGET_DOWN_METRIC,
-  withBuiltIn,
-  withFormerMetric,
-} from './built-in.ts';
+import { RULE_BLIND_METRIC, withBuiltIn } from './built-in.ts';
 import { parseStoredReceiver, withFormerKeys } from './former-keys.ts';
 import { parseMatchers, regexSizeOf } from './matchers.ts';
 import { receiverSecrets, shownReceiver } from './receiver-secrets.ts';
 import { parseReceiver, type Receiver } from './receiver.ts';
-import { matchersFieldOf } from './routing.ts';
 import { checkName, parseRule, parseStoredRule, ruleJson } from './rule.ts';
 import { withQueryOfRelease } from './service-rules.ts';
 import { parseSilence, type Silence } from './silence.ts';
 import { refuseUnclearZone } from './unclear-zones.ts';
 import { storedRule } from './stored-rule.ts';
-
-const needsMatchers = (field: string | undefined): Format[] =>
-  field === undefined ? [] : [{ feature: 'matchers', field }];
-
-/** Release 0.2.0 has no values for these metrics. */
-const FORMAT_OF_METRIC = new Map<string, Format['feature']>([
-  [TARGET_DOWN_METRIC, 'jobs'],
-  [JOB_SILENT_METRIC, 'jobs'],
-  [RULE_FAILING_METRIC, 'built-in-alerts'],
-  [RULE_BLIND_METRIC, 'release-0.4'],
-]);
 
 export const ruleKind = documentKind({
   name: 'rule',
@@ -43,12 +24,9 @@ export const ruleKind = documentKind({
   onlyAnswered: ['error', 'errorUnknown'],
   read: parseStoredRule,
   parse: (name, written) => parseRule(name, withBuiltIn(name, written)),
-  stored: (rule, has) =>
-    storedRule(withQueryOfRelease(has('jobs') ? rule : withFormerMetric(rule), has('release-0.4'))),
-  formats: ({ metric }): Format[] => {
-    const feature = FORMAT_OF_METRIC.get(metric);
-    return feature === undefined ? [] : [{ feature, field: 'metric', what: metric }];
-  },
+  stored: (rule, has) => storedRule(withQueryOfRelease(rule, has('release-0.4'))),
+  formats: ({ metric }) =>
+    metric === RULE_BLIND_METRIC ? [{ feature: 'release-0.4', field: 'metric', what: metric }] : [],
   shown: ruleJson,
 });
 
@@ -65,8 +43,6 @@ export const silenceKind = documentKind({
     refuseUnclearZone(silence.weekly?.zone, before?.weekly?.zone, 'weekly.zone');
     return silence;
   },
-  stored: ({ by, ...silence }: Silence, has) => ({ ...silence, ...(has('people') && { by }) }),
-  formats: (silence) => needsMatchers(silence.matchers && 'matchers'),
   quota: silenceRoom.quota,
   checkAmong(silence, others) {
     const sizeOf = ({ matchers }: Silence) => (matchers === undefined ? 0 : regexSizeOf(parseMatchers(matchers)));
@@ -93,14 +69,10 @@ export const receiverKind = documentKind({
     refuseUnclearZone(receiver.rotation?.zone, undefined, 'rotation.zone');
     return withFormerKeys(receiver, before);
   },
-  stored: ({ former, ...receiver }: Receiver, has) => ({ ...receiver, ...(has('pagerduty-keys') && { former }) }),
-  formats(receiver) {
-    const ofLines: Format[] = receiver.logLines ? [{ feature: 'log-lines', field: 'logLines' }] : [];
-    const ofDuty = (['during', 'rotation', 'groupBy', 'alertmanager'] as const).flatMap((field): Format[] =>
+  formats: (receiver) =>
+    (['during', 'rotation', 'groupBy', 'alertmanager'] as const).flatMap((field): Format[] =>
       receiver[field] === undefined ? [] : [{ feature: 'release-0.4', field }],
-    );
-    return [...ofDuty, ...needsMatchers(matchersFieldOf(receiver)), ...ofLines];
-  },
+    ),
   shown: shownReceiver,
   secrets: receiverSecrets,
 });

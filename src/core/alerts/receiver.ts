@@ -53,7 +53,7 @@ export interface Receiver extends Routing {
   readonly proxy?: string;
   /** The certificates to trust instead of the usual ones, as PEM. */
   readonly ca?: string;
-  /** Messages have the journal's lines. Needs the format `log-lines`. */
+  /** Messages have the journal's lines. */
   readonly logLines?: true;
   /** The receiver as it was with its earlier keys of PagerDuty, oldest first (former-keys.ts). Users neither write nor see it. */
   readonly former?: readonly Receiver[];

@@ -21,7 +21,7 @@ export interface Match {
   readonly severity?: readonly string[];
   readonly hosts?: readonly string[];
   readonly labels?: Labels;
-  /** In Alertmanager's syntax. They need the feature `matchers`, like `fallback`. */
+  /** In Alertmanager's syntax. */
   readonly matchers?: readonly string[];
 }
 
@@ -145,7 +145,3 @@ export function isRoutedTo(
   if (receiver.fallback !== true || rule === undefined || rule.to.includes(name)) return fits(name, receiver);
   return routeOf(receiver).matches(alert) && ![...all].some(([each, other]) => !other.fallback && fits(each, other));
 }
-
-/** The field for which the cluster needs the feature `matchers` (core/control/features.ts). */
-export const matchersFieldOf = ({ match, fallback }: Routing): string | undefined =>
-  match?.matchers !== undefined ? 'matchers' : fallback && 'fallback';

@@ -17,7 +17,7 @@ export interface Silence {
   readonly hosts: readonly string[];
   readonly rules: readonly string[];
   readonly labels?: Labels;
-  /** In Alertmanager's syntax. They need the feature `matchers`. */
+  /** In Alertmanager's syntax. */
   readonly matchers?: readonly string[];
   /** Milliseconds since 1970. */
   readonly from?: Millis;

@@ -4,9 +4,8 @@ interface Tested {
   readonly fired: readonly unknown[];
   readonly hosts: number;
   readonly complete: boolean;
-  /** Brokers of release 0.2.0 send neither of these. */
   readonly series?: number;
-  readonly coveredMs?: number;
+  readonly coveredMs: number;
 }
 
 interface Asked {
@@ -24,11 +23,8 @@ export function testedText(tested: Tested, { promql, together, period, durationT
   if (hosts === 0)
     return `${caveat}${promql ? 'The query had no result' : 'No host has reported this'} in the last ${period}`;
   const reporters = together ? 'The hosts' : hosts === 1 ? '1 host' : `${hosts} hosts`;
-  const data = promql
-    ? `The query had ${series === undefined ? 'results' : `${series} series`}`
-    : `${reporters} reported this`;
-  const time = coveredMs === undefined ? 'at some time' : `for about ${durationText(coveredMs)}`;
+  const data = promql ? `The query had ${series} series` : `${reporters} reported this`;
   const often = fired.length === 1 ? 'once' : `${fired.length} times`;
   const outcome = fired.length === 0 ? 'would have stayed silent' : `would have fired ${often}`;
-  return `${caveat}${data} ${time} in the last ${period}. In that time, the rule ${outcome}`;
+  return `${caveat}${data} for about ${durationText(coveredMs)} in the last ${period}. In that time, the rule ${outcome}`;
 }

@@ -66,11 +66,6 @@ const relationFormats = (check: Check): Format[] =>
 const titleFormats = ({ title }: Check): Format[] =>
   title === undefined ? [] : [{ feature: 'release-0.4', field: 'title' }];
 
-function jobFormats(check: Check): Format[] {
-  if (check.paused) return [{ feature: 'cron', field: 'paused' }];
-  return check.kind === 'job' && check.schedule !== null ? [{ feature: 'cron', field: 'cron' }] : [];
-}
-
 const isFailedCall = (json: unknown): json is FailedCall =>
   isObject(json) && typeof json['atMs'] === 'number' && typeof json['failure'] === 'string';
 
@@ -90,19 +85,6 @@ function parsePing(document: unknown): Ping {
       ...(isJobRuns(history) && { history }),
     };
   throw invalidArgument('atMs', 'a ping needs atMs and createdMs');
-}
-
-function probeFormats(check: Check): Format[] {
-  if (check.kind !== 'service') return [];
-  const [scheme = ''] = /^(?:smtp|imap|ping):\/\//i.exec(check.url) ?? [];
-  const uses: [isUsed: boolean, field: string, what?: string][] = [
-    [scheme !== '', 'url', scheme],
-    [check.body !== '', 'body'],
-    [check.method !== 'GET', 'method'],
-    [check.expect.absent !== '', 'expect.absent'],
-    [check.expect.status.some((status) => typeof status === 'string'), 'expect.status', 'a range of statuses'],
-  ];
-  return uses.flatMap(([isUsed, field, what = field]) => (isUsed ? { feature: 'probes', field, what } : []));
 }
 
 export const checkKind = documentKind({
@@ -132,13 +114,7 @@ export const checkKind = documentKind({
     return parseStoredCheck(storedJson({ check, createdMs, sinceMs: sinceOf(check, before, now) }), 0);
   },
   stored: (stored: StoredCheck) => storedJson(stored),
-  formats: ({ check }) => [
-    ...probeFormats(check),
-    ...newestFormats(check),
-    ...jobFormats(check),
-    ...relationFormats(check),
-    ...titleFormats(check),
-  ],
+  formats: ({ check }) => [...newestFormats(check), ...relationFormats(check), ...titleFormats(check)],
   quota: limits.checks,
   // A new version would void the votes, and files are applied again and again.
   keepsVersion: true,
@@ -153,6 +129,4 @@ export const pingKind: StoredKind<Ping> = {
     ...ping,
     ...(has('release-0.4') && { startMs, untold, history }),
   }),
-  formats: ({ failure }) =>
-    failure === undefined ? [] : [{ feature: 'cron', field: 'result', what: 'the failure of a scheduled job' }],
 };

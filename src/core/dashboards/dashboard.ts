@@ -2,11 +2,11 @@
 //
 //   { "hosts": ["db-*"], "window": "1h",
 //     "panels": [{ "title": "Load", "kind": "chart", "queries": ["node_load1{instance=~\"$hosts\"}"] }] }
-import { documentKind, type Format } from '../control/document-kind.ts';
+import { documentKind } from '../control/document-kind.ts';
 import { invalidArgument, VedetteError } from '../errors.ts';
 import { limits } from '../limits.ts';
 import { isLongerThan, isUnicode } from '../names.ts';
-import { countText, sizeText } from '../units.ts';
+import { countText } from '../units.ts';
 import type { Work } from '../work.ts';
 import { checkPanel, queryCheck, regexCheck } from './check-panel.ts';
 import type { Dashboard, Panel } from './model.ts';
@@ -14,7 +14,6 @@ import { forOlderBrokers, panelFormats } from './older-brokers.ts';
 import { parseDashboard } from './parse.ts';
 import { mistakeAt, wrong } from './readers.ts';
 import { promqlIn } from './variable-syntax.ts';
-import { fillMacros } from './variables.ts';
 
 export const panelCount = (panels: readonly Panel[]): number => panels.filter(({ kind }) => kind !== 'row').length;
 
@@ -24,7 +23,7 @@ export const dashboardKind = documentKind({
   path: '/api/v1/dashboards',
   read: (_, stored) => parseDashboard(stored),
   parse: checkDashboard,
-  formats,
+  formats: panelFormats,
   onlyAnswered: ['warnings'],
   stored: (dashboard, has) => (has('release-0.4') ? dashboard : forOlderBrokers(dashboard)),
   quota: { size: limits.dashboards.stored, evicts: false },
@@ -34,46 +33,6 @@ export const dashboardKind = documentKind({
       `saved the dashboard ${name}, with ${countText(panelCount(panels as Panel[]), 'panel')}`,
   },
 });
-
-/** The dashboards of release 0.2.0. It ignores a stored one that has more. */
-const FORMER = {
-  ...{ panelsMax: 100, queriesMax: 12 },
-  fields: ['description', 'hosts', 'window', 'panels'],
-  panelFields: ['title', 'kind', 'unit', 'queries'],
-  queryFields: ['promql', 'name'],
-  kinds: ['chart', 'stack', 'table', 'number'],
-  units: ['none', '1', '%', 'By', 'By/s', 's', '/s'],
-};
-
-/** Names everything in a dashboard that release 0.2.0 lacks. */
-function* novelties(dashboard: Dashboard): Generator<string> {
-  const others = (value: object, known: readonly string[]) =>
-    Object.keys(value).flatMap((field) => (known.includes(field) ? [] : `the field ${field}`));
-  yield* others(dashboard, FORMER.fields);
-  if (dashboard.panels.length > FORMER.panelsMax) yield `more than ${FORMER.panelsMax} panels`;
-  for (const panel of dashboard.panels) {
-    if (!FORMER.kinds.includes(panel.kind)) yield `a panel of the kind ${panel.kind}`;
-    yield* others(panel, FORMER.panelFields);
-    if (!FORMER.units.includes(panel.unit ?? 'none')) yield `the unit ${panel.unit}`;
-    if (panel.queries.length > FORMER.queriesMax) yield `more than ${FORMER.queriesMax} queries in a panel`;
-    for (const query of panel.queries) {
-      yield* others(query, FORMER.queryFields);
-      const filled = fillMacros(query.promql, { stepSeconds: 1, rangeSeconds: 1, endMs: 0 });
-      if (filled !== query.promql) yield 'a macro such as $__interval';
-    }
-  }
-  const { lengthMax } = limits.control.documents;
-  if (JSON.stringify(dashboard).length > lengthMax) yield `more than ${sizeText(lengthMax)}`;
-}
-
-function formats(dashboard: Dashboard): Format[] {
-  const [novelty] = novelties(dashboard);
-  if (novelty === undefined) return [];
-  return [
-    { feature: 'grafana-dashboards', field: 'panels', what: `a dashboard with ${novelty}` },
-    ...panelFormats(dashboard),
-  ];
-}
 
 /** A name is a part of a URL's path, where proxies change slashes and dots. @throws VedetteError INVALID_ARGUMENT naming `name`. */
 function checkDashboardName(name: string): string {

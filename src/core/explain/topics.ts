@@ -50,13 +50,3 @@ export function matchTopics(selectors: readonly string[], field?: string): (seri
   });
   return (series) => tests.some((test) => test(series));
 }
-
-/**
- * A broker of release 0.2.0 ranks all series, whatever it is asked for.
- * @returns the changes that were asked for, and the reason why others may be missing, or ''.
- */
-export function keepSelected<Found extends Named>(found: readonly Found[], metrics: readonly string[]) {
-  const changes = found.filter(matchTopics(metrics));
-  const isCut = metrics.length > 0 && changes.length < found.length;
-  return { changes, reason: isCut ? 'a broker of release 0.2.0 cannot select metrics: upgrade it' : '' };
-}

@@ -240,8 +240,6 @@ export const agent = {
   ackTimeoutMs: 2_000,
   /** The heartbeat interval until the broker sends another one. */
   heartbeatMs: 5_000,
-  /** The interval at which the agent asks for the list of brokers, if its broker does not send it. */
-  membersIntervalMs: 30_000,
   /**
    * Backoff after every broker has failed. At the maximum, 10,000 agents make about 30,000 attempts a second. While the brokers are
    * down, their operating systems refuse these. All agents reconnect within about two seconds.

@@ -1,5 +1,5 @@
 // The services that an agent has found on its host. Its heartbeats bring the list to the leader of the shard, which keeps it in the record
-// of the host. The list needs no format: if an older broker drops it, the agent's next repeat brings it back.
+// of the host.
 import { limits } from '../limits.ts';
 import { sameLabels } from '../names.ts';
 import type { vedette } from '../proto.ts';

@@ -129,7 +129,6 @@ export const providerKind = documentKind({
     ...(provider.proxy !== undefined && { proxy: maskedUrl(provider.proxy) }),
   }),
   secrets: { restore, standIn: (written) => ({ ...written, clientSecret: '' }) },
-  formats: () => [{ feature: 'people', field: 'issuer', what: 'single sign-on' }],
   audit: {
     saved: (_, { issuer, clientId, groupsClaim, roles }) =>
       `saved the provider for single sign-on ${JSON.stringify({ issuer, clientId, groupsClaim, roles })}`,

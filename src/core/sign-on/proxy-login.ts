@@ -26,5 +26,4 @@ export const proxyLoginKind = documentKind({
   read: parseProxyLogin,
   parse: (name, written) => refuseDeadLines(parseProxyLogin(name, written), 'proxy'),
   shown: (settings: ProxyLogin) => settings,
-  formats: () => [{ feature: 'people', field: 'roles', what: 'a login by a proxy' }],
 });

@@ -1,7 +1,7 @@
 // The documents of a status page (docs/status-page.md). Its notes are a document of their own, because operators write them, and files do not have them.
 import { checkFields, textOf } from '../alerts/fields.ts';
 import { checkName } from '../alerts/rule.ts';
-import { documentKind, type Format, type StoredKind } from '../control/document-kind.ts';
+import { documentKind, type StoredKind } from '../control/document-kind.ts';
 import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { isObject } from '../is-object.ts';
@@ -22,7 +22,6 @@ export interface Note {
 }
 
 const { checksMax, nameLengthMax } = limits.statusPages;
-const formats = (): Format[] => [{ feature: 'status-pages', field: 'name', what: 'a status page' }];
 
 /** @throws VedetteError INVALID_ARGUMENT */
 export function checkText(text: string, max: number, field: string, what = field): string {
@@ -60,7 +59,6 @@ export const statusPageKind = documentKind({
   shown: (page) => page,
   quota: limits.statusPages,
   keepsVersion: true,
-  formats,
 });
 
 export const notesKind: StoredKind<readonly Note[]> = {
@@ -69,5 +67,4 @@ export const notesKind: StoredKind<readonly Note[]> = {
     if (Array.isArray(stored)) return stored as Note[];
     throw invalidArgument('notes', 'the notes are no list');
   },
-  formats,
 };

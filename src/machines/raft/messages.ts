@@ -68,7 +68,7 @@ export interface AppendReply extends Addressed {
 export interface Heartbeat extends Addressed {
   readonly type: 'heartbeat';
   readonly commit: LogIndex;
-  /** The term of the entry at `commit`. Releases up to 0.2.0 do not send it. */
+  /** The term of the entry at `commit`. It may be missing if that is 0. */
   readonly commitTerm?: Term | undefined;
   /**
    * Counts up from 1 in each term. A quorum's replies to round r prove that the sender still led when it sent r. Round 0 needs no reply: it

@@ -32,9 +32,7 @@ export function SilenceDialog(props: { hosts: string; onClose: () => void }) {
 
   async function save(): Promise<Json<'SavedSilence'>> {
     const selection = { hosts: namesIn(form.hosts), rules: namesIn(form.rules), labels: labelsIn(form.labels) };
-    const matchers = matchersIn(form.matchers);
-    // Brokers of release 0.2.0 refuse the field, even if it is empty.
-    const body = { ...selection, ...(matchers.length > 0 && { matchers }), ...timeFields(), why: form.why };
+    const body = { ...selection, matchers: matchersIn(form.matchers), ...timeFields(), why: form.why };
     return request('POST /api/v1/silences', { body });
   }
 

@@ -1,4 +1,4 @@
-// The labels of hosts without an agent, where the list of hosts lacks them: in the past, and until the cluster has the format `jobs`.
+// The labels of hosts without an agent, where the list of hosts lacks them: in the past, and while no host has jobs.
 import { type Accessor, createMemo } from 'solid-js';
 import { request } from '../parts/api.ts';
 import type { Host } from './host.ts';

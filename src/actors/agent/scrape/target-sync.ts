@@ -110,10 +110,9 @@ export function withTargetSync(
     const isLasting = clock.monotonic() - since >= SILENT_MS;
     if (isLasting && refusal !== null) shares.clear();
     if (refusal !== null) answeredAt = Math.min(answeredAt, clock.monotonic());
-    const isOld = refusal?.code === 'UNIMPLEMENTED';
-    const reason = isOld ? 'the brokers must be newer than release 0.2.0' : describeError(refusal ?? error);
+    const reason = describeError(refusal ?? error);
     if (group !== '') report(`${reason}; meanwhile this agent scrapes ${shares.text()}`);
-    else if (refusal !== null && !isOld) report(reason);
+    else if (refusal !== null) report(reason);
     if (group === '') return isLasting && refusal !== null ? aloneSyncMs : syncMs;
     return isLasting ? syncMs : RETRY_MS;
   }

@@ -80,7 +80,7 @@ const RuleTest = z.object({
   fired: z.array(z.object({ hostId: text, firedMs: time, endedMs: time.nullable() })),
   hosts: count.describe('The number of hosts, or other subjects, for which there were values.'),
   series: count.exactOptional().describe('For a rule with `promql`, the number of series that had values.'),
-  coveredMs: count.exactOptional().describe('The length of the steps in which there were values, together.'),
+  coveredMs: count.describe('The length of the steps in which there were values, together.'),
   complete: z.boolean(),
   warnings: texts,
 });

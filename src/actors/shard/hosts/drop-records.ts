@@ -26,8 +26,6 @@ export interface RecordDropperPorts {
   readonly table: Pick<HostTable, 'records' | 'hasDropped'>;
   readonly series: () => SeriesStore;
   readonly window: Pick<HotWindow, 'hosts'>;
-  /** False until all brokers know the format `targets`. */
-  readonly mayDrop: () => boolean;
   /** All samples before this time are in files. */
   readonly inFilesBeforeMs: () => Millis;
   /** The hosts in the shard's files; null while some files are missing or cannot be read. */
@@ -62,7 +60,7 @@ export function createRecordDropper(ports: RecordDropperPorts): RecordDropper {
   }
 
   async function round(): Promise<void> {
-    const gone = () => (ports.mayDrop() ? [...table.records.values()].filter(isGone) : []);
+    const gone = () => [...table.records.values()].filter(isGone);
     if (!table.hasDropped) {
       if (isAsking || gone().length === 0) return;
       isAsking = true;

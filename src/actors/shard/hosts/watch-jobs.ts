@@ -32,8 +32,8 @@ export interface JobWatcher {
 export interface JobWatcherPorts {
   readonly series: () => SeriesStore;
   readonly hosts: ReadonlyMap<HostId, HostRecord>;
-  /** False until the cluster has this format. Jobs need the first, and their intervals the second. */
-  readonly mayLogJobs: (format: 'jobs' | 'release-0.4') => boolean;
+  /** False until the cluster has the format `release-0.4`. */
+  readonly mayLogIntervals: () => boolean;
   readonly announce: (update: HostUpdate) => void;
   readonly clock: Clock;
 }
@@ -227,13 +227,13 @@ export function createJobWatcher(ports: JobWatcherPorts): JobWatcher {
   function check(id: HostId, watched: Watched, at: Millis): number {
     const [store, record] = [ports.series(), hosts.get(id)];
     const host = store.hosts.get(id);
-    if (record === undefined || record.state === 'retired' || !ports.mayLogJobs('jobs')) return Number(all.delete(id));
+    if (record === undefined || record.state === 'retired') return Number(all.delete(id));
     const shape = `${host?.series.size} ${host?.activeSeries}`;
     const keptMs =
       watched.plan?.shape === shape ? replanMs : (1_000 * (host?.series.size ?? 0)) / replanSeriesPerSecond;
     const kept = watched.plan !== null && at - watched.plan.at < keptMs ? watched.plan : null;
     const plan = kept ?? { shape, at, jobs: host === undefined ? [] : jobSeriesOf(host) };
-    const seen = plan.jobs.flatMap((job) => look(store, job, ports.mayLogJobs('release-0.4')));
+    const seen = plan.jobs.flatMap((job) => look(store, job, ports.mayLogIntervals()));
     const jobs = nextJobs(watched, seen, record, clock);
     const isLogged = sameJobs(jobs, record.jobs);
     const isOpen = seen.some(({ downMs }) => downMs !== null) && !jobs.some(({ isDown }) => isDown);

@@ -27,7 +27,7 @@ function open(address: string, tls: PulseTargets['tls']): ClientHttp2Stream {
     session.destroy();
   }
   session.on('error', end).on('goaway', end);
-  // A broker answers only to end the call. One of an older release does so at once.
+  // A broker answers only to end the call.
   return stream.on('error', end).on('response', end).on('close', end);
 }
 

@@ -144,12 +144,9 @@ function createReceiverForm(before: Receiver | undefined, props: { name: string;
       severity: form.severity === first.severity ? severity : namesIn(form.severity),
       hosts: form.hosts === first.hosts ? hosts : namesIn(form.hosts),
       labels: form.labels === first.labels ? labels : labelsIn(form.labels),
-      // Brokers of release 0.2.0 refuse the newer fields, even if they are empty.
-      ...(form.matchers.trim() !== '' && {
-        matchers: form.matchers === first.matchers ? matchers : matchersIn(form.matchers),
-      }),
+      matchers: form.matchers === first.matchers ? matchers : matchersIn(form.matchers),
     },
-    ...(isFallback() && { fallback: true }),
+    fallback: isFallback(),
     after: form.after.trim(),
     repeat: form.repeat.trim(),
     ...hours.body(),
