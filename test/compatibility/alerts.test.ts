@@ -9,12 +9,11 @@ import { gunzipSync } from 'node:zlib';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
 import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { allReady } from '../support/scenes.ts';
 import { HERE, RELEASES } from './program.ts';
-import { type FiringState, listed, startHost } from './stored/firing-hosts.ts';
+import { diskWith, type FiringState, listed, startHost } from './stored/firing-hosts.ts';
 
 const test = suite('alerts in an upgrade');
 
@@ -34,12 +33,7 @@ async function upgradeFrom(release: string): Promise<void> {
     sendMessage,
   });
   const id = world.ids[0] as BrokerId;
-  const disk = createMemoryDisk(world.clock);
-  for (const [path, bytes] of Object.entries(before.files)) {
-    const file = disk.open(path, 'create');
-    file.writeSync(Buffer.from(bytes, 'base64'), 0);
-    file.syncSync();
-  }
+  const disk = diskWith(world, before.files);
   let dataUsed = 0.1;
   // The formats that these two releases lack cannot be held.
   world.start(id, { disk, holdsFormats: !['0.1.0', '0.2.0'].includes(release) });

@@ -2,15 +2,19 @@
 // The fixtures are a broker's directory, a backup, an agent's directory, a recording and a scenario file. They are
 // opened with the clock set to the day of the data, and compared with `contents.json`. Rows and series are in the log,
 // in snapshots and in files, with their marks. Some series are imported, and the loss of some files is accepted. Each
-// kind of document is in the log and in a snapshot.
+// kind of document is in the log and in a snapshot. Since 0.4.0, the files are blocks of both levels, with no copy in
+// Parquet or in the log, and `upgraded.tar.gz` is the directory of the release before, with converted blocks.
 // level: slow
-// watchdog: 300s
+// watchdog: 400s
 import { strict as assert } from 'node:assert';
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import { HERE, RELEASES, run, THIS_CHECKOUT } from './program.ts';
 import { report } from './report.ts';
+import { assertRollups, assertSamples } from './stored/blocks.ts';
+import { containerProblems } from './stored/containers.ts';
+import { onCallDocumentsOf } from './stored/on-call.ts';
 import { framesFrom } from './stored/rows.ts';
 import { pointsOf } from './stored/series.ts';
 import * as stage from './stored/stage.ts';
@@ -31,7 +35,7 @@ function limitedTo(expected: unknown, actual: unknown): unknown {
 const assertHas = (actual: unknown, expected: unknown) => assert.deepEqual(limitedTo(expected, actual), expected);
 const hostsIn = (documents: stage.Contents['documents']) => Object.keys(documents['hosts'] as object).sort();
 
-for (const release of RELEASES) {
+for (const [index, release] of RELEASES.entries()) {
   const file = (name: string) => join(HERE, release, name);
   const contents = JSON.parse(readFileSync(file('contents.json'), 'utf8')) as stage.Contents;
 
@@ -47,6 +51,10 @@ for (const release of RELEASES) {
     if (contents.team !== undefined) {
       assertHas(await teamDocumentsOf(broker), contents.team);
       await stage.awaitImport(broker);
+    }
+    if (contents.onCall !== undefined) {
+      assertHas(await onCallDocumentsOf(broker), contents.onCall);
+      await assertSamples(broker);
     }
     assert.match(await (await fetch(new URL('/metrics', broker.api))).text(), /^vedette_history_complete 1$/m);
     assert.deepEqual(hostsIn(documents), hostsIn(contents.documents));
@@ -82,9 +90,22 @@ for (const release of RELEASES) {
     }
   });
 
-  test(`SQL reads the Parquet files of ${release}`, async () => {
+  test(`SQL reads the history of ${release}`, async () => {
     assertHas(await stage.sqlRows(stage.at(THIS_CHECKOUT, NOW), stage.unpack(file('broker.tar.gz'))), contents.sql);
   });
+
+  if (contents.onCall !== undefined)
+    test(`each rollup in the blocks of ${release} has its values`, () =>
+      assertRollups(stage.at(THIS_CHECKOUT, NOW), stage.unpack(file('broker.tar.gz'))));
+
+  const next = RELEASES[index + 1] ?? '';
+  const upgraded = join(HERE, next, 'upgraded.tar.gz');
+  if (existsSync(upgraded))
+    test(`a broker opens the directory of ${release} that ${next} has converted`, async () => {
+      const program = stage.at(THIS_CHECKOUT, NOW);
+      const broker = await stage.startBroker(program, stage.unpack(upgraded));
+      await assertWhole(broker).finally(() => broker.stop());
+    });
 
   test(`a backup of ${release} is restored, and an agent sends the queue of ${release} to it`, async () => {
     const program = stage.at(THIS_CHECKOUT, NOW);
@@ -99,7 +120,7 @@ for (const release of RELEASES) {
     }
   });
 
-  const { scraped, checked, agent } = contents;
+  const { scraped, checked, agent, containers } = contents;
   if (scraped !== undefined && checked !== undefined)
     test(`an agent sends the scrapes that ${release} has queued, and another runs its checks with their secrets`, async () => {
       const program = stage.at(THIS_CHECKOUT, NOW);
@@ -122,6 +143,14 @@ for (const release of RELEASES) {
         await stage.rememberedServices(program, broker, data).finally(() => broker.stop()),
         agent.services,
       );
+    });
+
+  if (containers !== undefined)
+    test(`an agent still reports the container that ${release} has seen fail`, async () => {
+      const program = stage.at(THIS_CHECKOUT, NOW);
+      const broker = await stage.startBroker(program, stage.unpack(file('broker.tar.gz')));
+      const problems = containerProblems(program, broker, stage.unpack(file('agent.tar.gz')));
+      assert.deepEqual(await problems.finally(() => broker.stop()), containers);
     });
 
   test(`a recording of ${release} opens`, async () => {

@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { HERE } from './program.ts';
-import { type FiringState, importFrom, listed, START_MS, startHost } from './stored/firing-hosts.ts';
+import { filesOn, type FiringState, importFrom, listed, START_MS, startHost } from './stored/firing-hosts.ts';
 
 const checkout = resolve(process.argv[2] ?? '');
 const { version } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8')) as { version: string };
@@ -17,7 +17,7 @@ const { allReady, answerOf } = await importFrom<typeof import('../support/scenes
   'test/support/scenes.ts',
 );
 
-const world = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, startMs: START_MS });
+const world = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, heartbeatMs: 500, startMs: START_MS });
 const id = world.ids[0] as BrokerId;
 world.start(id);
 await world.until('the broker is ready', allReady(world));
@@ -36,11 +36,6 @@ while (alerts.list().alerts.some(({ state }) => state === 'pending')) await worl
 
 const active = listed(alerts.list().alerts);
 world.crash(id);
-const disk = world.disk(id);
-const files = disk.list('/data').map((name) => {
-  const file = disk.open(`/data/${name}`, 'read');
-  return [`/data/${name}`, Buffer.from(file.readSync(0, file.size())).toString('base64')] as const;
-});
-const state: FiringState = { nowMs: world.clock.now(), alerts: active, files: Object.fromEntries(files) };
+const state: FiringState = { nowMs: world.clock.now(), alerts: active, files: filesOn(world.disk(id)) };
 writeFileSync(join(HERE, version, 'firing.json.gz'), gzipSync(JSON.stringify(state)));
 process.stdout.write(`${active.join('\n')}\n`);

@@ -1,19 +1,23 @@
 // Lets a release write its fixtures: `node --import tsx test/compatibility/record-data.ts CHECKOUT`, with a built checkout of it. Needs GNU tar.
 //
-// One broker runs at five times, so that its directory has rows and series in every place: in a file whose loss is accepted, only in rollups, in
-// files of samples, in a snapshot, and only in the log. Half of its documents are in a snapshot, and half in the log. It is then killed,
-// as by a loss of power.
+// One broker runs at several times, so that its directory has rows and series in every place: in a block whose loss is accepted, only in
+// rollups, in merged and in single blocks, in a snapshot, and only in the log. Half of its documents are in a snapshot, and half in the log.
+// It is then killed, as by a loss of power.
 import { strict as assert } from 'node:assert';
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { tempDirectory } from '../support/temp.ts';
-import { json, releaseIn, request, run, start } from './program.ts';
+import { HERE, json, type Program, releaseIn, RELEASES, request, run, start } from './program.ts';
 import { type Frame, report } from './report.ts';
+import { assertRollups, assertSamples, DENSE, denseFrames, EXPIRED, MERGED, SINGLE } from './stored/blocks.ts';
+import { containerProblems, startEngine } from './stored/containers.ts';
 import { fire, putDocuments, toldIn } from './stored/documents.ts';
+import { onCallDocumentsOf, putOnCallDocuments } from './stored/on-call.ts';
 import { CHANGING, changingFrom, framesFrom, HOSTS } from './stored/rows.ts';
 import * as series from './stored/series.ts';
 import * as stage from './stored/stage.ts';
@@ -21,7 +25,7 @@ import { failUnit, putTeamDocuments, teamDocumentsOf } from './stored/team.ts';
 import { fieldsOf } from './survey/names.ts';
 
 const { ADVERTISED, at, DAY, HOUR, MINUTE, NOW } = stage;
-const { checkout, folder } = releaseIn(process.argv[2]);
+const { checkout, version: release, folder } = releaseIn(process.argv[2]);
 const work = tempDirectory('fixtures');
 const data = join(work, 'broker');
 const written: Frame[] = [];
@@ -74,86 +78,152 @@ async function snapshot({ api }: stage.Broker): Promise<void> {
   for (const group of ['control', 'shard-0', 'shard-1']) await json(`${api}/cluster/snapshot`, 'POST', { group });
 }
 
-const hasFiles = (kind: string, timeMs: number) =>
-  [0, 1].every((shard) =>
-    readdirSync(join(data, `history/${kind}/shard-${shard}`)).some((name) => {
-      const hour = new Date(timeMs).toISOString().replaceAll('-', '').slice(0, 11);
-      return name.includes(hour) && name.endsWith('.parquet');
-    }),
+const filesIn = (directory: string) => readdirSync(join(directory, 'history'), { recursive: true, encoding: 'utf8' });
+const hourOf = (timeMs: number) => new Date(timeMs).toISOString().replaceAll('-', '').slice(0, 11);
+
+/** Returns the blocks that begin or end in the hour of each of these times. */
+const blocksOf = (level: string, ...times: number[]) =>
+  filesIn(data).filter(
+    (path) =>
+      path.startsWith(`blocks/${level}/`) && path.endsWith('.block') && times.every((ms) => path.includes(hourOf(ms))),
   );
 
-/** Removes the rollups of the first run, whose samples have expired. */
-function loseOldestFiles(): void {
-  for (const shard of [0, 1]) {
-    const rollups = join(data, `history/minute/shard-${shard}`);
-    for (const name of readdirSync(rollups).filter((each) => each.startsWith('1-'))) rmSync(join(rollups, name));
-  }
+function hurried(timeMs: number): Program {
+  const { env } = at(checkout, timeMs);
+  const options = `${env?.['NODE_OPTIONS']} --import=${pathToFileURL(join(HERE, 'stored/hurry.mjs')).href}`;
+  return { checkout, env: { ...env, NODE_OPTIONS: options, FIXTURE_CHECKOUT: checkout } };
 }
+
+function startAt(timeMs: number, program: Program): Promise<stage.Broker> {
+  if (!existsSync(data))
+    return stage.startBroker(program, data, '--peers', `b1=${ADVERTISED}`, '--shards', '2', '--replicas', '1');
+  // The broker must believe that it has run since the last time. Otherwise it doubts the clock, and lets nothing expire.
+  writeFileSync(join(data, 'clock.json'), JSON.stringify({ countedMs: timeMs, leadMs: 0, waitedMs: 0 }));
+  return stage.startBroker(program, data);
+}
+
+/** Runs the broker at a time in the past, and stops it after a snapshot. */
+async function runAt(timeMs: number, act: (broker: stage.Broker) => Promise<void>): Promise<void> {
+  const broker = await startAt(timeMs, hurried(timeMs));
+  await act(broker);
+  for (const frame of denseFrames(timeMs)) await report(broker.grpc, [frame]);
+  await snapshot(broker);
+  await broker.stop();
+}
+
+const awaitBlocks = (broker: stage.Broker, timeMs: number) =>
+  broker.until('the run before is in blocks', () => blocksOf('minute', timeMs).length === 2);
+const awaitExpiry = (broker: stage.Broker, timeMs: number) =>
+  broker.until('old samples have expired', () => blocksOf('raw', timeMs).length === 0);
 
 async function setSetting({ api }: stage.Broker, key: string, value: number): Promise<void> {
   const { version, config } = await json<{ version: number; config: object }>(`${api}/cluster/config`);
   await json(`${api}/cluster/config`, 'PUT', { version, config: { ...config, [key]: value } });
 }
 
-async function writeBroker(): Promise<string> {
-  const times = [NOW - 20 * DAY, NOW - 10 * DAY, NOW - 3 * HOUR, NOW - HOUR, NOW - 5 * MINUTE];
-  let token = '';
-  for (const [index, timeMs] of times.entries()) {
-    const program = at(checkout, timeMs);
-    // The broker must believe that it has run since the last time. Otherwise it doubts the clock, and lets nothing expire.
-    const counted = JSON.stringify({ countedMs: timeMs, leadMs: 0, waitedMs: 0 });
-    if (index > 0) writeFileSync(join(data, 'clock.json'), counted);
-    const founding = index === 0 ? ['--peers', `b1=${ADVERTISED}`, '--shards', '2', '--replicas', '1'] : [];
-    if (index === 2) loseOldestFiles();
-    const broker = await stage.startBroker(program, data, ...founding);
-    const { api } = broker;
-    if (index === 2) await json(`${api}/cluster/accept-loss`, 'POST', { broker: 'b1' });
+async function writePast(): Promise<void> {
+  const lostMs = NOW - 20 * DAY;
+  await runAt(lostMs, (broker) => write(broker, lostMs - 10 * MINUTE));
+  await runAt(EXPIRED, async (broker) => {
+    await write(broker, EXPIRED - 10 * MINUTE);
+    await awaitBlocks(broker, lostMs);
+    await awaitExpiry(broker, lostMs);
+  });
+  for (const timeMs of MERGED)
+    await runAt(timeMs, (broker) => writeSeries(broker, series.seriesFrom(timeMs - 10 * MINUTE)));
+  for (const path of blocksOf('minute', lostMs)) rmSync(join(data, 'history', path));
+  await runAt(SINGLE, async (broker) => {
+    await json(`${broker.api}/cluster/accept-loss`, 'POST', { broker: 'b1' });
     // With the live samples that follow, these make a file with two ranges of time.
-    if (index === 2) await importSeries(broker, NOW - 20 * HOUR, 'app-1:9100');
-    await write(broker, timeMs - 10 * MINUTE);
-    const before = times[index - 1];
-    if (before !== undefined) await broker.until('the hour before is in files', () => hasFiles('minute', before));
-    if (index === 1 || index === 2) await broker.until('old samples have expired', () => !hasFiles('raw', before ?? 0));
-    if (index === 3) {
-      // The first value is in a file by now, so this one becomes a mark in the next file.
-      await writeSeries(broker, series.replacementAt(starts[2] ?? 0));
-      token = await putDocuments(broker, 'ops');
-      await json(`${api}/alerts/rules/cpu-high`, 'PUT', { threshold: '97 %' });
-      await setSetting(broker, 'frames.futureMaxMs', 123_000);
-    }
-    if (index === 4) {
-      await acknowledge(broker, await fire(broker, 'own-acknowledged'), 'the day shift');
-      await putTeamDocuments(broker, 'ops');
-      await failUnit(broker, 'ops');
-    }
+    await importSeries(broker, NOW - 20 * HOUR, 'app-1:9100');
+    await write(broker, SINGLE - 10 * MINUTE);
+    await awaitExpiry(broker, EXPIRED);
+    const isMerged = (level: string) => blocksOf(level, Math.min(...MERGED), Math.max(...MERGED)).length > 0;
+    await broker.until('eight hours are merged', () => isMerged('raw') && isMerged('minute'));
+  });
+}
+
+/** @returns the token of an admin. */
+async function writeLastHour(): Promise<string> {
+  let token = '';
+  await runAt(NOW - HOUR, async (broker) => {
+    await write(broker, NOW - HOUR - 10 * MINUTE);
+    await awaitBlocks(broker, SINGLE);
+    // Rows leave the log with the second snapshot after their block.
     await snapshot(broker);
-    if (index === 4) {
-      await write(broker, timeMs - 2 * MINUTE);
-      await putDocuments(broker, 'dev');
-      await putTeamDocuments(broker, 'dev');
-      await failUnit(broker, 'dev');
-      await setSetting(broker, 'agents.heartbeatMs', 7_000);
-      await report(
-        broker.grpc,
-        framesFrom(timeMs - MINUTE, 1)
-          .slice(0, 1)
-          .map((frame) => ({ ...frame, hostId: 'gone' })),
-      );
-      await json(`${api}/hosts/gone`, 'DELETE');
-      await acknowledge(broker, await fire(broker, 'own-firing'), 'the night shift');
-      await fire(broker, 'own-ended');
-      await json(`${api}/alerts/rules/own-ended`, 'DELETE');
-      await broker.until('one has ended', async () => (await toldIn(broker, 'past', 'own-ended')) !== undefined);
-      await importSeries(broker, NOW - 10 * HOUR, stage.IMPORTED_HOST);
-      // A backup compares the times of files with the clock, so it runs with the real one.
-      await run({ checkout }, 'backup', join(work, 'backup'), '--data', data);
-    }
-    await broker.stop(index === 4 ? 'SIGKILL' : 'SIGTERM');
-  }
+    // The first value is in a file by now, so this one becomes a mark in the next file.
+    await writeSeries(broker, series.replacementAt(SINGLE - 10 * MINUTE));
+    token = await putDocuments(broker, 'ops');
+    await json(`${broker.api}/alerts/rules/cpu-high`, 'PUT', { threshold: '97 %' });
+    await setSetting(broker, 'frames.futureMaxMs', 123_000);
+  });
   return token;
 }
 
-/** An agent samples its host, an exporter and a service, and reaches no broker. */
+async function writeLastMinutes(): Promise<void> {
+  const timeMs = NOW - 5 * MINUTE;
+  const beganMs = Date.now();
+  const program = at(checkout, timeMs);
+  const broker = await startAt(timeMs, program);
+  const { api } = broker;
+  await write(broker, timeMs - 10 * MINUTE);
+  await awaitBlocks(broker, NOW - HOUR);
+  await acknowledge(broker, await fire(broker, 'own-acknowledged'), 'the day shift');
+  await putTeamDocuments(broker, 'ops');
+  await failUnit(broker, 'ops');
+  await putOnCallDocuments(program, broker, 'ops');
+  await snapshot(broker);
+
+  await write(broker, timeMs - 2 * MINUTE);
+  await putDocuments(broker, 'dev');
+  await putTeamDocuments(broker, 'dev');
+  await failUnit(broker, 'dev');
+  await putOnCallDocuments(program, broker, 'dev');
+  await setSetting(broker, 'agents.heartbeatMs', 7_000);
+  const [frame] = framesFrom(timeMs - MINUTE, 1) as [Frame];
+  await report(broker.grpc, [{ ...frame, hostId: 'gone' }]);
+  await json(`${api}/hosts/gone`, 'DELETE');
+  await acknowledge(broker, await fire(broker, 'own-firing'), 'the night shift');
+  await fire(broker, 'own-ended');
+  await json(`${api}/alerts/rules/own-ended`, 'DELETE');
+  await broker.until('one has ended', async () => (await toldIn(broker, 'past', 'own-ended')) !== undefined);
+  await importSeries(broker, NOW - 10 * HOUR, stage.IMPORTED_HOST);
+  // A backup compares the times of files with the clock, so it runs with the real one.
+  await run({ checkout }, 'backup', join(work, 'backup'), '--data', data);
+  await broker.stop('SIGKILL');
+  assert.ok(
+    Date.now() - beganMs < NOW - timeMs,
+    'the clock has passed the time of the tests; record on a quieter machine',
+  );
+}
+
+/** The release converts the history of the one before it, and keeps no copy in Parquet. */
+async function writeUpgraded(): Promise<void> {
+  const before = RELEASES.filter((each) => each !== release).at(-1) ?? '';
+  const upgraded = join(work, 'upgraded');
+  renameSync(stage.unpack(join(HERE, before, 'broker.tar.gz')), upgraded);
+  const broker = await stage.startBroker(hurried(NOW - 2 * MINUTE), upgraded, '--parquet', 'off');
+  await stage.awaitImport(broker);
+  await broker.until(
+    'all files are converted',
+    () => !filesIn(upgraded).some((path) => /\.parquet(\.block)?$/.test(path)),
+  );
+  await broker.stop();
+  pack('upgraded');
+}
+
+/** Otherwise a version that cannot read the blocks could pass the tests with a copy of their rows. */
+async function assertOnlyInBlocks(archive: string): Promise<void> {
+  const bare = stage.unpack(archive);
+  assert.ok(!filesIn(bare).some((path) => path.includes('.parquet')));
+  for (const name of ['history', 'history-lists']) rmSync(join(bare, name), { recursive: true, force: true });
+  const broker = await stage.startBroker(at(checkout, NOW), bare);
+  await stage.awaitImport(broker);
+  const url = `${broker.api}/hosts/${DENSE}/metrics?start=${EXPIRED - DAY}&end=${NOW}`;
+  assert.deepEqual((await json<stage.Rows>(url).finally(() => broker.stop())).timestamps, []);
+}
+
+/** An agent samples its host, an exporter, a service and a container, and reaches no broker. */
 async function writeQueue(): Promise<void> {
   const base = await freePortBase(3);
   const address = (offset: number) => `127.0.0.1:${base + offset}`;
@@ -165,7 +235,7 @@ async function writeQueue(): Promise<void> {
   );
   await once(service, 'listening');
   const agent = start(
-    at(checkout, NOW - 20 * MINUTE, { FIXTURE_PROC: '1' }),
+    at(checkout, NOW - 20 * MINUTE, await startEngine()),
     ...['agent', '--host-id', 'queued', '--data', join(work, 'agent'), '--brokers', address(2), '--http', address(3)],
     ...['--scrape', `app=http://${address(1)}/metrics`, '--scrape-interval', '1s'],
     ...['--services', 'auto', '--service', `nginx.address=http://${address(1)}/status`],
@@ -175,10 +245,9 @@ async function writeQueue(): Promise<void> {
   await agent.until('it has queued rows', async () =>
     /^vedette_agent_queued_rows [5-9]/m.test(await (await request(`http://${address(3)}/metrics`)).text()),
   );
+  await agent.until('it knows the container', () => existsSync(join(work, 'agent/containers-docker')));
   await agent.stop();
   service.close();
-  const counters = join(work, 'agent/counters');
-  writeFileSync(counters, readFileSync(counters, 'utf8').replace(/^.*/, stage.BOOT));
 }
 
 const SCENARIO = `name: the leader crashes
@@ -190,7 +259,10 @@ expect:
   - { nothing-lost: true }
 `;
 
-const token = await writeBroker();
+await writePast();
+const token = await writeLastHour();
+await writeLastMinutes();
+await writeUpgraded();
 await writeQueue();
 const [scenario, recordingFile] = [join(folder, 'scenario.yaml'), join(folder, 'scenario.recording')];
 writeFileSync(scenario, SCENARIO);
@@ -200,11 +272,15 @@ const verdict: unknown = JSON.parse(
 
 const program = at(checkout, NOW);
 const copy = stage.unpack(pack('broker'));
+await assertOnlyInBlocks(join(folder, 'broker.tar.gz'));
+await assertRollups(program, copy);
 const sql = await stage.sqlRows(program, copy);
 const broker = await stage.startBroker(program, copy);
 const documents = await stage.documentsOf(broker, token);
 const team = await teamDocumentsOf(broker);
+const onCall = await onCallDocumentsOf(broker);
 await stage.awaitImport(broker);
+await assertSamples(broker);
 const RAW = `start=${NOW - DAY}&end=${NOW - 1}`;
 const hourly = (fn: string) => `start=${NOW - 11 * DAY - 30 * MINUTE}&end=${NOW + 30 * MINUTE - 1}&step=1h&fn=${fn}`;
 const samples: stage.Contents['samples'] = {};
@@ -226,16 +302,24 @@ for (const host of [...HOSTS, CHANGING]) {
     Object.fromEntries(Object.entries(sent).map(([name, all]) => [name, all.join()])),
   );
 }
-// The oldest of these series are only in rollups.
+// Only rollups can answer these.
+samples[DENSE] = {};
+for (const fn of ['count', 'sum', 'min', 'max', 'last', 'increase']) {
+  const query = `start=${EXPIRED - 20 * MINUTE}&end=${EXPIRED - 1}&step=1m&fn=${fn}`;
+  samples[DENSE][query] = await stage.samplesOf(broker, DENSE, query);
+}
 samples['app-1:9100'] = { [hourly('count')]: await stage.samplesOf(broker, 'app-1:9100', hourly('count')) };
 // A range shows all samples but stale markers. Those show as the end of a series in steps.
-const ALL = `query?query=${series.SELECTOR}[1d]&time=${NOW / 1000}`;
+const ALL = `query?query=${series.SELECTOR}[11d]&time=${NOW / 1000}`;
 const stepsFrom = (ms: number) =>
   `query_range?query=${series.SELECTOR}&start=${ms / 1000}&end=${ms / 1000 + 100}&step=${series.STEP_MS / 1000}`;
 const points: Record<string, series.Points> = {};
-for (const path of [ALL, ...[...starts.slice(2), NOW - 20 * HOUR, NOW - 10 * HOUR].map(stepsFrom)])
+for (const path of [
+  ALL,
+  ...[...starts.slice(1), Math.min(...MERGED) - 10 * MINUTE, NOW - 20 * HOUR, NOW - 10 * HOUR].map(stepsFrom),
+])
   points[path] = await series.pointsOf(broker.origin, path, NOW);
-assert.deepEqual(points[ALL], series.expectedPoints(writtenSeries, NOW - DAY, NOW));
+assert.deepEqual(points[ALL], series.expectedPoints(writtenSeries, NOW - 11 * DAY, NOW));
 const checked = await stage.requestsOfChecks(program, broker, 4);
 await broker.stop();
 
@@ -249,6 +333,7 @@ const agent = {
   counters: stage.countersIn(unpacked),
   services: await stage.rememberedServices(program, restored, unpacked),
 };
+const containers = await containerProblems(program, restored, stage.unpack(join(folder, 'agent.tar.gz')));
 assert.notEqual(agent.counters, '[]');
 await restored.stop();
 
@@ -266,6 +351,8 @@ const contents: stage.Contents = {
   checked,
   team,
   agent,
+  onCall,
+  containers,
   recording,
   verdict: verdictFields,
 };

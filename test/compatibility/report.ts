@@ -20,6 +20,7 @@ const METHODS = {
   ReportMetrics: ['monitor.proto', 'MonitorService'],
   Import: ['monitor.proto', 'MonitorService'],
   SendLogLines: ['log-lines.proto', 'LogLineService'],
+  SendHostChange: ['host-changes.proto', 'HostChangeService'],
 } as const;
 
 function open(address: string, method: keyof typeof METHODS) {
@@ -30,7 +31,11 @@ function open(address: string, method: keyof typeof METHODS) {
   return { client, ...(service[method] as ServiceDefinition[string]) };
 }
 
-export function callOnce<Answer>(address: string, method: 'Import' | 'SendLogLines', message: object): Promise<Answer> {
+export function callOnce<Answer>(
+  address: string,
+  method: Exclude<keyof typeof METHODS, 'ReportMetrics'>,
+  message: object,
+): Promise<Answer> {
   const { client, path, requestSerialize, responseDeserialize } = open(address, method);
   return new Promise<Answer>((resolve, reject) => {
     client.makeUnaryRequest(path, requestSerialize, responseDeserialize, message, (error, answer) =>
@@ -43,18 +48,20 @@ interface AboutHosts {
   readonly labels?: Readonly<Record<string, string>>;
   /** Those of the first host. */
   readonly services?: readonly object[];
+  /** The other fields of its list of services. */
+  readonly system?: object;
 }
 
 /** Sends one batch, and a heartbeat only for `services`. Resolves when all of the batch is acknowledged. */
 export function report(
   address: string,
   frames: readonly Frame[],
-  { labels, services }: AboutHosts = {},
+  { labels, services, system }: AboutHosts = {},
 ): Promise<void> {
   const { client, path, requestSerialize, responseDeserialize } = open(address, 'ReportMetrics');
   const stream = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
   stream.write({ hello: { agentId: 'compatibility', ...(services && { hostId: frames[0]?.hostId }) } });
-  if (services) stream.write({ heartbeat: { services: { services } } });
+  if (services) stream.write({ heartbeat: { services: { services, ...system } } });
   const hosts = labels === undefined ? [] : frames.map(({ hostId }) => ({ hostId, labels }));
   stream.write({ batch: { sequence: 1, frames, hosts } });
   return new Promise<void>((resolve, reject) => {

@@ -1,5 +1,6 @@
 // Hosts with failing disks and units, in the simulated world of any checkout. record-alerts.ts and alerts.test.ts share them.
 import { pathToFileURL } from 'node:url';
+import { createMemoryDisk, type MemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
 import type { World } from '../../../scenarios/engine/world/world.ts';
 import type { SeriesDefinition } from '../../../src/core/frame.ts';
 import type { AgentId, HostId, Millis } from '../../../src/core/ids.ts';
@@ -21,6 +22,23 @@ export const importFrom = async <Module>(checkout: string, path: string): Promis
 
 export const listed = (alerts: readonly { readonly id: string; readonly state: string }[]): string[] =>
   alerts.map(({ id, state }) => `${id} ${state}`).sort();
+
+export function filesOn(disk: MemoryDisk, path = '/data'): FiringState['files'] {
+  const names = disk.list(path);
+  if (names.length > 0) return Object.assign({}, ...names.map((name) => filesOn(disk, `${path}/${name}`)));
+  const file = disk.open(path, 'read');
+  return { [path]: Buffer.from(file.readSync(0, file.size())).toString('base64') };
+}
+
+export function diskWith({ clock }: World, files: FiringState['files']): MemoryDisk {
+  const disk = createMemoryDisk(clock);
+  for (const [path, bytes] of Object.entries(files)) {
+    const file = disk.open(path, 'create');
+    file.writeSync(Buffer.from(bytes, 'base64'), 0);
+    file.syncSync();
+  }
+  return disk;
+}
 
 /** `/` and `/boot` fill up by 10 % an hour. @param dataUsed the utilization of `/data`. */
 export async function startHost(checkout: string, world: World, host: string, dataUsed = () => 0.1): Promise<void> {

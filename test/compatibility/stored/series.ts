@@ -47,7 +47,7 @@ export const importedFrom = (startMs: number, instance: string): Sent[] =>
     .filter(({ labels }) => labels['instance'] === 'app-1:9100')
     .map(({ labels, samples }) => ({ labels: { ...labels, instance, job: 'imported' }, samples }));
 
-function bodyOf(series: readonly Sent[]): Uint8Array {
+export function bodyOf(series: readonly Sent[]): Uint8Array {
   const timeseries = series.map(({ labels, samples }) => ({
     labels: Object.entries(labels).map(([name, value]) => ({ name, value })),
     samples: [...samples],

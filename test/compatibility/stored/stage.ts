@@ -27,8 +27,8 @@ export const CHECK = 'http://127.0.0.1:1/checks/not-a-secret';
 
 /** An import makes its shard write a file. This host is not in the shard of the other series, so those stay in the log. */
 export const IMPORTED_HOST = 'dev-units';
-/** Stands in the agent's files for the id of this machine's boot. */
-export const BOOT = 'a-boot';
+/** The text of the file `boot-id`. */
+const BOOT = 'a-boot';
 
 /** The paths that the receiver was sent messages at. */
 const received: string[] = [];
@@ -55,6 +55,8 @@ export const at = (checkout: string, timeMs: number, env: Record<string, string>
     NODE_OPTIONS: `--import=${pathToFileURL(join(HERE, 'stored/surroundings.mjs')).href}`,
     FIXTURE_OFFSET_MS: `${timeMs - Date.now()}`,
     FIXTURE_WEBHOOK: `${(webhook.address() as AddressInfo).port}`,
+    VEDETTE_CONTAINERS: 'off',
+    VEDETTE_ANNOTATE: 'off',
     ...env,
   },
 });
@@ -156,13 +158,13 @@ export async function documentsOf({ api }: Broker, token: string): Promise<Item>
     pastAlerts: (await list('alerts', 'past')).filter(isOwn).map(alert),
     // The window begins at the time of the request.
     silences: (await list('silences', 'silences')).map((silence) => ({ ...silence, window: undefined })),
-    receivers: await list('alerts/receivers', 'receivers'),
+    receivers: (await list('alerts/receivers', 'receivers')).map((each) => ({ ...each, routeTimes: undefined })),
     recordingRules: await list('recording-rules', 'rules'),
     checks: (await list('checks', 'checks')).map((check) => pick(check, ...CHECK_FIELDS)),
     dashboards: await Promise.all(
       dashboards.map(({ name }) => json(`${api}/dashboards/${encodeURIComponent(String(name))}`)),
     ),
-    annotations: await list('annotations', 'annotations'),
+    annotations: (await list('annotations', 'annotations')).filter(({ change }) => change === undefined),
     tokens: byName(await list('tokens', 'tokens'), 'id'),
     statusWithToken: (await withToken(token)).status,
     settings: await json(`${api}/cluster/config`),
@@ -188,7 +190,8 @@ export async function requestsOfChecks(program: Program, { grpc }: Broker, count
 }
 
 export async function sqlRows(program: Program, data: string): Promise<unknown[]> {
-  const own = "where host not like 'vedette/%'";
+  // blocks.ts compares the dense hosts.
+  const own = "where host not like 'vedette/%' and host not like 'dense%'";
   const query = `select 'samples' as "table", host, metric, labels, unit, kind, count(*) as count, sum(value) as sum from samples ${own} group by all
     union all select 'minutes', host, metric, labels, unit, kind, sum(count), sum(sum) from minutes ${own} group by all order by all`;
   const lines = (await run(program, 'sql', query, '--data', data, '--json')).trim().split('\n');
@@ -224,6 +227,10 @@ export interface Contents {
   readonly team?: Item;
   /** The state of the agent's counters, and the series that tell of the service that it remembers. */
   readonly agent?: { readonly counters: string; readonly services: Record<string, string> };
+  /** Releases before 0.4.0 lack this and the next, and the rows of blocks.ts. */
+  readonly onCall?: Item;
+  /** The problems of containers that the agent remembers. */
+  readonly containers?: string[];
   readonly recording: Item;
   /** The fields of `vedette scenario run --json`. */
   readonly verdict: string[];

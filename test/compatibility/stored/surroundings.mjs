@@ -2,7 +2,9 @@
 //
 //   FIXTURE_OFFSET_MS   is added to the clock
 //   FIXTURE_WEBHOOK     the port on the loopback that stands for receiver.invalid, and for the port of the checks
-//   FIXTURE_PROC        hides mounts, devices, sensors, containers and listeners from an agent, so that their names get into no fixture
+//   FIXTURE_HTTP        the port on the loopback that stands for the HTTP address of broker.invalid, which commands ask
+//   FIXTURE_PROC        hides mounts, devices, sensors, containers and listeners from an agent, so that their names get into no fixture.
+//                       The id of the boot comes from the file `boot-id`
 import dns from 'node:dns/promises';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
@@ -16,18 +18,23 @@ Date.now = () => now() + offset;
 // The releases connect to the name. Later versions look it up first.
 const STAND_IN = '127.0.0.99';
 const { lookup } = dns;
-dns.lookup = (name, options) => lookup(name === 'receiver.invalid' ? STAND_IN : name, options);
+const { FIXTURE_HTTP } = process.env;
+const isKnown = (name) => name === 'receiver.invalid' || (name === 'broker.invalid' && FIXTURE_HTTP !== undefined);
+dns.lookup = (name, options) => lookup(isKnown(name) ? STAND_IN : name, options);
 
 const { connect } = Socket.prototype;
 Socket.prototype.connect = function (...args) {
   const [options] = args.flat();
-  if (['receiver.invalid', STAND_IN].includes(options?.host) || Number(options?.port) === 1)
+  if (FIXTURE_HTTP !== undefined && Number(options?.port) === 7511)
+    Object.assign(options, { host: '127.0.0.1', port: Number(FIXTURE_HTTP) });
+  else if (['receiver.invalid', STAND_IN].includes(options?.host) || Number(options?.port) === 1)
     Object.assign(options, { host: '127.0.0.1', port: Number(process.env.FIXTURE_WEBHOOK) });
   return connect.apply(this, args);
 };
 
 if (process.env.FIXTURE_PROC !== undefined) {
   const isHidden = (path) => /^\/(?:sys|run)\/|^\/proc\/.*(?:mount|diskstats|net\/)/.test(String(path));
+  const standIn = (path) => (path === '/proc/sys/kernel/random/boot_id' ? new URL('boot-id', import.meta.url) : path);
   for (const [owner, name] of [
     [fs, 'readFileSync'],
     [fs, 'openSync'],
@@ -36,7 +43,7 @@ if (process.env.FIXTURE_PROC !== undefined) {
     [fs.promises, 'readdir'],
   ]) {
     const real = owner[name];
-    owner[name] = (path, ...rest) => real(isHidden(path) ? '/proc/hidden' : path, ...rest);
+    owner[name] = (path, ...rest) => real(isHidden(path) ? '/proc/hidden' : standIn(path), ...rest);
   }
 }
 

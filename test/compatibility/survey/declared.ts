@@ -15,8 +15,8 @@ export async function surveyCommands(program: Program, names: Names): Promise<vo
   names.add('vedette', commands);
   const all = [
     ...commands,
-    ...['agent', 'broker', 'dashboard', 'server'].map((word) => `install ${word}`),
-    ...['check', 'import', 'compare'].map((word) => `prometheus ${word}`),
+    ...['agent', 'broker', 'dashboard', 'server', 'backup'].map((word) => `install ${word}`),
+    ...['check', 'import', 'serve', 'compare'].map((word) => `prometheus ${word}`),
   ];
   const helps = await runAll(
     program,

@@ -6,7 +6,7 @@ const BY_CHANCE: readonly (readonly [RegExp, RegExp])[] = [
   [/availability/, /^(checks\[\]\.(?:up|steps))[:[]/],
   [/hosts|request\(\)/, /^((?:.*\.)?services)[:[]/],
   [/receivers|silence/, /^(matching\.alerts)[:[]/],
-  [/alerts[ /]end/, /^(notified|notifiedOfEnd)[:[]/],
+  [/alerts[ /]end/, /^(notified|notifiedOfEnd|deliveries)[:[]/],
   [/alerts list/, /^(alerts\[\]\.notifiedOfEnd)[:[]/],
   [/status\.json/, /^(checks\[\]\.(?:days\[\]\.)?up):/],
   [/webhook/, /^(.*\.acknowledged)[.:]/],

@@ -194,6 +194,10 @@ export async function surveyPages(call: Call): Promise<void> {
     'targets',
     'settings',
     'login-link',
+    'logs',
+    'upkeep',
+    'manual',
+    'alerts/{id=1}',
   ])
     await call(`GET /${page}`);
   await call('POST /logout', new URLSearchParams());

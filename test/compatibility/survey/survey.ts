@@ -20,6 +20,7 @@ import {
 } from './declared.ts';
 import { withPrometheus } from './moving.ts';
 import { fieldsOf, Names } from './names.ts';
+import * as onCall from './on-call-routes.ts';
 import * as routes from './routes.ts';
 import * as team from './team-routes.ts';
 import { surveyWebSocket } from './websocket.ts';
@@ -35,6 +36,10 @@ const CHANGES = [
   team.surveyJobs,
   team.surveyStatusPages,
   team.surveyPeople,
+  onCall.surveyOnCall,
+  onCall.surveyCheckHistory,
+  onCall.surveyUpkeep,
+  onCall.surveyLogs,
 ];
 
 export async function survey(checkout: string): Promise<Names> {
@@ -55,8 +60,9 @@ export async function survey(checkout: string): Promise<Names> {
   await once(receiver, 'listening');
   const redis = await startRedis();
   const scrape = { VEDETTE_SCRAPE: `app=${webhook}/metrics`, VEDETTE_SCRAPE_INTERVAL: '1s' };
+  const host = { VEDETTE_HOST_ID: HOST, VEDETTE_LABEL: 'region=eu', VEDETTE_CONTAINERS: 'off' };
   const up = start(
-    { checkout, env: { VEDETTE_HOST_ID: HOST, VEDETTE_LABEL: 'region=eu', ...scrape } },
+    { checkout, env: { ...host, ...scrape, ...onCall.journalIn(work) } },
     ...['up', '--brokers', '2', '--replicas', '2', '--shards', '1', '--zones', 'a,b', '--data', join(work, 'data')],
     ...['--grpc-base', `${base}`, '--http-base', `${base + 8}`, '--dashboard', address(20), '--quic', `${base + 22}`],
     ...['--storage', redis.url, '--remote-write', `${webhook}/write`, '--allow-faults'],
@@ -87,7 +93,7 @@ export async function survey(checkout: string): Promise<Names> {
     for (const [server, call] of Object.entries(calls))
       for (const surveySome of CHANGES) await surveySome(call, server, webhook);
     const alertId = await awaitResults(up, broker);
-    for (const call of Object.values(calls)) await call('POST /api/v1/alerts/acknowledge', { id: alertId, by: 'ops' });
+    for (const call of Object.values(calls)) await onCall.surveyAcknowledgement(call, alertId);
 
     // This request starts the recording of messages, and the change after it causes some.
     await json(`${dashboard}/api/v1/messages`);
@@ -108,6 +114,7 @@ export async function survey(checkout: string): Promise<Names> {
     await withPrometheus(work, address(23), address(21), (commands) => surveyJsonOutput(client, names, commands));
     for (const call of Object.values(calls)) await call('POST /api/v1/alerts/end', { id: await firedId(up, broker) });
     await surveyJsonOutput(client, names, { 'alerts end': [await firedId(up, broker)] });
+    await surveyJsonOutput(client, names, await onCall.onCallCommands(work, broker, webhook, alertId));
     await surveyJsonOutput(client, names, await clientCommands(work, broker));
     endWebSocket();
 
