@@ -160,7 +160,7 @@ export async function recordAnswers(cluster, brokers, old, range, check) {
           const { equal, converting, incomplete } = counts;
           check(
             `during the upgrade, ${equal} answers were equal, ${incomplete} said that they were incomplete, and ${differences.size} differed; ${converting} came during a conversion`,
-            differences.size === 0 && converting > 0,
+            differences.size === 0 && equal > 0 && (converting > 0 || !cluster.convertsHistory),
             [...differences].join('\n'),
           );
         },

@@ -1,2 +1,2 @@
 export const RELEASES: ReadonlyMap<string, string>;
-export function buildCommit(name: string, directory: string, steps?: readonly string[]): Promise<void>;
+export function builtRelease(name: string): Promise<string>;

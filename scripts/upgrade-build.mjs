@@ -1,17 +1,28 @@
-// Builds an older commit for `npm run test:upgrade`.
+// Builds older commits for tests, and keeps each in `.cache/releases/COMMIT`.
+//
+// Invariant: a directory with that name is a whole build. It is made under another name, and then renamed.
 import { execFile, spawnSync } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { THIS_VERSION } from './upgrade-processes.mjs';
 
+const CACHE = join(THIS_VERSION, '.cache/releases');
+
 const git = (...args) => spawnSync('git', args, { cwd: THIS_VERSION, encoding: 'utf8' });
 const run = (command, args, cwd) => promisify(execFile)(command, args, { cwd });
+const remove = (path) => rmSync(path, { recursive: true, force: true, maxRetries: 3 });
 
-/** Only a whole hash can be fetched. */
+/** The newest comes first. Only a whole hash can be fetched. */
 export const RELEASES = new Map([
+  ['0.4.0', 'd9778d22bbab4c0c27f4dd5cf0344a8cfe5b75cd'],
   ['0.3.0', '2328feaea5df2eb4e07794488e3723093b2e7282'],
   ['0.2.0', '1c277794b065d71e7eff833c630a32a6b5a0ca1e'],
+  ['0.1.0', '394a52f3408a3fae983c5a176e1e29e84dc4d7fe'],
 ]);
 
 /** Returns the hash. A shallow clone lacks old commits, so they are fetched. */
@@ -22,31 +33,66 @@ function findCommit(name) {
   // In a complete clone, --depth would cut off the history.
   const depth = git('rev-parse', '--is-shallow-repository').stdout?.trim() === 'true' ? ['--depth=1'] : [];
   const fetched = git('fetch', ...depth, 'origin', name);
-  if (fetched.status === 0) return hashOf('FETCH_HEAD');
+  if (fetched.status === 0) return hashOf(name) || hashOf('FETCH_HEAD');
   throw new Error(
     `This clone lacks ${name}, and cannot fetch it: ${fetched.error?.message ?? fetched.stderr.trim()}\n` +
       'Run `git fetch --unshallow`, or name a built checkout of the release: npm run test:upgrade -- DIRECTORY',
   );
 }
 
-/** If this checkout has all packages of the other one, links to them save an installation. */
-function sharePackages(directory) {
+/** If this checkout has all packages of the other one, hard links save an installation. They outlast an update of our packages. */
+async function sharePackages(directory) {
   const packagesOf = (checkout) => JSON.parse(readFileSync(join(checkout, 'package-lock.json'), 'utf8')).packages;
   const ours = packagesOf(THIS_VERSION);
   const isShared = ([path, { integrity }]) => path === '' || ours[path]?.integrity === integrity;
   if (!Object.entries(packagesOf(directory)).every(isShared)) return;
-  mkdirSync(join(directory, 'node_modules'));
+  const packages = join(directory, 'node_modules');
+  // On another file system, the set-up installs them.
+  await run('cp', ['-al', `${join(THIS_VERSION, 'node_modules')}/.`, packages]).catch(() => remove(packages));
   // The cache says which steps of the set-up are done, so each checkout needs its own.
-  for (const name of readdirSync(join(THIS_VERSION, 'node_modules')).filter((each) => each !== '.cache'))
-    symlinkSync(join(THIS_VERSION, 'node_modules', name), join(directory, 'node_modules', name));
+  remove(join(packages, '.cache'));
 }
 
-/** Builds the program in an empty directory. The test opens no page, so the pages are left out. */
-export async function buildCommit(name, directory, steps = ['generate', 'native', 'program']) {
-  const commit = findCommit(name);
+/** The tests open no page, so the pages are left out. */
+async function build(commit) {
   console.log(`building ${git('log', '-1', '--format=%h %s', commit).stdout.trim()}`);
-  await run('git', ['archive', '--output', `${directory}.tar`, commit], THIS_VERSION);
-  await run('tar', ['-xf', `${directory}.tar`], directory);
-  sharePackages(directory);
-  await run(process.execPath, ['scripts/setup.mjs', ...steps], directory);
+  mkdirSync(CACHE, { recursive: true });
+  // A build that was killed has left its draft.
+  for (const name of readdirSync(CACHE)) if (name.startsWith(`${commit}.`)) remove(join(CACHE, name));
+  const draft = mkdtempSync(join(CACHE, `${commit}.`));
+  const archive = `${draft}.tar`;
+  await run('git', ['archive', '--output', archive, commit], THIS_VERSION);
+  await run('tar', ['-xf', archive], draft);
+  remove(archive);
+  await sharePackages(draft);
+  await run(process.execPath, ['scripts/setup.mjs', 'generate', 'native', 'program'], draft);
+  renameSync(draft, join(CACHE, commit));
+}
+
+/** Waits until no other process has the lock. It is an abstract socket, so the kernel releases it if its process is killed. */
+async function lock(directory) {
+  const name = `\0vedette-release-${createHash('sha1').update(directory).digest('hex')}`;
+  for (;;) {
+    const server = createServer().listen(name);
+    try {
+      await once(server, 'listening');
+      return server;
+    } catch (error) {
+      if (error.code !== 'EADDRINUSE') throw error;
+    }
+    await sleep(200);
+  }
+}
+
+/** @param name a version, a tag or a commit. @returns the directory of its build, which other tests use, too. */
+export async function builtRelease(name) {
+  const commit = findCommit(RELEASES.get(name) ?? name);
+  const directory = join(CACHE, commit);
+  const held = await lock(directory);
+  try {
+    if (!existsSync(directory)) await build(commit);
+  } finally {
+    held.close();
+  }
+  return directory;
 }

@@ -3,7 +3,8 @@
 //   b1 with --hold-formats ─▶ b2 ─▶ b3 ─▶ b2 goes back ─▶ b1 without the flag ─▶ b2 ─▶ the switch ─▶ the release is refused
 //
 // No row of an agent, no sample of remote write and no document may be missing afterwards. An agent of release 0.1.0 reports all the time.
-// If the cluster has two days of history (upgrade-past.mjs), its answers about them must stay the same.
+// The cluster has two days of history (upgrade-past.mjs), and its answers about them must stay the same.
+// The formats that only this version reads decide the rest. Without any, there is no switch, and nobody refuses the release.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -20,9 +21,17 @@ const STEP_MS = 3_000;
 const AGENT = 'upgraded';
 const FIRST_AGENT = 'first-release';
 
+const isSameSet = (one, other) => one.toSorted().join() === other.toSorted().join();
 const getJson = async (address, path) => (await fetch(`http://${address}${path}`)).json();
 
-async function createCluster(work, shards) {
+const formatsOf = async (program) => (await import(join(program, 'dist/src/core/control/features.js'))).FEATURES;
+
+async function createCluster(work, old) {
+  const readByOld = await formatsOf(old);
+  const newFormats = (await formatsOf(THIS_VERSION)).filter((name) => !readByOld.includes(name));
+  const convertsHistory = newFormats.includes('blocks');
+  // Each shard has files of its own, so more shards would take longer to convert.
+  const shards = convertsHistory ? 4 : 16;
   // This module exists only after the set-up, so it cannot be imported above.
   const { freePortBase } = await import(join(THIS_VERSION, 'dist/scenarios/engine/live/ports.js'));
   const base = await freePortBase(7);
@@ -33,7 +42,13 @@ async function createCluster(work, shards) {
   const startClient = (program, command, ...flags) =>
     start(command, program, command, '--brokers', BROKERS.map(grpcOf).join(), ...flags);
   return {
-    ...{ work, grpcOf, httpOf, dashboard, beganMs: Date.now() },
+    work,
+    grpcOf,
+    httpOf,
+    dashboard,
+    newFormats,
+    convertsHistory,
+    beganMs: Date.now(),
     startBroker(id, program, ...flags) {
       const addresses = ['--grpc', grpcOf(id), '--http', httpOf(id), '--peers', peers, '--shards', String(shards)];
       return start(id, program, 'broker', '--id', id, '--data', join(work, id), ...addresses, ...flags);
@@ -78,13 +93,15 @@ async function putDocuments(address, stored) {
   return refusals;
 }
 
-/** @returns the paths of the stored documents, and whether the cluster has formats that the release lacks. */
+/** @returns the paths of the stored documents. */
 async function upgradeBrokers(cluster, old, answers, check) {
+  const { newFormats } = cluster;
   const { enabled: before } = await cluster.formatsAt('b1');
   const stored = [];
   const programs = new Map(BROKERS.map((id) => [id, old]));
   async function restart(id, program, ...flags) {
-    await (answers && programs.get(id) === old ? answers.whileReleaseStops(() => stop(id)) : stop(id));
+    const isBefore04 = programs.get(id) === old && newFormats.includes('release-0.4');
+    await (isBefore04 ? answers.whileReleaseStops(() => stop(id)) : stop(id));
     programs.set(id, program);
     cluster.startBroker(id, program, ...flags);
     await cluster.ready(id);
@@ -96,26 +113,27 @@ async function upgradeBrokers(cluster, old, answers, check) {
     const all = await Promise.all(BROKERS.map(cluster.formatsAt));
     const isUnchanged = all.every(({ enabled }) => enabled.join() === before.join());
     const { pending, obstacles } = all[0];
-    const isExplained = obstacles.join() === (pending.length === 0 ? '' : obstacle);
+    const isExplained = isSameSet(pending, newFormats) && obstacles.join() === (pending.length === 0 ? '' : obstacle);
     check(`while ${why}, the formats stay as they were`, isUnchanged && isExplained, JSON.stringify(all));
     check(`while ${why}, the documents of the release are stored`, refusals.length === 0, refusals.join('\n'));
   }
 
   await putDocuments(cluster.httpOf('b1'), stored);
   await restart('b1', THIS_VERSION, '--hold-formats');
-  await answers?.checkAll('in the mixed cluster', { b1: THIS_VERSION });
+  await answers.checkAll('in the mixed cluster', { b1: THIS_VERSION });
   await restart('b2', THIS_VERSION);
   await checkHeld('b1 holds them', await restart('b3', THIS_VERSION), 'b1 runs with --hold-formats');
   await restart('b2', old);
   await checkHeld('b2 is back on the release', await restart('b1', THIS_VERSION), 'b2 runs an older version');
-  await answers?.checkAll('with b2 back on the release', { b2: old });
+  await answers.checkAll('with b2 back on the release', { b2: old });
   await restart('b2', THIS_VERSION);
   const all = () => Promise.all(BROKERS.map(cluster.formatsAt));
-  const isSwitched = await becomes(async () => (await all()).every(({ pending }) => pending.length === 0));
-  const after = await all();
-  check('the last broker turns all formats on', isSwitched, JSON.stringify(after));
-  await answers?.checkAll('right after the switch', { b1: THIS_VERSION });
-  return { stored, hasNewFormats: after[0].enabled.length > before.length };
+  const hasAll = ({ enabled, pending }) => pending.length === 0 && isSameSet(enabled, [...before, ...newFormats]);
+  const isSwitched = await becomes(async () => (await all()).every(hasAll));
+  const claim = `after the last broker, all formats are on; new: ${newFormats.join(', ') || 'none'}`;
+  check(claim, isSwitched, JSON.stringify(await all()));
+  await answers.checkAll('right after the last broker', { b1: THIS_VERSION });
+  return stored;
 }
 
 /** Counts the rows of a host, and the seconds without a row between the first and the last one. */
@@ -173,13 +191,17 @@ async function checkWhole(cluster, written, stored, check) {
   check(`every broker has the ${stored.length} documents of all steps`, lost.length === 0, lost.join('\n'));
 }
 
-async function checkConverted(cluster, answers, check) {
+async function checkHistory(cluster, answers, check) {
   const isDone = async () => (await cluster.statusAt('b1')).convertingHistory === undefined;
   // The conversion begins within a minute of the switch.
   const isConverted = (await becomes(isDone)) || (await becomes(isDone));
   const status = await cluster.statusAt('b1');
-  check('all files are converted, and none is missing', isConverted && !status.missingHistory, JSON.stringify(status));
-  await answers.checkAll('after the conversion', Object.fromEntries(BROKERS.map((id) => [id, THIS_VERSION])));
+  check(
+    'no file waits for its conversion, and none is missing',
+    isConverted && !status.missingHistory,
+    JSON.stringify(status),
+  );
+  await answers.checkAll('at the end', Object.fromEntries(BROKERS.map((id) => [id, THIS_VERSION])));
 }
 
 async function checkRefused(cluster, old, check) {
@@ -200,42 +222,42 @@ async function checkFirstRefused(cluster, first, check) {
   await stop('b3');
   rmSync(join(cluster.work, 'b3'), { recursive: true });
   const output = cluster.startBroker('b3', first);
-  const isRefused = await becomes(() => /b3 runs vedette 0\.1\.0, .* Stop all brokers of 0\.1\.0/.test(output()));
+  const isRefused = await becomes(() =>
+    /b3 runs vedette .* or older, .* Stop all brokers that are so old/.test(output()),
+  );
   check('the cluster refuses a broker of 0.1.0, and says what to do', isRefused, output());
 }
 
 /**
  * Leaves processes running.
  * @param first the program of release 0.1.0. @param check gets a claim, whether it is true, and evidence for the case that it is not.
- * @param hasPast true to begin with two days of history.
  */
-export async function upgradeCluster(old, first, work, check, hasPast) {
-  // Each shard has files of its own, so more shards would take longer.
-  const cluster = await createCluster(work, hasPast ? 4 : 16);
-  const past = hasPast ? await storePast(cluster, BROKERS, old) : null;
+export async function upgradeCluster(old, first, work, check) {
+  const cluster = await createCluster(work, old);
+  const past = await storePast(cluster, BROKERS, old);
   for (const id of BROKERS) cluster.startBroker(id, old);
   await Promise.all(BROKERS.map(cluster.ready));
   cluster.startFleet(old);
-  const answers = past && (await recordAnswers(cluster, BROKERS, old, past, check));
+  const answers = await recordAnswers(cluster, BROKERS, old, past, check);
   cluster.startDashboard(old);
   cluster.startAgent(old);
   cluster.startFirstAgent(first);
   await until('the agent of the release has not reported', () => rowsOf(cluster, AGENT));
   const samples = startSending([...BROKERS.map(cluster.httpOf), cluster.dashboard]);
-  const asking = answers?.keepAsking();
+  const asking = answers.keepAsking();
   try {
     await sleep(STEP_MS);
-    const { stored, hasNewFormats } = await upgradeBrokers(cluster, old, answers, check);
+    const stored = await upgradeBrokers(cluster, old, answers, check);
     await upgradeClients(cluster);
-    if (answers) await checkConverted(cluster, answers, check);
-    await asking?.check();
+    await checkHistory(cluster, answers, check);
+    await asking.check();
     await stop('fleet');
     await checkWhole(cluster, await samples.check(cluster.dashboard), stored, check);
-    if (hasNewFormats) await checkRefused(cluster, old, check);
+    if (cluster.newFormats.length > 0) await checkRefused(cluster, old, check);
     else console.log('  the release can read all formats, so nobody refuses it');
     await checkFirstRefused(cluster, first, check);
   } finally {
     samples.stop();
-    await asking?.stop();
+    await asking.stop();
   }
 }

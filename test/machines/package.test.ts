@@ -4,14 +4,14 @@
 // compile: never
 // The life of a server under a real systemd: installed from the last release, upgraded by the package, and restored on another machine.
 import { execFile } from 'node:child_process';
-import { chmodSync, mkdirSync, readFileSync } from 'node:fs';
+import { chmodSync, readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createNetwork } from '../../bench/machines/network.ts';
 import { unpackProgram } from '../../bench/machines/program-files.ts';
 import { bootSystemd, type SystemdMachine } from '../../bench/machines/systemd.ts';
-import { buildCommit, RELEASES } from '../../scripts/upgrade-build.mjs';
+import { builtRelease, RELEASES } from '../../scripts/upgrade-build.mjs';
 import type { Json } from '../../src/actors/api/table/json.ts';
 import { createSelfSigned } from '../../src/actors/transports/sign-certificates.ts';
 import { pebbleConfig } from '../support/pebble.ts';
@@ -21,20 +21,14 @@ import { until } from '../support/until.ts';
 const test = suite('package');
 const WAIT_MS = 120_000;
 const DOMAIN = 'mon.example.com';
-const [[LAST, COMMIT]] = [...RELEASES] as [[string, string]];
+const [LAST = ''] = RELEASES.keys();
 const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
 const DEB = `vedette_${version}_${process.arch === 'x64' ? 'amd64' : process.arch}.deb`;
 const here = (command: string, ...args: string[]) => promisify(execFile)(command, args, { maxBuffer: 2 ** 26 });
 const work = tempDirectory('package');
 
-async function buildLastRelease(): Promise<void> {
-  mkdirSync(`${work}/source`);
-  await buildCommit(COMMIT, `${work}/source`, ['generate', 'program']);
-  await unpackProgram(`${work}/old`, `${work}/source`);
-}
-
 await Promise.all([
-  buildLastRelease(),
+  builtRelease(LAST).then((release) => unpackProgram(`${work}/old`, release)),
   here(process.execPath, 'scripts/package.mjs', `linux-${process.arch}`, '--out', `${work}/new`),
 ]);
 chmodSync(work, 0o755);

@@ -1,0 +1,40 @@
+// Runs one upgrade (upgrade-cluster.mjs), for `npm run test:upgrade` and for the files in test/upgrade.
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { builtRelease } from './upgrade-build.mjs';
+import { upgradeCluster } from './upgrade-cluster.mjs';
+import { killAll } from './upgrade-processes.mjs';
+
+/** Its brokers cannot be in one cluster with this version, but its agents keep reporting. */
+const FIRST = '0.1.0';
+
+const work = mkdtempSync(join(tmpdir(), 'vedette-upgrade-'));
+process.on('exit', () => {
+  void killAll();
+  rmSync(work, { recursive: true, force: true, maxRetries: 3 });
+});
+
+/** @returns the directory of the built program. */
+async function programOf(name) {
+  // npm runs scripts in the root of the repository; INIT_CWD is the directory of the user.
+  const given = resolve(process.env.INIT_CWD ?? '.', name);
+  return existsSync(join(given, 'bin/vedette.mjs')) ? given : builtRelease(name);
+}
+
+/** Prints each check when it is made, and returns all. @param name a version, a tag, a commit, or the directory of a built checkout. */
+export async function upgradeFrom(name) {
+  const checks = [];
+  function check(claim, isMet, evidence = '') {
+    console.log(isMet ? `✔ ${name}: ${claim}` : `✘ ${name}: ${claim}\n${evidence}`.trim());
+    checks.push({ claim, isMet, evidence });
+  }
+  try {
+    const [old, first] = await Promise.all([name, FIRST].map(programOf));
+    await upgradeCluster(old, first, mkdtempSync(join(work, 'cluster-')), check);
+  } catch (error) {
+    check('the upgrade runs to its end', false, error.stack);
+  }
+  await killAll();
+  return checks;
+}
