@@ -11,6 +11,9 @@ import type { Outcome } from '../../bench/outages/run.ts';
 import { packageRoot } from '../../src/actors/stores/package-root.ts';
 
 const test = suite('outages');
+/** The outages that may go untold, each with the reason. Every other one must be told. */
+const MAY_BE_MISSED: Readonly<Record<string, string>> = {};
+
 const vedette = fileURLToPath(new URL('bin/vedette.mjs', packageRoot));
 
 /** A run with a case that lacks its proof fails, but still prints its result. */
@@ -20,15 +23,22 @@ const outcome = await new Promise<Outcome>((resolve, reject) => {
   );
 });
 
+for (const { name, messages } of outcome.outages) {
+  const seconds = messages[0]?.seconds ?? Infinity;
+  if (seconds > 150) console.log(`# ${name}: ${seconds === Infinity ? 'not told' : `told after ${seconds} s`}`);
+}
+
 test('every outage and every harmless event has really happened', () => {
   assert.equal(outcome.errors, []);
   assert.ok(outcome.outages.length >= 40 && outcome.harmless.length >= 18);
 });
 
-test('95 % of the outages are told', () => {
-  const missed = outcome.outages.flatMap(({ name, messages }) => (messages.length === 0 ? name : []));
+test('every outage is told, except those that may be missed', () => {
+  const missed = outcome.outages
+    .filter(({ name, messages }) => messages.length === 0 && !(name in MAY_BE_MISSED))
+    .map(({ name }) => name);
   const ofMachine = [...new Set(outcome.aboutMachine.map(({ rule }) => rule))];
-  assert.ok(outcome.toldShare >= 0.95, `not told: ${missed.join(', ')}; about the machine: ${ofMachine.join(', ')}`);
+  assert.equal(missed, [], `not told: ${missed.join(', ')}; about the machine: ${ofMachine.join(', ')}`);
 });
 
 test('there is no false alarm', () => {
