@@ -9,12 +9,16 @@ jobs:
   build:
     strategy:
       matrix:
-        # The C++ code needs the glibc of the system that has compiled it, so these are the oldest runners.
         include:
-          - { platform: linux-x64, runner: ubuntu-22.04 }
-          - { platform: linux-arm64, runner: ubuntu-22.04-arm }
+          - { platform: linux-x64, runner: ubuntu-24.04 }
+          - { platform: linux-arm64, runner: ubuntu-24.04-arm }
     runs-on: ${{ matrix.runner }}
+    # The C++ code needs the glibc of the system that has compiled it, so this is the oldest system that docs/reference/install.md names.
+    container: ubuntu:22.04
+    env:
+      DEBIAN_FRONTEND: noninteractive
     steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates g++ git
       - uses: actions/checkout@v4
         with: { persist-credentials: false }
       - uses: actions/setup-node@v4
@@ -26,7 +30,7 @@ jobs:
           DEBFULLNAME: ${{ vars.DEBFULLNAME }}
           DEBEMAIL: ${{ vars.DEBEMAIL }}
       - name: The package installs and runs
-        run: sudo apt-get install -y ./dist/archives/*.deb && vedette --version
+        run: apt-get install -y ./dist/archives/*.deb && vedette --version
       - uses: actions/upload-artifact@v4
         with:
           name: ${{ matrix.platform }}
