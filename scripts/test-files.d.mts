@@ -5,7 +5,6 @@ export interface TestFile {
   readonly watchdogSeconds: number;
   readonly isCompiled: boolean;
   readonly runsAlone: boolean;
-  readonly runsBeside: boolean;
   readonly mayRetry: boolean;
 }
 

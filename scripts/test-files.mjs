@@ -29,21 +29,19 @@ function readTestFile(root, path) {
     throw new Error(file + ' needs ' + needs.join(', ') + ', but `npm test` installs nothing; write "// level: slow"');
   const watchdog = mark('watchdog', /^\d+s$/, 'seconds, such as 180s');
   const isNeverRetried = mark('retry', /^never$/, 'never') !== undefined;
-  const runs = mark('runs', /^(?:alone|beside)$/, 'alone or beside');
   return {
     path,
     level,
     needs,
     watchdogSeconds: watchdog === undefined ? WATCHDOG_SECONDS : parseInt(watchdog, 10),
     isCompiled: mark('compile', /^never$/, 'never') === undefined,
-    runsAlone: runs === 'alone',
-    runsBeside: runs === 'beside',
+    runsAlone: mark('runs', /^alone$/, 'alone') !== undefined,
     mayRetry: !isNeverRetried && dependsOnOthers(needs),
   };
 }
 
-const USAGE = 'usage: npm test -- [WORD…] [--level=quick,full,slow|all] [--jobs=N] [--retry]';
-const OPTION = /^--(?:level=(?:all|(?:(?:quick|full|slow),?)+)|jobs=[1-9]\d*|retry|in=.+)$/;
+const USAGE = 'usage: npm test -- [WORD…] [--level=quick,full,slow|all] [--jobs=N] [--retry] [--record-times]';
+const OPTION = /^--(?:level=(?:all|(?:(?:quick|full|slow),?)+)|jobs=[1-9]\d*|retry|record-times|in=.+)$/;
 
 /** Ends the process if an option is wrong, or a word matches no file. Otherwise a typo would look like a run that has passed. */
 export function checkArguments(root, directory, args) {
@@ -70,6 +68,7 @@ export function chooseTests(root, directory, args) {
   const levels = asked === undefined ? DEFAULT_LEVELS : asked === 'all' ? LEVELS : asked.split(',');
   const files = readdirSync(directory, { recursive: true })
     .filter((name) => name.endsWith('.test.ts'))
+    .sort()
     .map((name) => readTestFile(root, join(directory, name)));
   const isInLevels = (file) => levels.includes(file.level);
   const words = args.filter((arg) => !arg.startsWith('--'));

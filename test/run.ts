@@ -1,4 +1,4 @@
-// Runs the test files, one on each core. Each has its own process, so a file that hangs, leaks or crashes does not affect the others.
+// Runs the test files, in the order of runner/queue.ts. Each has its own process, so a file that hangs, leaks or crashes does not affect the others.
 //
 //   - A file fails if it has no tests, skips tests, or runs only some of them.
 //   - The timeout of a file is 60 s, unless it has a line such as `// watchdog: 180s`. After the timeout, it prints what keeps it open, and is
@@ -7,7 +7,8 @@
 //
 // Words and `--level` select the files (scripts/test-files.mjs). `--in=DIR` takes them from DIR instead of test/. With `--retry`, a file that
 // has failed runs once more at the end, alone, unless its marks forbid it. If it passes then, it counts as passed, and is named as flaky.
-// `--jobs=N` runs N files at a time. The files are compiled (`compileTests` in scripts/setup.mjs), unless a mark, `--in` or coverage forbids it.
+// `--jobs=N` runs N files at a time. `--record-times` writes the times of those that pass to times.txt.
+// The files are compiled (`compileTests` in scripts/setup.mjs), unless a mark, `--in` or coverage forbids it.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
@@ -16,16 +17,21 @@ import { fileURLToPath } from 'node:url';
 import { chooseTests, leftOutTests, optionOf, type TestFile } from '../scripts/test-files.mjs';
 import { mapStackToSources } from '../src/actors/stores/source-maps.ts';
 import { describeLeftOut } from './runner/left-out.ts';
-import { longestFirst, saveSeconds } from './runner/seconds.ts';
+import { atMost, fillCores, type Job, runQueue } from './runner/queue.ts';
 import { giveSpareTime } from './runner/spare-time.ts';
+import { processorSecondsOfChildren, readTimes, saveTimes, type Times } from './runner/times.ts';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const args = process.argv.slice(2);
 const directory = resolve(optionOf(args, 'in') ?? join(root, 'test'));
 const hasCoverage = process.env['NODE_V8_COVERAGE'] !== undefined;
 const mayCompile = optionOf(args, 'in') === undefined && !hasCoverage;
-/** A file may start a whole cluster. */
-const BYTES_PER_JOB = 2 ** 30;
+const recordsTimes = args.includes('--record-times');
+const CORES = availableParallelism();
+/** A file may start a whole cluster, so each gets 1 GiB. */
+const MOST_JOBS = Math.ceil(totalmem() / 2 ** 30);
+/** The guess for a file without recorded times, as a part of its watchdog. */
+const PART_OF_WATCHDOG = { quick: 0.02, full: 0.1, slow: 0.3 };
 /** With coverage, everything takes longer. */
 const SLOWDOWN = hasCoverage ? 3 : 1;
 /** The time to print what is open, before the process is killed. */
@@ -36,10 +42,11 @@ const GIST_LENGTH = 800;
 /** A simulation spends up to half of its processor time on optimizing code and collecting garbage. These flags save about a fifth of its time. */
 const SIMULATION_FLAGS = ['--max-inlined-bytecode-size-cumulative=100', '--max-semi-space-size=64'];
 
-interface Result {
+type PlannedFile = TestFile & Job;
+
+interface Result extends Times {
   readonly passed: number;
   readonly failed: number;
-  readonly seconds: number;
   readonly output: string;
 }
 
@@ -49,12 +56,24 @@ interface End {
   readonly signal: string | null;
   /** True if the process was killed after its timeout. */
   readonly hung: boolean;
+  readonly processorSeconds: number;
 }
 
+const NOT_RUN: End = { output: '', code: null, signal: null, hung: false, processorSeconds: 0 };
+
 const running = new Set<ChildProcess>();
+let countedSeconds = processorSecondsOfChildren();
 
 const watchdogOf = (file: TestFile): number => SLOWDOWN * file.watchdogSeconds;
 const nameOf = (file: TestFile): string => relative(directory, file.path);
+const isSimulation = (file: TestFile): boolean => nameOf(file).startsWith('sim/');
+
+/** Returns the processor time of the child that has just exited. */
+function takeProcessorSeconds(): number {
+  const before = countedSeconds;
+  countedSeconds = processorSecondsOfChildren();
+  return countedSeconds - before;
+}
 
 /** Checks the text of a file for suites that never run, and skipped tests. Null if there are none. */
 function findUnrunTests(file: string): string | null {
@@ -76,19 +95,13 @@ function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals): void {
   }
 }
 
-function countJobs(): number {
-  const asked = optionOf(args, 'jobs');
-  if (asked === undefined) return Math.min(availableParallelism(), Math.ceil(totalmem() / BYTES_PER_JOB));
-  return Number(asked);
-}
-
 /** Node.js would read the source map of every module at the start. `report` reads those of a failure. */
 function nodeArguments(file: TestFile): string[] {
   const openHandles = join(root, 'test/support/open-handles.ts');
   if (!mayCompile || !file.isCompiled)
     return ['--enable-source-maps', '--import', 'tsx', '--import', openHandles, file.path];
   const compiled = (source: string) => join(root, 'dist/tests', relative(root, source).replace(/\.ts$/, '.js'));
-  const flags = nameOf(file).startsWith('sim/') ? SIMULATION_FLAGS : [];
+  const flags = isSimulation(file) ? SIMULATION_FLAGS : [];
   return [...flags, '--import', compiled(openHandles), compiled(file.path)];
 }
 
@@ -111,6 +124,7 @@ function runProcess(file: TestFile, busyUntil?: Promise<unknown>): Promise<End> 
   if (busyUntil !== undefined && child.pid !== undefined) giveSpareTime(child.pid);
   let output = '';
   let hung = false;
+  let processorSeconds = 0;
   const collect = (chunk: Buffer) => {
     output += chunk.toString('utf8');
   };
@@ -128,7 +142,7 @@ function runProcess(file: TestFile, busyUntil?: Promise<unknown>): Promise<End> 
   return new Promise((resolve) => {
     const end = (code: number | null, signal: string | null) => {
       running.delete(child);
-      resolve({ output, code, signal, hung });
+      resolve({ output, code, signal, hung, processorSeconds });
     };
     child.on('error', (error) => {
       output += error.message;
@@ -136,6 +150,7 @@ function runProcess(file: TestFile, busyUntil?: Promise<unknown>): Promise<End> 
     });
     child.on('exit', (code, signal) => {
       clearTimeout(watchdog);
+      processorSeconds = takeProcessorSeconds();
       signalGroup(child, 'SIGKILL');
       const grace = setTimeout(() => end(code, signal), OUTPUT_GRACE_MS);
       child.on('close', () => {
@@ -149,14 +164,14 @@ function runProcess(file: TestFile, busyUntil?: Promise<unknown>): Promise<End> 
 async function runFile(file: TestFile, busyUntil?: Promise<unknown>): Promise<Result> {
   const began = Date.now();
   const warning = findUnrunTests(file.path);
-  const end: End =
-    warning === null ? await runProcess(file, busyUntil) : { output: '', code: null, signal: null, hung: false };
+  const end = warning === null ? await runProcess(file, busyUntil) : NOT_RUN;
   const { total, passed } = parseSummary(end.output);
   const problem = warning ?? problemOf(end, total, passed, watchdogOf(file));
   return {
     passed,
     failed: total - passed + (problem === null ? 0 : 1),
     seconds: (Date.now() - began) / 1000,
+    processorSeconds: end.processorSeconds,
     output: problem === null ? end.output : `${end.output}\n${problem}`,
   };
 }
@@ -200,26 +215,41 @@ function gistOf(output: string): string {
   return failure.replaceAll(/\s+/g, ' ').trim();
 }
 
-const files = longestFirst(chooseTests(root, directory, args));
+const recorded = readTimes(directory);
+
+function plan(file: TestFile): PlannedFile {
+  const times = recorded.get(nameOf(file));
+  const seconds = times?.seconds ?? file.watchdogSeconds * PART_OF_WATCHDOG[file.level];
+  // A file that is measured gets a whole core. Otherwise it would seem to need less with each measurement.
+  const processorSeconds = times === undefined || recordsTimes ? seconds : times.processorSeconds;
+  return { ...file, seconds, processorSeconds, isSimulation: isSimulation(file) };
+}
+
+const files = chooseTests(root, directory, args).map(plan);
 const results = new Map<TestFile, Result>();
 const hasFailed = (file: TestFile): boolean => results.get(file)?.failed !== 0;
 
-/** Files with real servers often wait. So one more job takes those that only compute, and runs them in the time that the others leave. */
-async function runAll(queue: TestFile[], atOnce: number): Promise<void> {
-  const take = (isWanted: (file: TestFile) => boolean): TestFile | undefined =>
-    queue.some(isWanted) ? queue.splice(queue.findIndex(isWanted), 1)[0] : undefined;
-  const takeUsual = () => take(({ runsBeside }) => !runsBeside) ?? queue.shift();
-  const takeSpare = () => (queue.length > atOnce ? take(({ runsBeside }) => runsBeside) : undefined);
-  async function work(busyUntil?: Promise<unknown>): Promise<void> {
-    const next = busyUntil === undefined ? takeUsual : takeSpare;
-    for (let file = next(); file !== undefined; file = next()) {
-      const result = await runFile(file, busyUntil);
-      results.set(file, result);
-      report(file, result);
-    }
-  }
-  const usual = Promise.all(Array.from({ length: atOnce }, () => work()));
-  await Promise.all([usual, atOnce > 1 && work(usual)]);
+async function runAndReport(file: TestFile, busyUntil?: Promise<unknown>): Promise<void> {
+  const result = await runFile(file, busyUntil);
+  results.set(file, result);
+  report(file, result);
+  if (!recordsTimes || result.failed > 0) return;
+  // A simulation has waited for spare time, so only its processor time says how long it is.
+  const { processorSeconds } = result;
+  const seconds = isSimulation(file) ? processorSeconds : result.seconds;
+  saveTimes(directory, nameOf(file), { seconds, processorSeconds });
+}
+
+/** Simulations get only spare time while other files are left. */
+async function runOnAllCores(): Promise<void> {
+  const left = new Set(files.filter((file) => !file.isSimulation));
+  let becomeFree = () => {};
+  const busyUntil = new Promise<void>((resolve) => (becomeFree = resolve));
+  await runQueue(files, fillCores(CORES, MOST_JOBS), async (file) => {
+    await runAndReport(file, file.isSimulation && left.size > 0 ? busyUntil : undefined);
+    left.delete(file);
+    if (left.size === 0) becomeFree();
+  });
 }
 
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
@@ -228,15 +258,13 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     process.exit(130);
   });
 }
-const alone = files.filter((file) => file.runsAlone);
-const together = files.filter((file) => !file.runsAlone);
-await runAll(together, countJobs());
-await runAll(alone, 1);
+const jobs = optionOf(args, 'jobs');
+if (jobs === undefined) await runOnAllCores();
+else await runQueue(files, atMost(Number(jobs)), runAndReport);
 const retried = args.includes('--retry') ? files.filter((file) => hasFailed(file) && file.mayRetry) : [];
 if (retried.length > 0) process.stdout.write(`once more, alone: ${retried.map(nameOf).join(' ')}\n`);
 const firstOutputs = new Map(retried.map((file) => [file, results.get(file)?.output ?? '']));
-await runAll([...retried], 1);
-if (mayCompile) saveSeconds([...results].map(([file, { seconds }]) => [file.path, seconds]));
+await runQueue(retried, atMost(1), runAndReport);
 
 process.stdout.write(describeLeftOut(leftOutTests(root, directory, args).map(nameOf), args));
 for (const file of retried.filter((one) => !hasFailed(one)))

@@ -18,7 +18,6 @@ export function describeLeftOut(names: readonly string[], args: readonly string[
     '',
     `Left out ${countOf(names.length)}. Some need programs, which they install from Debian if you are root.`,
     ...lines,
-    `  ${'upgrades'.padEnd(24)} npm run test:upgrade`,
     `  ${'everything'.padEnd(24)} .ci/run`,
     '',
     '',

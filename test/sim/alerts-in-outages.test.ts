@@ -1,6 +1,5 @@
 // level: slow
 // watchdog: 240s
-// runs: beside
 // An alert ends only with evidence that its problem has ended, and only observed time counts toward `for`.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -1,6 +1,5 @@
 // level: slow
 // watchdog: 120s
-// runs: beside
 // When alerts fire and end, and which notifications are sent. Complete brokers run on virtual time.
 import { rejects } from 'node:assert/strict';
 import { suite } from 'uvu';

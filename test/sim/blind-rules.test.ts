@@ -1,5 +1,4 @@
 // level: slow
-// runs: beside
 // A rule that has lost a metric says so. A metric that is meant to come and go raises nothing.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

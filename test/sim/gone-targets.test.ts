@@ -1,6 +1,5 @@
 // level: slow
 // watchdog: 180s
-// runs: beside
 // Targets come and go for weeks. A broker forgets them, but their samples stay: whole brokers on virtual time, with a history.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -1,6 +1,5 @@
 // level: slow
 // watchdog: 1200s
-// runs: beside
 // The scenarios in scenarios/ that take minutes or hours of simulated time pass.
 import { test } from 'uvu';
 import { assertPasses, scenarioFiles } from '../support/scenario-files.ts';

@@ -1,6 +1,5 @@
 // level: slow
 // watchdog: 400s
-// runs: beside
 // The scenarios in scenarios/ pass in simulated time, the same way every time.
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -1,5 +1,4 @@
 // level: slow
-// runs: beside
 // The messages about scripts and disks. An agent and a whole broker run on virtual time.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

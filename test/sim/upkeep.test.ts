@@ -1,6 +1,5 @@
 // level: slow
 // watchdog: 180s
-// runs: beside
 // vedette tells of its own failures: of its dashboard and its backups while they last, and of its brokers afterwards.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

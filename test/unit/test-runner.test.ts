@@ -7,6 +7,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { readTimes } from '../runner/times.ts';
 import { until } from '../support/until.ts';
 
 const test = suite('test runner');
@@ -18,11 +19,13 @@ const ONE = "test('a', () => {});\ntest.run();";
 function run(files: Readonly<Record<string, string>>, ...args: string[]) {
   mkdirSync('dist', { recursive: true });
   const directory = mkdtempSync(join('dist', 'test-runner-'));
+  mkdirSync(join(directory, 'sim'));
   try {
-    for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, `${name}.test.ts`), text);
+    for (const [name, text] of Object.entries(files))
+      writeFileSync(join(directory, name.includes('.') ? name : `${name}.test.ts`), text);
     const words = ['--import', 'tsx', 'test/run.ts', `--in=${directory}`, ...args];
     const { status, stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' });
-    return { status, stdout, stderr, last: stdout.trimEnd().split('\n').at(-1) };
+    return { status, stdout, stderr, last: stdout.trimEnd().split('\n').at(-1), times: readTimes(directory) };
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
@@ -134,6 +137,33 @@ test('the file that may take longest starts first', () => {
   };
   const order = [...run(files, '--jobs=1').stdout.matchAll(/✔ (\w)/g)].map(([, name]) => name);
   assert.equal(order, ['c', 'b', 'a']);
+});
+
+test('recorded times decide the order, before the guesses', () => {
+  const files = { a: `${HEAD}${ONE}`, b: `// level: full\n${HEAD}${ONE}`, 'times.txt': ' 50.0  2.0  a.test.ts\n' };
+  const order = [...run(files, '--jobs=1').stdout.matchAll(/✔ (\w)/g)].map(([, name]) => name);
+  assert.equal(order, ['a', 'b']);
+});
+
+test('--record-times counts the processor time of children, and forgets deleted files', () => {
+  const busy = 'while (process.cpuUsage().user < 4e6);';
+  const files = {
+    parent: `${HEAD}import { spawnSync } from 'node:child_process';\nspawnSync(process.execPath, ['-e', '${busy}']);\n${ONE}`,
+    other: `// level: slow\n${HEAD}${ONE}`,
+    'times.txt': '9.0 1.0 other.test.ts\n9.0 1.0 deleted.test.ts\n',
+  };
+  const { times } = run(files, '--record-times');
+  assert.equal([...times.keys()], ['other.test.ts', 'parent.test.ts']);
+  assert.ok((times.get('parent.test.ts')?.processorSeconds ?? 0) >= 4);
+});
+
+test('a simulation that hangs beside other files is still ended', () => {
+  const { stdout, last } = run({
+    'sim/loop': `// watchdog: 2s\n${HEAD}setInterval(() => {}, 1000);\n${ONE}`,
+    other: `${HEAD}${ONE}`,
+  });
+  assert.match(stdout, /✘ sim\/loop\.test\.ts[\s\S]*did not end within 2 s/);
+  assert.match(last ?? '', /passed, 1 failed/);
 });
 
 const WITH_BROWSER = '// level: slow\n// needs: chromium\n';

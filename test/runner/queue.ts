@@ -1,0 +1,63 @@
+// Decides which test files run at the same time. Files with real servers mostly wait, and simulations only compute. So both kinds run together:
+//
+//   in real time    one for each core, and more while their recorded times leave room. One that runs alone comes first.
+//   simulations     one for each core, in the time that the others leave.
+//
+// Within each kind, the longest file that fits starts first, so that none runs by itself at the end.
+import type { Times } from './times.ts';
+
+export interface Job extends Times {
+  /** It runs on virtual time, so a lack of processor time cannot make it fail. */
+  readonly isSimulation: boolean;
+  /** Only simulations may run beside it. */
+  readonly runsAlone: boolean;
+}
+
+/** Returns true if the job may start beside those that run. */
+export type Fits = (job: Job, running: readonly Job[]) => boolean;
+
+/** The files in real time may use this part of the cores on average. The rest is for their peaks. */
+const PLANNED_LOAD = 0.9;
+/** The recorded times miss daemons. So no file counts as less than this part of a core. */
+const LEAST_SHARE = 0.3;
+
+const shareOf = ({ seconds, processorSeconds }: Job): number => Math.max(LEAST_SHARE, processorSeconds / seconds);
+
+const disturbs = (job: Job, others: readonly Job[]): boolean =>
+  others.length > 0 && [job, ...others].some(({ runsAlone }) => runsAlone);
+
+/** @param mostJobs the number of files that the memory holds. */
+export const fillCores =
+  (cores: number, mostJobs: number): Fits =>
+  (job, running) => {
+    if (running.length >= mostJobs) return false;
+    const alike = running.filter(({ isSimulation }) => isSimulation === job.isSimulation);
+    if (disturbs(job, alike)) return false;
+    if (alike.length < cores) return true;
+    const load = [job, ...alike].reduce((sum, one) => sum + shareOf(one), 0);
+    return !job.isSimulation && load <= PLANNED_LOAD * cores;
+  };
+
+export const atMost =
+  (jobs: number): Fits =>
+  (job, running) =>
+    running.length < jobs && !disturbs(job, running);
+
+export async function runQueue<J extends Job>(
+  jobs: readonly J[],
+  fits: Fits,
+  run: (job: J) => Promise<void>,
+): Promise<void> {
+  const waiting = jobs.toSorted((a, b) => Number(b.runsAlone) - Number(a.runsAlone) || b.seconds - a.seconds);
+  const running = new Map<J, Promise<unknown>>();
+  while (waiting.length + running.size > 0) {
+    const job = waiting.find((one) => fits(one, [...running.keys()]));
+    if (job === undefined) {
+      await Promise.race(running.values());
+      continue;
+    }
+    waiting.splice(waiting.indexOf(job), 1);
+    const ended = run(job).then(() => running.delete(job));
+    running.set(job, ended);
+  }
+}
