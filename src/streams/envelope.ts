@@ -141,7 +141,7 @@ export interface ShardLead {
 export interface ShardLeads {
   readonly kind: 'leads';
   readonly shards: readonly ShardLead[];
-  /** Identifies the layout that the sender has computed. Older versions of vedette send the hash 0. */
+  /** Identifies the layout that the sender has computed. */
   readonly layout: { readonly version: number; readonly hash: number };
 }
 

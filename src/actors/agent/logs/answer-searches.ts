@@ -4,6 +4,7 @@ import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { forbiddenIn, parseNames, scopeOf } from '../../../core/log-search/scope.ts';
 import type { vedette } from '../../../core/proto.ts';
+import { createQueryQueue } from '../../../streams/concurrency.ts';
 import { type LogPorts, readLogs } from './read-logs.ts';
 
 /** It never rejects. */
@@ -42,22 +43,15 @@ async function search(ports: LogPorts, question: vedette.v1.ILogQuestion, timeou
 
 export function answerSearches(ports: LogPorts): SearchLogs {
   const { clock } = ports;
-  const waiting: (() => void)[] = [];
-  let running = 0;
-  return async (question) => {
+  const inTurn = createQueryQueue({ atOnce, waitingMax });
+  return (question) => {
     const deadline = clock.monotonic() + searchMs;
-    if (waiting.length >= waitingMax) return { refusal: BUSY };
-    if (running < atOnce) running++;
-    else await new Promise<void>((resume) => waiting.push(resume));
-    try {
+    async function answer(): Promise<vedette.v1.ILogAnswer> {
       const timeoutMs = deadline - clock.monotonic();
-      return timeoutMs < searchMs / 5 ? { refusal: BUSY } : await search(ports, question, timeoutMs);
-    } catch (error) {
-      return { refusal: describeError(error) };
-    } finally {
-      const next = waiting.shift();
-      if (next === undefined) running--;
-      else next();
+      if (timeoutMs < searchMs / 5) return { refusal: BUSY };
+      return search(ports, question, timeoutMs).catch((error: unknown) => ({ refusal: describeError(error) }));
     }
+    // Only a full queue rejects.
+    return inTurn(answer).catch(() => ({ refusal: BUSY }));
   };
 }

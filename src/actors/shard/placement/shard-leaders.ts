@@ -132,9 +132,7 @@ export function createShardLeaders(ports: ShardLeadersPorts): ShardLeaders {
     },
     isLayoutShared() {
       const { version, hash } = describeLayout(layouts.current);
-      return [...claims.values()].every(
-        ({ layout }) => layout.hash !== 0 && (layout.version !== version || layout.hash === hash),
-      );
+      return [...claims.values()].every(({ layout }) => layout.version !== version || layout.hash === hash);
     },
     mayHold(broker, count) {
       for (let shard = 0; shard < count; shard++) {
