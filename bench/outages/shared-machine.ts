@@ -17,6 +17,8 @@ export interface SharedMachine {
 interface Reading {
   readonly atMs: number;
   readonly idle: number;
+  /** Work at a low priority. An agent counts it as load, but it does not keep a broker waiting. */
+  readonly nice: number;
   readonly total: number;
   readonly kills: number;
 }
@@ -24,13 +26,13 @@ interface Reading {
 const EVERY_MS = 5_000;
 const RECENT_MS = 120_000;
 const BUSY = 0.85;
-const ABOUT_PROCESSORS = ['cpu-high', 'brokers-overloaded'];
 
 function read(): Reading {
   const times = cpus().map((cpu) => cpu.times);
   return {
     atMs: Date.now(),
     idle: times.reduce((sum, { idle }) => sum + idle, 0),
+    nice: times.reduce((sum, { nice }) => sum + nice, 0),
     total: times.reduce((sum, { user, nice, sys, idle, irq }) => sum + user + nice + sys + idle + irq, 0),
     kills: Number(/^oom_kill (\d+)/m.exec(readFileSync('/proc/vmstat', 'utf8'))?.[1] ?? 0),
   };
@@ -41,12 +43,17 @@ export function watchSharedMachine(): SharedMachine {
   let isClockAdrift = false;
   const timer = setInterval(() => readings.push(read()), EVERY_MS);
 
-  function changeBetween(fromMs: number, toMs: number): { busy: number; kills: number } {
+  function changeBetween(fromMs: number, toMs: number): { busy: number; nice: number; kills: number } {
     const within = readings.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs + EVERY_MS);
     const first = within[0];
     const last = within.at(-1);
-    if (first === undefined || last === undefined || first === last) return { busy: 0, kills: 0 };
-    return { busy: 1 - (last.idle - first.idle) / (last.total - first.total), kills: last.kills - first.kills };
+    if (first === undefined || last === undefined || first === last) return { busy: 0, nice: 0, kills: 0 };
+    const total = last.total - first.total;
+    return {
+      busy: 1 - (last.idle - first.idle) / total,
+      nice: (last.nice - first.nice) / total,
+      kills: last.kills - first.kills,
+    };
   }
 
   return {
@@ -55,8 +62,10 @@ export function watchSharedMachine(): SharedMachine {
     },
     explains(rule, atMs) {
       if (rule === 'clock-not-synchronized') return isClockAdrift;
-      const { busy, kills } = changeBetween(atMs - RECENT_MS, atMs);
-      return rule === 'oom-kill' ? kills > 0 : ABOUT_PROCESSORS.includes(rule) && busy > BUSY;
+      const { busy, nice, kills } = changeBetween(atMs - RECENT_MS, atMs);
+      if (rule === 'oom-kill') return kills > 0;
+      if (rule === 'cpu-high') return busy > BUSY;
+      return rule === 'brokers-overloaded' && busy - nice > BUSY;
     },
     busySince: (sinceMs) => changeBetween(sinceMs, Date.now()).busy,
     stop: () => clearInterval(timer),

@@ -126,11 +126,9 @@ function topPrograms(values: Values, by: string, period: Period, k: number): Pro
   if ((values.optional('fn') ?? 'avg') !== 'avg')
     throw invalidArgument('fn', 'programs are ranked by their mean; leave out --fn');
   const subject = values.switch('workloads') ? 'workloads' : 'programs';
-  const grouping =
-    subject === 'workloads'
-      ? ({ workloads: 'true' } as const)
-      : ({ total: values.switch('total') ? 'true' : 'false' } as const);
-  const query = { by, ...grouping, ...period.range, k: String(k) } as const;
+  const total = `${values.switch('total')}` as const;
+  const workloads = `${values.switch('workloads')}` as const;
+  const query = { by, total, workloads, ...period.range, k: String(k) } as const;
   const { stdout } = process;
   return askCluster(values, async (ask) => {
     const askPrograms = () => ask('GET /api/v1/programs', { query });

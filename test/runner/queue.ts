@@ -30,9 +30,10 @@ const disturbs = (job: Job, others: readonly Job[]): boolean =>
 export const fillCores =
   (cores: number, mostJobs: number): Fits =>
   (job, running) => {
-    if (running.length >= mostJobs) return false;
     const alike = running.filter(({ isSimulation }) => isSimulation === job.isSimulation);
-    if (disturbs(job, alike)) return false;
+    // Each kind has a place of its own. Otherwise a simulation that hangs could wait forever for the other files.
+    if (alike.length === 0) return true;
+    if (running.length >= mostJobs || disturbs(job, alike)) return false;
     if (alike.length < cores) return true;
     const load = [job, ...alike].reduce((sum, one) => sum + shareOf(one), 0);
     return !job.isSimulation && load <= PLANNED_LOAD * cores;

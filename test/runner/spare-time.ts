@@ -2,6 +2,8 @@ import { writeFileSync } from 'node:fs';
 import { setPriority } from 'node:os';
 
 const LOWEST = 19;
+/** Without root, Linux allows one change of a group in this time. */
+const RETRY_MS = 100;
 
 /** Lets a process and its children run only when no other test wants the core. */
 export function giveSpareTime(pid: number): void {
@@ -9,7 +11,8 @@ export function giveSpareTime(pid: number): void {
     setPriority(pid, LOWEST);
     // Linux may share the cores among sessions first, and each file has its own.
     writeFileSync(`/proc/${pid}/autogroup`, String(LOWEST));
-  } catch {
-    // This system has no such groups, or the process has ended.
+  } catch (error) {
+    // Otherwise this system has no such groups, or the process has ended.
+    if ((error as NodeJS.ErrnoException).code === 'EAGAIN') setTimeout(giveSpareTime, RETRY_MS, pid).unref();
   }
 }

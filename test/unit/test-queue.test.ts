@@ -40,6 +40,12 @@ test('files that mostly wait share the cores, until these are nearly full', asyn
   assert.equal(await starts(files), { a: 0, b: 0, c: 0, d: 0, e: 20 });
 });
 
+test('files that seem to need no processor do not all start at once', async () => {
+  const idle = { ...busy(10), processorSeconds: 0 };
+  const files = Object.fromEntries(Array.from({ length: 8 }, (_, at) => [at, idle]));
+  assert.ok(Object.values(await starts(files)).includes(10));
+});
+
 test('simulations take no place of another file, and at most one runs for each core', async () => {
   const files = { a: busy(5), b: busy(5), x: simulation(30), y: simulation(20), z: simulation(10) };
   assert.equal(await starts(files), { a: 0, b: 0, x: 0, y: 0, z: 20 });
@@ -48,11 +54,12 @@ test('simulations take no place of another file, and at most one runs for each c
 test('a file that runs alone comes first, with only simulations beside it', async () => {
   const files = { a: waiting(100), one: alone(20), two: alone(10), x: simulation(5) };
   assert.equal(await starts(files), { one: 0, x: 0, two: 20, a: 30 });
+  assert.equal(await starts(files, atMost(2)), { one: 0, two: 20, a: 30, x: 30 });
 });
 
 test('little memory, or --jobs, limits the number of files', async () => {
   const files = { a: waiting(30), b: waiting(20), x: simulation(10) };
-  assert.equal(await starts(files, fillCores(2, 1)), { a: 0, b: 30, x: 50 });
+  assert.equal(await starts(files, fillCores(2, 1)), { a: 0, b: 30, x: 0 });
   assert.equal(await starts(files, atMost(2)), { a: 0, b: 0, x: 20 });
 });
 

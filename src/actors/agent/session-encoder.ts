@@ -1,5 +1,5 @@
-// Puts the schemas and rows of one session into messages. A broker that reads changes gets each as the change from the one before, and an
-// older broker gets them whole.
+// Puts the schemas and rows of one session into messages. They are whole until the broker says that it reads changes. Then each is the
+// change from the one before.
 //
 // Invariants
 //   1. A change is from a schema that is announced in this session, so the broker need not remember anything else.

@@ -8,7 +8,7 @@ export interface FollowerPorts extends Pick<BlindPorts, 'rules' | 'recordingRule
 }
 
 const SILENT = '"vedette alerts follow" is silent, so new and changed PrometheusRules are not applied';
-/** Matches the problems of cli/alerts/cluster-rules.ts. */
+/** Matches the problems of provisioning/cluster-rules.ts. */
 const OF_OBJECT = /^PrometheusRule ([^\s:]+)( is applied)?/;
 
 /** Returns errors as `RuleRuns.errors` does. An object's subject is `NAMESPACE/NAME`, and no rule has a slash in its name. */

@@ -43,7 +43,6 @@ export interface BrokerServicePorts {
   readonly stops: Stops;
   readonly directory: Directory;
   readonly config: () => ClusterConfig;
-  /** True once all brokers can read imported samples. */
   readonly isPlanned: BrokerHistoryPorts['isPlanned'];
   readonly clusterEvents: ClusterEvents;
   readonly schemas: SchemaCache;

@@ -5,6 +5,7 @@ import { unavailable, VedetteError } from '../../core/errors.ts';
 import type { AskBrokers } from '../api/table/json.ts';
 
 type Kind = ServedKind<unknown>;
+/** The answer to a change has no `complete`. */
 type Answer = Fields & { readonly complete?: boolean; readonly incompleteReason?: string };
 
 /** Calls a route of a kind: that of one document, or without a name, that of the list. */

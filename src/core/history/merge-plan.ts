@@ -54,7 +54,7 @@ function isNear(run: readonly FileTimes[], file: FileTimes, spanMs: Millis): boo
   return file.toMs - (run[0]?.fromMs ?? file.toMs) <= spanMs && toMs - file.fromMs <= spanMs + 2 * DAY_MS;
 }
 
-/** The times of a merged file. It gets the longest gap, but only if one of the files has a gap: release 0.2.0 cannot read such names. */
+/** The times of a merged file. It gets the longest gap, but only if one of the files has a gap: all releases must give it the same name. */
 export function mergedTimes(files: readonly FileTimes[]): FileTimes {
   const ranges = files
     .flatMap(({ fromMs, toMs, gap }) =>
