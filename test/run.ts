@@ -221,7 +221,9 @@ function plan(file: TestFile): PlannedFile {
   const times = recorded.get(nameOf(file));
   const seconds = times?.seconds ?? file.watchdogSeconds * PART_OF_WATCHDOG[file.level];
   // A file that is measured gets a whole core. Otherwise it would seem to need less with each measurement.
-  const processorSeconds = times === undefined || recordsTimes ? seconds : times.processorSeconds;
+  // So does one with machines, because their processes are not its children, and are not counted.
+  const getsCore = times === undefined || recordsTimes || nameOf(file).startsWith('machines/');
+  const processorSeconds = getsCore ? seconds : times.processorSeconds;
   return { ...file, seconds, processorSeconds, isSimulation: isSimulation(file) };
 }
 

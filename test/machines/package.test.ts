@@ -1,5 +1,5 @@
 // level: slow
-// watchdog: 900s
+// watchdog: 1500s
 // needs: mmdebstrap systemd-nspawn ip ping pebble lintian registry
 // compile: never
 // The life of a server under a real systemd: installed from the last release, upgraded by the package, and restored on another machine.
