@@ -2,7 +2,8 @@
 // level: slow
 // needs: redis-server
 // watchdog: 900s
-// The failures of a Redis Cluster. failures.ts says what must hold.
+// runs: alone
+// The failures of a Redis Cluster. failures.ts says what must hold. Beside a busy file on a slow host, acknowledgements come too late.
 import { startCluster } from '../support/redis-cluster.ts';
 import {
   anotherType,

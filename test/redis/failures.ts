@@ -1,6 +1,6 @@
 // Every failure of Redis, with 100 hosts that continue to report. Each time, samples must be acknowledged, queries must succeed, and the brokers
 // must report the problem. Within a minute after Redis is back, it must have all rows of its TTL again. Each kind of deployment has its own
-// test file, so that they can run at the same time.
+// test file, so that no file is much longer than the others.
 //
 // The tests print how long the recovery took. docs/benchmarks.md has these figures. To run only some failures, name them:
 // ONLY='frozen|killed' npm test -- test/redis/cluster-failures
