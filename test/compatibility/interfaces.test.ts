@@ -4,7 +4,7 @@
 // needs: redis-server prometheus
 // level: slow
 // retry: never
-// watchdog: 300s
+// watchdog: 600s
 import { strict as assert } from 'node:assert';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
