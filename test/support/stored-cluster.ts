@@ -10,7 +10,8 @@ import { vedette } from '../../src/core/proto.ts';
 import { startCluster } from './cluster-process.ts';
 import type { RedisDeployment } from '../../scenarios/engine/live/redis-server.ts';
 import { openStore } from './redis-stores.ts';
-import { until } from './until.ts';
+// The time of a recovery is measured, so its wait takes no rests.
+import { until } from '../../scenarios/engine/live/until.ts';
 
 export interface StoredCluster {
   readonly hosts: readonly HostId[];
