@@ -39,8 +39,17 @@ const KILL_DELAY_MS = 1_000;
 /** Children of a process may keep its output open after it has exited. The runner does not wait for them. */
 const OUTPUT_GRACE_MS = 1_000;
 const GIST_LENGTH = 800;
-/** A simulation spends up to half of its processor time on optimizing code and collecting garbage. These flags save about a fifth of its time. */
-const SIMULATION_FLAGS = ['--max-inlined-bytecode-size-cumulative=100', '--max-semi-space-size=64'];
+/** By default, a simulation spends up to half of its processor time on optimizing code and collecting garbage. */
+const SIMULATION_FLAGS = [
+  '--max-inlined-bytecode-size-cumulative=100',
+  '--min-semi-space-size=64',
+  '--max-semi-space-size=64',
+  '--initial-old-space-size=512',
+  // No core is free for helper threads.
+  '--single-threaded',
+  // Node.js 20 optimizes lukewarm code too soon. Later versions have a cheaper compiler for it, and refuse this flag.
+  ...(process.version.startsWith('v20.') ? ['--interrupt-budget=500000'] : []),
+];
 
 type PlannedFile = TestFile & Job;
 
@@ -221,8 +230,9 @@ function plan(file: TestFile): PlannedFile {
   const times = recorded.get(nameOf(file));
   const seconds = times?.seconds ?? file.watchdogSeconds * PART_OF_WATCHDOG[file.level];
   // A file that is measured gets a whole core. Otherwise it would seem to need less with each measurement.
-  // So does one with machines, because their processes are not its children, and are not counted.
-  const getsCore = times === undefined || recordsTimes || nameOf(file).startsWith('machines/');
+  // So does one with machines or a browser, because it does not wait for most of their processes, and so these are not counted.
+  const isUndercounted = nameOf(file).startsWith('machines/') || file.needs.includes('chromium');
+  const getsCore = times === undefined || recordsTimes || isUndercounted;
   const processorSeconds = getsCore ? seconds : times.processorSeconds;
   return { ...file, seconds, processorSeconds, isSimulation: isSimulation(file) };
 }

@@ -6,6 +6,7 @@ import type { FetchJson } from '../../../src/actors/dashboard/cluster-routes.ts'
 import { faultyClient } from '../../../src/actors/faults/faulty-client.ts';
 import { createLinkFaults } from '../../../src/actors/faults/link-faults.ts';
 import type { HistoryStore } from '../../../src/actors/history/history-store.ts';
+import { remembered } from '../../../src/core/cached.ts';
 import { unavailable, VedetteError } from '../../../src/core/errors.ts';
 import type { BrokerId, ClusterId, Millis } from '../../../src/core/ids.ts';
 import type { Clock } from '../../../src/streams/clock.ts';
@@ -36,6 +37,10 @@ const UNSYNCED_KEPT_MAX = 300;
 /** Disks write a sector as a whole. The log takes half a sector for damage (core/log/log-tail.ts). */
 const SECTOR_BYTES = 512;
 const MEMORY_BYTES = 64 * 1024 * 1024;
+
+const routesOf = remembered(({ broker, clock, inspector }: RunningBroker) =>
+  brokerRoutes(broker, clock, inspector, () => ''),
+);
 
 function historyOf(node: Machine, clock: Clock, options: WorldOptions, warn: (message: string) => void): HistoryStore {
   const { retentionMs: rawMs = FOR_EVER.rawMs, rollupsMs = rawMs, retentionBytes = FOR_EVER.bytesMax } = options;
@@ -180,7 +185,7 @@ export function createWorld(options: WorldOptions): World {
       throw unavailable(`${address} is silent`);
     const url = new URL(path, 'http://world');
     const method = change?.method ?? 'GET';
-    for (const route of brokerRoutes(process.broker, process.clock, process.inspector, () => '')) {
+    for (const route of routesOf(process)) {
       const params = route.method === method ? compilePath(route.path, route.takesRest)(url.pathname) : null;
       if (params === null) continue;
       let breakIt = () => {};

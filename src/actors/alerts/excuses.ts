@@ -7,6 +7,7 @@
 import { OVERLOAD_RULE, SYMPTOMS_OF_OVERLOAD } from '../../core/alerts/broker-rules.ts';
 import { firesOnMissingRows } from '../../core/alerts/missing-rows.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
+import { remembered } from '../../core/cached.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
@@ -46,6 +47,7 @@ export interface ExcusesPorts {
 }
 
 const { rowsLateMs, excusedMaxMs } = limits.alerts;
+const needsAllRows = remembered(firesOnMissingRows);
 
 export function createExcuses({ trouble, leaderlessShards, rules, clock }: ExcusesPorts): Excuses {
   /** For each rule, the time since which it has been in doubt without interruption. */
@@ -78,13 +80,14 @@ export function createExcuses({ trouble, leaderlessShards, rules, clock }: Excus
       for (const name of doubtedSince.keys()) if (!rules().has(name)) doubtedSince.delete(name);
     },
     isExcused(rule, isPartial) {
-      const at = clock.monotonic();
-      const { isLagging, overloadedAt } = trouble();
       const lingersMs = SYMPTOMS_OF_OVERLOAD.get(rule.name);
-      if (lingersMs !== undefined && rules().get(OVERLOAD_RULE)?.off === false)
+      if (lingersMs !== undefined && rules().get(OVERLOAD_RULE)?.off === false) {
+        const at = clock.monotonic();
+        const { isLagging, overloadedAt } = trouble();
         return isWithinLimit(rule.name, isLagging, at) || at - overloadedAt < lingersMs;
+      }
       // Agents of version 0.1.0 do not help to tell the error of their clocks from waiting (ingest/report-session.ts).
-      if (rule.metric !== 'vedette.host.clock_skew' && !firesOnMissingRows(rule)) return false;
+      if (rule.metric !== 'vedette.host.clock_skew' && !needsAllRows(rule)) return false;
       return mayLackRows(rule, isPartial);
     },
   };
