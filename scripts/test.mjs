@@ -18,8 +18,9 @@ const words = process.argv.slice(2);
 /** For each program: its possible names, its Debian package, and the environment variable for its path. */
 const NEEDS = {
   chromium: {
-    programs: ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable'],
-    debian: 'chromium',
+    // The shell is Chromium without its own windows and menus, and takes half the processor time.
+    programs: ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable'],
+    debian: 'chromium-headless-shell',
     variable: 'VEDETTE_CHROMIUM',
   },
   curl: { programs: ['curl'], debian: 'curl', variable: 'VEDETTE_CURL' },

@@ -1,4 +1,4 @@
-// Builds older commits for tests, and keeps each in `.cache/releases/COMMIT`.
+// Builds older commits for tests, and keeps each in `~/.cache/vedette/releases/COMMIT`, for all checkouts.
 //
 // Invariant: a directory with that name is a whole build. It is made under another name, and then renamed.
 import { execFile, spawnSync } from 'node:child_process';
@@ -6,12 +6,13 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
+import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { THIS_VERSION } from './upgrade-processes.mjs';
 
-const CACHE = join(THIS_VERSION, '.cache/releases');
+const CACHE = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'vedette/releases');
 
 const git = (...args) => spawnSync('git', args, { cwd: THIS_VERSION, encoding: 'utf8' });
 const run = (command, args, cwd) => promisify(execFile)(command, args, { cwd });

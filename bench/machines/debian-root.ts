@@ -1,11 +1,10 @@
-// The files of a small Debian with systemd. mmdebstrap makes them once for each release and list of packages, and they stay in .cache/debian.
+// The files of a small Debian with systemd. mmdebstrap makes them once for each release and list of packages, and they stay in ~/.cache/vedette/debian.
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { chmodSync, existsSync, mkdirSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
 import { checkRoot } from './sandbox.ts';
 
 /** Without its hook, Debian 12 would install all of Perl to merge /usr. */
@@ -16,7 +15,7 @@ const RELEASES = {
 export type Release = keyof typeof RELEASES;
 
 const BASE = ['systemd', 'systemd-sysv', 'dbus', 'curl'];
-const CACHE = fileURLToPath(new URL('.cache/debian', packageRoot));
+const CACHE = join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'vedette/debian');
 
 /**
  * It runs under a lock, so whoever needs the same root waits for the first. A root gets its name only when it is complete.
