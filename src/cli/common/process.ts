@@ -112,6 +112,7 @@ export function supervisorChannel(): ((question: unknown) => Promise<unknown>) |
 
 const parent = process.ppid;
 const PARENT_POLL_MS = 200;
+const SAME_SIGNAL_MS = 500;
 
 const isSupervised = (): boolean => process.env['VEDETTE_SUPERVISED'] === '1' && process.send !== undefined;
 
@@ -129,12 +130,12 @@ export function reloadOnHangUp(listener: () => void): void {
  */
 export function stopSignal(): Promise<string> {
   return new Promise((resolve) => {
-    let stopping = false;
+    let stoppedAt: number | null = null;
     const stop = (reason: string) => {
-      // A signal to the whole process group arrives twice: directly, and from the supervisor.
-      if (stopping && reason !== 'SIGINT') return;
-      if (stopping) forceExit('interrupted again');
-      stopping = true;
+      // A signal to the whole process group arrives twice: directly, and from the supervisor or npm.
+      if (stoppedAt !== null && (reason !== 'SIGINT' || performance.now() - stoppedAt < SAME_SIGNAL_MS)) return;
+      if (stoppedAt !== null) forceExit('interrupted again');
+      stoppedAt = performance.now();
       resolve(reason);
       const timeout = limits.supervisor.stopTimeoutMs;
       setTimeout(() => forceExit(`it did not stop within ${timeout / 1000} s`), timeout).unref();
