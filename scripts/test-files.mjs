@@ -74,7 +74,8 @@ export function chooseTests(root, directory, args) {
   const words = args.filter((arg) => !arg.startsWith('--'));
   if (words.length === 0) return files.filter(isInLevels);
   const chosen = words.flatMap((word) => {
-    const matches = files.filter((file) => relative(root, file.path).includes(word));
+    const part = word.replace(root + '/', '').replace(/^\.\//, '');
+    const matches = files.filter((file) => relative(root, file.path).includes(part));
     return asked === undefined && !matches.some(isInLevels) ? matches : matches.filter(isInLevels);
   });
   return Array.from(new Set(chosen));

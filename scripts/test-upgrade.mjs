@@ -10,7 +10,14 @@ import { upgradeFrom } from './upgrade-run.mjs';
 
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(130));
 
-const names = process.argv.length > 2 ? process.argv.slice(2) : [...RELEASES.keys()].slice(0, 2);
+const LAST_TWO = [...RELEASES.keys()].slice(0, 2);
+const names = process.argv.length > 2 ? process.argv.slice(2) : LAST_TWO;
+const wrong = names.find((name) => /^-|^\d+\.[\d.]*$/.test(name) && !RELEASES.has(name));
+if (wrong !== undefined) {
+  if (wrong !== '--help') console.error(`✘ ${wrong} is no release`);
+  console.error(`usage: npm run test:upgrade -- [${LAST_TWO.join(' | ')} | COMMIT | DIRECTORY]…`);
+  process.exit(wrong === '--help' ? 0 : 2);
+}
 const checks = [];
 for (const name of names) checks.push(...(await upgradeFrom(name)));
 const failed = checks.filter(({ isMet }) => !isMet).length;
