@@ -17,7 +17,7 @@ export interface Job extends Times {
 export type Fits = (job: Job, running: readonly Job[]) => boolean;
 
 /** The files in real time may use this part of the cores on average. The rest is for their peaks. */
-const PLANNED_LOAD = 0.9;
+const PLANNED_LOAD = 0.8;
 /** The recorded times miss daemons. So no file counts as less than this part of a core. */
 const LEAST_SHARE = 0.3;
 
