@@ -54,7 +54,7 @@ test('three days of 60 noisy gauges take 10 MB, so they are refused by a broker 
     const run = startVedette('prometheus', 'import', address, '--brokers', cluster.brokers[0] ?? '');
     await run.closed;
     assert.is(run.child.exitCode, 2, run.output());
-    assert.match(run.output(), /the import takes about (?:[5-9]|1\d)(?:\.\d+)? M.* --retention-bytes/);
+    assert.match(run.output(), /the import takes about (?:[5-9]|1\d)(?:\.\d+)? M.* --retention-bytes/, run.output());
   } finally {
     server.kill('SIGKILL');
     await cluster.stop();

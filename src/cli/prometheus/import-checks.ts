@@ -38,12 +38,15 @@ async function bytesOf(from: Prometheus, startMs: Millis, endMs: Millis): Promis
   for await (const { chunks } of from.read(startMs, endMs)) {
     let samples = 0;
     let packed = 0;
+    let packedSamples = 0;
     for (const chunk of chunks.filter(({ encoding }) => encoding !== 'histogram')) {
       samples += chunk.samples;
       packed += Math.max(0, chunk.data.length - CHUNK_HEAD_BYTES);
+      packedSamples += chunk.samples - 1;
     }
     const minutes = Math.min(samples, Math.ceil((endMs - startMs) / MINUTE_MS));
-    if (samples > 0) bytes += packed + minutes * (1 + (3 * packed) / samples);
+    const sampleBytes = packed / Math.max(1, packedSamples);
+    bytes += samples * sampleBytes + minutes * (1 + 3 * sampleBytes);
   }
   return bytes;
 }
