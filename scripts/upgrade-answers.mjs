@@ -15,6 +15,7 @@ const SQL = [
   `select host, metric, labels, count(*) as n, sum(count) as count, sum(sum) as sum, min(min) as min, max(max) as max
    from minutes where metric like 'past%' group by all order by all`,
 ];
+const COUNT = `select count(*) as n from samples where metric like 'past%'`;
 
 function pathsFor({ startMs, endMs }) {
   const seconds = `start=${startMs / 1000}&end=${endMs / 1000}`;
@@ -69,9 +70,9 @@ function firstDifference(expected, found, path = '') {
   return expected === found || isNear ? '' : `${path} was ${JSON.stringify(expected)}, and is ${JSON.stringify(found)}`;
 }
 
-async function sqlAt(cluster, id, program) {
+async function sqlAt(cluster, id, program, queries = SQL) {
   const command = [join(program, 'bin/vedette.mjs'), 'sql', '--json', '--data', join(cluster.work, id)];
-  const outputs = await Promise.all(SQL.map((sql) => promisify(execFile)(process.execPath, [...command, sql])));
+  const outputs = await Promise.all(queries.map((sql) => promisify(execFile)(process.execPath, [...command, sql])));
   return outputs.map(({ stdout }) => stdout.split('\n').flatMap((line) => (line === '' ? [] : JSON.parse(line))));
 }
 
@@ -83,13 +84,14 @@ export async function recordAnswers(cluster, brokers, old, range, check) {
     for (const path of paths) expected.set(path, await ask(cluster.httpOf('b1'), path));
     return [...expected.values()].every((answer) => answer !== null);
   });
-  const sum = (rows) => rows.reduce((total, { n }) => total + Number(n), 0);
-  let tables;
-  await until('the release has not written the past to files', async () => {
-    const all = await Promise.all(brokers.map((id) => sqlAt(cluster, id, old)));
-    [tables] = all;
-    return all.every(([samples]) => sum(samples) === range.samples);
-  });
+  // One query at a time leaves the processor to the brokers that write those files.
+  for (const id of brokers)
+    await until(`${id} has not written the past to files`, async () => {
+      const [[{ n }]] = await sqlAt(cluster, id, old, [COUNT]);
+      if (n !== range.samples) throw new Error(`they have ${n} of ${range.samples} samples`);
+      return true;
+    });
+  const tables = await sqlAt(cluster, brokers[0], old);
   const isEmpty = (answer) => (answer.timestamps ?? answer).length === 0;
   const empty = paths.filter((path) => isEmpty(expected.get(path)));
   check(`the release has ${range.samples} samples of two days in files`, empty.length === 0, empty.join('\n'));

@@ -193,8 +193,7 @@ async function checkWhole(cluster, written, stored, check) {
 
 async function checkHistory(cluster, answers, check) {
   const isDone = async () => (await cluster.statusAt('b1')).convertingHistory === undefined;
-  // The conversion begins within a minute of the switch.
-  const isConverted = (await becomes(isDone)) || (await becomes(isDone));
+  const isConverted = await becomes(isDone);
   const status = await cluster.statusAt('b1');
   check(
     'no file waits for its conversion, and none is missing',

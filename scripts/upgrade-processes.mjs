@@ -37,13 +37,23 @@ export async function stop(name, signal = 'SIGTERM') {
 export const isRunning = (name) => running.has(name);
 export const killAll = () => Promise.all([...running.keys()].map((name) => stop(name, 'SIGKILL')));
 
-/** Resolves to false if the condition is not met within a minute. */
+/** Resolves to false if the condition is not met within three minutes. Beside other tests, one attempt can take a minute. */
 export async function becomes(isDone) {
-  for (const deadline = Date.now() + 60_000; Date.now() < deadline; await sleep(200))
+  for (const deadline = Date.now() + 180_000; Date.now() < deadline; await sleep(200))
     if (await (async () => isDone())().catch(() => false)) return true;
   return false;
 }
 
+/** Its error includes the last one of `isDone`. */
 export async function until(problem, isDone) {
-  if (!(await becomes(isDone))) throw new Error(`after a minute, ${problem}`);
+  let last = '';
+  async function attempt() {
+    try {
+      return await isDone();
+    } catch (error) {
+      last = `: ${error.message}`;
+      return false;
+    }
+  }
+  if (!(await becomes(attempt))) throw new Error(`after three minutes, ${problem}${last}`);
 }
