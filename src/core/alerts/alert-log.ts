@@ -51,6 +51,8 @@ export interface Alert {
   readonly text: string;
   /** The text with the current reason, if `text` has an earlier one. Needs the format `release-0.4`. */
   readonly textNow?: string;
+  /** The reason why its rule cannot tell whether the problem lasts, such as `web-1 is offline`. Needs the format `release-0.5`. */
+  readonly unknown?: string;
   /** The labels of the series, with `instance`. Empty for a rule with `metric` and one alert for each host. */
   readonly labels: Readonly<Record<string, string>>;
   /** If the alert stands for a whole host: its failing series (failing-series.ts). */
@@ -212,7 +214,7 @@ export function createAlertLog(
   let past = [...savedPast];
   let changedMs: Millis = 0;
 
-  function end(alert: AgreedAlert, index: LogIndex, at: Millis, value: number): void {
+  function end({ unknown: _, ...alert }: AgreedAlert, index: LogIndex, at: Millis, value: number): void {
     active.delete(alertKey(alert));
     // Those who knew of the alert before a further series failed get its end, too.
     const notified = [...new Set([...alert.notified, ...alert.deliveries.map(({ receiver }) => receiver)])];
@@ -379,6 +381,7 @@ export function alertFromProto(saved: vedette.v1.IAlert): AgreedAlert {
     value: saved.value ?? 0,
     text: saved.text ?? '',
     ...(saved.textNow ? { textNow: saved.textNow } : {}),
+    ...(saved.unknown ? { unknown: saved.unknown } : {}),
     labels: saved.labels ?? {},
     series: saved.series ?? [],
     to: saved.to ?? [],
