@@ -147,6 +147,13 @@ async function manageAlerts({ call }: Client): Promise<void> {
     ...{ fallback: true, after: '5m', repeat: '1h', logLines: true },
   };
   const rule: Required<Omit<Json<'NewRule'>, 'promql' | 'prometheus' | 'version'>> = {
+    replaces: ['cpu-high'],
+    service: 'mysql',
+    means: 'full',
+    holdsBack: ['mysql-connections-full'],
+    usedUpAt: 1,
+    needsSeenUp: false,
+    words: 'It is busy',
     ...{ name: 'own', metric: METRIC, fn: 'max', window: '1m', hosts: ['web-*'], labels: {}, together: false },
     ...{ when: 'above', threshold: '0 %', recover: 0, for: '0s', ahead: '1h', message: '', why: '', to: [], off: true },
     ...{ severity: 'critical', each: 'series', related: { size: METRIC } },

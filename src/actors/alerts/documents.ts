@@ -1,18 +1,15 @@
 // Rules, silences and receivers as they are stored now.
 import { routeTreeKind, TREE_NAME } from '../../core/alerts/alertmanager/route-tree.ts';
 import { createRouted, type Routed } from '../../core/alerts/alertmanager/routed.ts';
-import { builtInRules } from '../../core/alerts/built-in.ts';
+import { builtInRules, withQueryOfRelease } from '../../core/alerts/built-in.ts';
 import { inhibitionKind } from '../../core/alerts/inhibitions/inhibition.ts';
 import { receiverKind, ruleKind, silenceKind } from '../../core/alerts/kinds.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
-import { SERVICE_RULES, withQueryOfRelease } from '../../core/alerts/service-rules.ts';
 import type { Labels } from '../../core/alerts/selection.ts';
 import type { Silence } from '../../core/alerts/silence.ts';
-import { THING_RULES } from '../../core/alerts/things/all.ts';
 import { cached } from '../../core/cached.ts';
 import { type Feature, FEATURES } from '../../core/control/features.ts';
-import { UPKEEP_RULES } from '../../core/upkeep/rules.ts';
 import { type DocumentPorts, openDocuments } from '../control/document-store.ts';
 
 export const openAlertStores = (ports: DocumentPorts) => ({
@@ -34,46 +31,6 @@ export interface AlertDocuments {
   allReceivers(): ReadonlyMap<string, Receiver>;
   /** The routes of alertmanager.yml. The receivers of its integrations have them, too. */
   routed(): Routed | undefined;
-}
-
-/** The rules about services that release 0.3.0 has. */
-const OF_RELEASE_0_3 = [
-  'postgresql-down',
-  'postgresql-connections-full',
-  'postgresql-replication-broken',
-  'postgresql-replica-cut-off',
-  'postgresql-replica-late',
-  'postgresql-replica-behind',
-  'postgresql-archiving-fails',
-  'postgresql-ids-running-out',
-  'redis-down',
-  'redis-connections-full',
-  'redis-memory-full',
-  'redis-replication-broken',
-  'redis-replica-late',
-  'redis-saving-fails',
-  'nginx-down',
-  'nginx-connections-full',
-];
-
-/** An older broker that became the leader would end the alerts of a rule that it lacks. So each new built-in rule waits for a format. */
-const FORMAT_OF_RULE: ReadonlyMap<string, Feature> = new Map(
-  [
-    ...[...SERVICE_RULES.keys()].filter((name) => !OF_RELEASE_0_3.includes(name)),
-    ...THING_RULES.keys(),
-    ...Object.keys(UPKEEP_RULES),
-    'history-removed-early',
-    'remote-write-failing',
-    'rule-blind',
-    'samples-dropped',
-  ].map((name) => [name, 'release-0.4']),
-);
-
-function* usableBuiltIn(has: (feature: Feature) => boolean): Iterable<[string, Rule]> {
-  for (const [name, rule] of builtInRules) {
-    const format = FORMAT_OF_RULE.get(name);
-    if (format === undefined || has(format)) yield [name, rule];
-  }
 }
 
 export const getsAlerts = ([, { kind }]: readonly [string, Receiver]): boolean => kind !== 'heartbeat';
@@ -125,7 +82,7 @@ export function createAlertDocuments(
   return {
     rules() {
       const [formats, stored] = [FEATURES.filter(has).length, stores.rules.all()];
-      if (formats !== before[0]) builtIn = [...usableBuiltIn(has)];
+      if (formats !== before[0]) builtIn = [...builtInRules].filter(([, { since }]) => since === null || has(since));
       if (formats !== before[0] || stored !== before[1])
         [before, all] = [[formats, stored], new Map([...builtIn, ...stored].map(ofRelease))];
       return all;

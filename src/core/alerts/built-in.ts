@@ -1,12 +1,20 @@
 // Rules that every cluster has. A rule of the same name replaces one of these, or changes some of its fields.
-import type { Millis } from '../ids.ts';
 import { UPKEEP_RULES } from '../upkeep/rules.ts';
 import { BROKER_RULES } from './broker-rules.ts';
+import { comparesLike } from './conditions.ts';
 import { HOST_RULES } from './host-rules.ts';
-import { parseRule, type Rule, type RuleJson } from './rule.ts';
-import { SERVICE_RULES } from './service-rules.ts';
-import { THING_RULES } from './things/all.ts';
-import { USED_UP_FROM, USED_UP_MS } from './used-up.ts';
+import { type Meaning, NO_MEANING } from './meaning.ts';
+import { parseStoredRule, type Rule, type RuleJson } from './rule.ts';
+import { OF_CONTAINERS } from './things/containers.ts';
+import { OF_DISKS } from './things/disks.ts';
+import { type Entries, type Entry, sharing } from './things/entry.ts';
+import { OF_MYSQL } from './things/mysql.ts';
+import { OF_NGINX } from './things/nginx.ts';
+import { OF_POSTGRESQL } from './things/postgresql.ts';
+import { OF_PROGRAMS } from './things/programs.ts';
+import { OF_REDIS } from './things/redis.ts';
+import { OF_SCRIPTS } from './things/scripts.ts';
+import { OF_UNITS } from './things/units.ts';
 
 /** Metrics about hosts, brokers, checks and the cluster that the brokers compute themselves. No agent reports them. */
 export const BUILT_IN_METRICS = [
@@ -50,13 +58,15 @@ export const OVERLOAD_METRIC: BuiltInMetric = 'vedette.cluster.overloaded_broker
 export const RULE_FAILING_METRIC: BuiltInMetric = 'vedette.rule.failing';
 export const RULE_BLIND_METRIC: BuiltInMetric = 'vedette.rule.blind';
 
-const MINUTE: Millis = 60_000;
+/** For the things that an agent watches itself. */
+const OF_THING: Entry = { since: 'release-0.4', rests: true, isSparse: true, needsWatching: true, knowsCause: true };
 
-const RULES: Readonly<Record<string, RuleJson>> = {
+const RULES: Entries = {
   'host-offline': {
     severity: 'critical',
     metric: MACHINE_OFFLINE_METRIC,
     threshold: 0.5,
+    words: 'A host has missed three heartbeats, or its exporters fail',
     message: '{host} is offline',
     why: 'Its agent has missed three heartbeats, or its exporters cannot be scraped or have fallen silent. The host or its network may be down.',
   },
@@ -65,6 +75,8 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     metric: TARGET_DOWN_METRIC,
     each: 'series',
     threshold: 0.5,
+    means: 'down',
+    words: 'The scrape of a target fails',
     message: 'A scrape of {host} fails{reason}',
     why: 'The service or the network is down, or its page of metrics cannot be read.',
   },
@@ -72,18 +84,22 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     severity: 'critical',
     metric: JOB_SILENT_METRIC,
     threshold: 0.5,
+    words: 'A scrape job has stopped reporting',
     message: 'No samples arrive from the {reason}',
     why: 'The sender, such as Prometheus, is down or cut off, so no other alert about these scrape jobs can fire. If a job is gone on purpose, end this alert.',
   },
-  ...HOST_RULES,
-  ...Object.fromEntries(
-    Array.from(THING_RULES, ([name, { words: _words, reasons: _reasons, ...json }]) => [name, json]),
-  ),
-  ...Object.fromEntries(Array.from(SERVICE_RULES, ([name, { json }]) => [name, json])),
+  ...sharing({ rests: true }, HOST_RULES),
+  ...sharing(OF_THING, { ...OF_CONTAINERS, ...OF_UNITS, ...OF_PROGRAMS, ...OF_SCRIPTS, ...OF_DISKS }),
+  ...OF_POSTGRESQL,
+  ...OF_MYSQL,
+  ...OF_REDIS,
+  ...OF_NGINX,
   'check-down': {
     severity: 'critical',
     metric: 'vedette.check.down',
     threshold: 0.5,
+    means: 'down',
+    words: 'A check is down, or a scheduled job has not called in time',
     message: 'Check {host} is down: {reason}',
     why: 'Whoever relies on it is affected. The page Checks has its current state and its earlier outages.',
   },
@@ -91,6 +107,7 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     metric: 'vedette.check.not_run',
     threshold: 0.5,
     for: '5m',
+    words: 'No agent can run a check',
     message: 'Check {host} does not run: {reason}',
     why: 'Nobody is told if this service fails. Start an agent with --run-checks that has the labels of the check.',
   },
@@ -99,6 +116,7 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     when: 'below',
     threshold: 14,
     recover: 14,
+    words: 'The certificate of a check expires within {n} days',
     message: 'The certificate of {host} {reason}',
     why: 'Clients refuse an expired certificate. Renew it, or find out why its renewal fails.',
   },
@@ -107,6 +125,7 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     threshold: 5,
     recover: 2,
     for: '1m',
+    words: 'A clock is wrong by more than {n} s',
     message: 'The clock of {host} is wrong by {value} s',
     why: 'Its samples get the wrong time, certificates may fail, and its logs cannot be compared with others.',
   },
@@ -115,6 +134,7 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     threshold: 1,
     recover: 1,
     for: '30s',
+    words: 'Several agents report as one host',
     message: 'Agents that report as {host}: {value}',
     why: 'Most likely a host was cloned. The charts mix the rows of all clones: give each its own --host-id.',
   },
@@ -122,6 +142,7 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     metric: 'vedette.host.rejected',
     threshold: 0.5,
     for: '30s',
+    words: 'The brokers reject rows of a host',
     message: 'The brokers reject rows of {host}: {reason}',
     why: 'These rows are lost, so its charts have gaps, and its other alerts cannot fire.',
   },
@@ -129,25 +150,49 @@ const RULES: Readonly<Record<string, RuleJson>> = {
   ...UPKEEP_RULES,
 };
 
-export const builtInRules: ReadonlyMap<string, Rule> = new Map(
-  Object.entries(RULES).map(([name, json]) => [name, parseRule(name, json)]),
+interface BuiltIn {
+  readonly rule: Rule;
+  readonly json: RuleJson;
+  readonly meaning: Partial<Meaning>;
+  readonly former: RuleJson;
+}
+
+function readEntry(name: string, { former = {}, ...entry }: Entry): BuiltIn {
+  const fields = Object.entries({ ...entry, isBuiltIn: true });
+  const json = Object.fromEntries(fields.filter(([field]) => !(field in NO_MEANING)));
+  const meaning = Object.fromEntries(fields.filter(([field]) => field in NO_MEANING));
+  return { rule: { ...parseStoredRule(name, json), ...meaning }, json, meaning, former };
+}
+
+export const BUILT_IN: ReadonlyMap<string, BuiltIn> = new Map(
+  Object.entries(RULES).map(([name, entry]) => [name, readEntry(name, entry)]),
 );
 
-/** The least time between two evaluations. Most rules about services and the parts of hosts wait for minutes anyway, and each is a query of all hosts. */
-export const restOf = ({ name, forMs }: Rule): Millis =>
-  SERVICE_RULES.has(name) ||
-  THING_RULES.has(name) ||
-  name === 'remote-write-failing' ||
-  (Object.hasOwn(HOST_RULES, name) && !/^(?:cpu|memory)-high$/.test(name))
-    ? Math.min(USED_UP_FROM.has(name) ? USED_UP_MS / 2 : MINUTE / 2, forMs / 4)
-    : 0;
+export const builtInRules: ReadonlyMap<string, Rule> = new Map(
+  Array.from(BUILT_IN, ([name, { rule }]) => [name, rule]),
+);
 
 /** Completes a change to a built-in rule, such as `{"off": true}`, with the other fields of this rule. Returns other rules as they are. */
 export function withBuiltIn(name: string, written: unknown): unknown {
-  if (!Object.hasOwn(RULES, name) || typeof written !== 'object' || written === null) return written;
+  if (!BUILT_IN.has(name) || typeof written !== 'object' || written === null) return written;
   if (Array.isArray(written) || 'metric' in written || 'promql' in written) return written;
   // The built-in `recover` is dropped if the threshold changes, because it may be on the wrong side of the new one.
-  return { ...RULES[name], ...('threshold' in written ? { recover: undefined } : {}), ...written };
+  return { ...BUILT_IN.get(name)?.json, ...('threshold' in written ? { recover: undefined } : {}), ...written };
+}
+
+export function withMeaning(given: Rule): Rule {
+  const rule = withQueryOfRelease(given, true);
+  const { rule: usual, meaning } = BUILT_IN.get(rule.name) ?? {};
+  if (usual === undefined || !comparesLike(rule, usual)) return rule;
+  return { ...rule, ...meaning, ...(rule.forMs !== usual.forMs && { usedUpAt: null }), ...rule.declared };
+}
+
+export function withQueryOfRelease(rule: Rule, isNewest: boolean): Rule {
+  const { former, rule: newest } = BUILT_IN.get(rule.name) ?? {};
+  if (former?.['promql'] === undefined || newest === undefined) return rule;
+  const [from, to] = isNewest ? [{ ...newest, ...former }, newest] : [newest, { ...newest, ...former }];
+  if (rule.promql !== from.promql) return rule;
+  return { ...rule, promql: to.promql, message: rule.message === from.message ? to.message : rule.message };
 }
 
 /** The names of all built-in alerts. Two have no rule, because nothing can be recorded while they last (actors/alerts/unrecorded-alarm.ts). */

@@ -5,13 +5,12 @@ import { invalidArgument } from '../errors.ts';
 import { limits } from '../limits.ts';
 import { tooLarge } from '../promql/regex.ts';
 import { checkLogin } from '../url-login.ts';
-import { RULE_BLIND_METRIC, withBuiltIn } from './built-in.ts';
+import { RULE_BLIND_METRIC, withBuiltIn, withMeaning, withQueryOfRelease } from './built-in.ts';
 import { parseStoredReceiver, withFormerKeys } from './former-keys.ts';
 import { parseMatchers, regexSizeOf } from './matchers.ts';
 import { receiverSecrets, shownReceiver } from './receiver-secrets.ts';
 import { parseReceiver, type Receiver } from './receiver.ts';
 import { checkName, parseRule, parseStoredRule, ruleJson } from './rule.ts';
-import { withQueryOfRelease } from './service-rules.ts';
 import { parseSilence, type Silence } from './silence.ts';
 import { refuseUnclearZone } from './unclear-zones.ts';
 import { storedRule } from './stored-rule.ts';
@@ -22,8 +21,8 @@ export const ruleKind = documentKind({
   plural: 'rules',
   path: '/api/v1/alerts/rules',
   onlyAnswered: ['error', 'errorUnknown'],
-  read: parseStoredRule,
-  parse: (name, written) => parseRule(name, withBuiltIn(name, written)),
+  read: (name, stored) => withMeaning(parseStoredRule(name, stored)),
+  parse: (name, written) => withMeaning(parseRule(name, withBuiltIn(name, written))),
   stored: (rule, has) => storedRule(withQueryOfRelease(rule, has('release-0.4'))),
   formats: ({ metric }) =>
     metric === RULE_BLIND_METRIC ? [{ feature: 'release-0.4', field: 'metric', what: metric }] : [],

@@ -1,13 +1,11 @@
 // Finds the series that a rule reads, and how far back. evidence.ts asks whether they have been reported for that time.
-import { cached } from '../cached.ts';
-import { VedetteError } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { LOOKBACK_MS } from '../promql/evaluate.ts';
-import { parsePromql } from '../promql/parse.ts';
 import type { RecordingRule } from '../promql/recording-rule.ts';
 import type { Aggregation, Binary, Call, Expr, Matcher, Selector } from '../promql/syntax.ts';
 import { isBuiltInMetric } from './built-in.ts';
+import { exactValue, exprOf } from './parsed-query.ts';
 import { isSetByRule } from './prometheus-templates.ts';
 import { DEFAULT_WINDOW_MS, type Rule } from './rule.ts';
 
@@ -49,23 +47,12 @@ const DIRECT: Reach = {
 };
 /** Of PromQL, and of rules with `metric`. */
 const FINDS_EVENTS = /^(?:(?:last|min|max|sum|count|present)(?:_over_time)?|increase|changes|resets)$/;
-const parsed = new WeakMap<object, { readonly expr: Expr | null }>();
 
 /** The age that the latest result of a recording rule may have. */
 export const lagOf = ({ everyMs }: RecordingRule): Millis =>
   everyMs + limits.promql.recordPollMs + limits.alerts.everyMs;
 
-/** Null for a stored query that this release refuses. Its rule fails. */
-export function exprOf(rule: Pick<Rule, 'promql'>): Expr | null {
-  return cached(parsed, rule, () => {
-    try {
-      return { expr: parsePromql(rule.promql) };
-    } catch (error) {
-      if (error instanceof VedetteError) return { expr: null };
-      throw error;
-    }
-  }).expr;
-}
+export { exprOf };
 
 const tiedOnlyBy = (reach: Reach, isKept: (label: string) => boolean): Reach => ({
   ...reach,
@@ -112,7 +99,7 @@ export function inputsOf(rule: Rule, recordersOf: (metric: string) => readonly R
   const inputs: RuleInput[] = [];
 
   function add({ matchers, at, offsetMs }: Selector, outer: Reach, lookbackMs: Millis): void {
-    const name = matchers.find(({ label, op }) => label === '__name__' && op === '=')?.value ?? '';
+    const name = exactValue(matchers, '__name__') ?? '';
     if (typeof at === 'number' || name.startsWith('ALERTS') || inputs.length >= inputsMax) return;
     const reach = { ...outer, offsetMs: outer.offsetMs + offsetMs };
     const recordedBy = recordersOf(name).filter((recorder) => !reach.through.includes(recorder));

@@ -8,18 +8,20 @@
 import { invalidArgument, renameField, VedetteError } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { isObject } from '../is-object.ts';
+import { objectBehind } from '../kubernetes/rule-source.ts';
 import { limits } from '../limits.ts';
 import { matchSeries } from '../names.ts';
 import { typeOf } from '../promql/check.ts';
 import { parsePromql } from '../promql/parse.ts';
 import { durationText, sizeOf } from '../units.ts';
 import { checkFields, labelsOf, listOf, spanOf, textOf } from './fields.ts';
+import { type Declared, MEANS, type Meaning, NO_MEANING } from './meaning.ts';
 import { type PrometheusFields, parsePrometheusFields, prometheusJson } from './prometheus-fields.ts';
 import { checkTemplate } from './text.ts';
 
 export const DEFAULT_WINDOW_MS: Millis = 60_000;
 
-export interface Rule {
+export interface Rule extends Meaning {
   readonly name: string;
   /** A PromQL query; '' if there is none. With a query, `metric` is PROMQL_METRIC, and the query selects and combines the series itself. */
   readonly promql: string;
@@ -58,6 +60,10 @@ export interface Rule {
   readonly off: boolean;
   /** Null unless the rule comes from a rule file of Prometheus. Then its alerts begin, read and end as they do there. */
   readonly prometheus: PrometheusFields | null;
+  /** The part of its meaning that a user has written. Only this is shown and stored, so a copy of a built-in rule hides nothing. */
+  readonly declared: Partial<Declared>;
+  /** True for the rules that the role `rules` may write. Their alerts replace and hold back nothing, unless a person says so. */
+  readonly hidesNothing: boolean;
 }
 
 /** The threshold of a query without one: every value is above it. */
@@ -69,6 +75,16 @@ export const DEFAULT_SEVERITY = 'warning';
 const PROMQL_METRIC = 'vedette.promql';
 
 export type RuleJson = Readonly<Record<string, unknown>>;
+
+const DECLARED: { readonly [Field in keyof Declared]: (json: RuleJson, field: string) => Declared[Field] } = {
+  service: (json, field) => checkName(textOf(json, field), field),
+  means: meansOf,
+  holdsBack: listOf,
+  replaces: listOf,
+  usedUpAt: numberOf,
+  needsSeenUp: switchOf,
+  words: shortTextOf,
+};
 
 const FIELDS = [
   'name',
@@ -92,8 +108,8 @@ const FIELDS = [
   'to',
   'off',
   'prometheus',
-] as const;
-type Field = (typeof FIELDS)[number];
+  ...Object.keys(DECLARED),
+];
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
 const RULE_NAME = /^[\p{L}\p{N}_:][\p{L}\p{N}\p{M}._:-]{0,199}$/u;
@@ -181,7 +197,16 @@ export function parseStoredRule(name: string, written: unknown): Rule {
       'window',
       `window is ${durationText(windowMs)}; it must be 1s to ${durationText(windowMaxMs)}`,
     );
+  const declared: Partial<Declared> = Object.fromEntries(
+    Object.entries(DECLARED).flatMap(([field, read]) =>
+      json[field] === undefined ? [] : [[field, read(json, field)]],
+    ),
+  );
   return {
+    ...NO_MEANING,
+    ...declared,
+    declared,
+    hidesNothing: objectBehind(json) !== null,
     name,
     promql,
     metric,
@@ -236,9 +261,12 @@ export const isSentTo = (rule: Pick<Rule, 'to'> | undefined, receiver: string): 
 
 /** Returns the rule with all fields, in the form that `parseRule` reads. */
 export function ruleJson(whole: Rule) {
-  const { windowMs, forMs, aheadMs, promql, when, threshold, recover, each, related, prometheus, ...rule } = whole;
+  const { windowMs, forMs, aheadMs, promql, when, threshold, recover, each, related, prometheus } = whole;
+  const { name, metric, fn, hosts, labels, together, message, why, severity, to, off } = whole;
+  const always = { name, metric, fn, hosts, labels, together, message, why, severity, to, off };
   return {
-    ...rule,
+    ...always,
+    ...whole.declared,
     ...(each === 'host' || prometheus !== null ? {} : { each }),
     ...(prometheus === null ? {} : { prometheus: prometheusJson(prometheus) }),
     ...(Object.keys(related).length === 0 ? {} : { related }),
@@ -250,21 +278,27 @@ export function ruleJson(whole: Rule) {
   };
 }
 
-function switchOf(json: RuleJson, field: Field): boolean {
+function meansOf(json: RuleJson, field: string): Declared['means'] {
+  const found = MEANS.find((means) => means === json[field]);
+  if (found !== undefined) return found;
+  throw invalidArgument(field, `${field} is ${JSON.stringify(json[field])}; it must be one of ${MEANS.join(', ')}`);
+}
+
+function switchOf(json: RuleJson, field: string): boolean {
   const value = json[field] ?? false;
   if (typeof value === 'boolean') return value;
   throw invalidArgument(field, `${field} is ${JSON.stringify(value)}; it must be true or false, without quotes`);
 }
 
 /** The length is limited, because services refuse long messages. */
-function shortTextOf(json: RuleJson, field: Field): string {
+function shortTextOf(json: RuleJson, field: string): string {
   const text = textOf(json, field);
   const { textMax } = limits.alerts;
   if (text.length <= textMax) return text;
   throw invalidArgument(field, `${field} has ${text.length} characters; at most ${textMax} are allowed`);
 }
 
-function numberOf(json: RuleJson, field: Field): number {
+function numberOf(json: RuleJson, field: string): number {
   const value = json[field];
   const share = typeof value === 'string' ? /^(-?\d+(?:\.\d+)?)\s*%$/.exec(value.trim()) : null;
   if (share !== null) return Number(share[1]) / 100;

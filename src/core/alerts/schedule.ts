@@ -4,8 +4,12 @@
 // over their intervals.
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
-import { restOf } from './built-in.ts';
 import type { Rule } from './rule.ts';
+import { USED_UP_MS } from './used-up.ts';
+
+/** The least time between two evaluations. */
+const restOf = ({ rests, usedUpAt, forMs }: Rule): Millis =>
+  rests ? Math.min(usedUpAt === null ? 30_000 : USED_UP_MS / 2, forMs / 4) : 0;
 
 export interface Schedule {
   /** If the rule is due, this also schedules its next evaluation. Times are monotonic. */

@@ -11,8 +11,8 @@ import { durationText } from '../units.ts';
 import type { AgreedAlert } from './alert-log.ts';
 import type { SeriesValue } from './findings.ts';
 import { levelOf } from './level.ts';
+import { isServiceDown } from './meaning.ts';
 import type { Rule } from './rule.ts';
-import { asServiceRule, isServiceDown, isUnsaid } from './service-rules.ts';
 
 /** The Collector has some of the agent's metrics with these labels. */
 const IN_COLLECTOR: ReadonlyMap<string, string> = new Map([
@@ -78,7 +78,7 @@ export function alertText(
     ? `${title} of {host}: {value}`
     : `${title} of {host} ${verb} ${levelOf(rule, value) === 'breached' ? `${when} {threshold}` : '{value}'}${time}`;
   const template = message === '' ? defaultMessage : message;
-  const [shown, shownThreshold] = figureTexts(rule, value, threshold, asServiceRule(rule)?.unit);
+  const [shown, shownThreshold] = figureTexts(rule, value, threshold, rule.unit);
   const values: Readonly<Record<string, string>> = {
     host: checkTitle ?? shownName(host),
     value: shown,
@@ -97,7 +97,7 @@ export function alertText(
   const valueOf = (label: string) => labelOf(labels, label) ?? labelOf(labels, IN_COLLECTOR.get(label) ?? label);
   // A label that the series lacks takes its separator with it.
   const known = template.replaceAll(/:? \{labels\.([^{}]*)\}/g, (whole, label: string) =>
-    valueOf(label) && !isUnsaid(rule, label, valueOf(label)) ? whole : '',
+    valueOf(label) && !(label === 'port' && rule.usualPorts.includes(valueOf(label) ?? '')) ? whole : '',
   );
   // Brokers of 0.3.0 know no reason for a service, so the stored message has no placeholder for it.
   const explained = reason !== '' && isServiceDown(rule) ? known.replace(/ is down$/, ' {reason}') : known;
@@ -172,7 +172,7 @@ function figureTexts(
   ofQuery?: string,
 ): Pair {
   const [base = ''] = metric.split('{');
-  const unit = ofQuery ?? unitOf(base);
+  const unit = ofQuery || unitOf(base);
   const withUnit = (figures: Pair<number | string>, suffix: string): Pair => {
     const end = suffix + (fn === 'rate' ? '/s' : '');
     return [figures[0] + end, figures[1] + end];

@@ -28,8 +28,9 @@ export const REQUIRED_FEATURES = [
 /**
  * `release-0.4`: all that release 0.4.0 adds to the control group, such as built-in rules. Release 0.3.0 would end their alerts.
  * `blocks`: history files that are blocks, and not Parquet. Release 0.3.0 would take their rows for lost.
+ * `release-0.5`: all that release 0.5.0 adds to the control group, such as the fields of rules that release 0.4.0 would refuse.
  */
-export const FEATURES = [...REQUIRED_FEATURES, 'release-0.4', 'blocks'] as const;
+export const FEATURES = [...REQUIRED_FEATURES, 'release-0.4', 'blocks', 'release-0.5'] as const;
 export type Feature = (typeof FEATURES)[number];
 
 export const isFeature = (name: unknown): name is Feature => FEATURES.some((feature) => feature === name);

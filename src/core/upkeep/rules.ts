@@ -1,22 +1,26 @@
 // The built-in rules by which vedette tells of its own failures, as far as its brokers can.
-import type { RuleJson } from '../alerts/rule.ts';
+import type { Entries } from '../alerts/things/entry.ts';
 
 /** Its alert tells of something that is over, so only receivers that keep incidents open get its end. */
 export const OUTAGE_RULE = 'nothing-watched';
 
-export const UPKEEP_RULES: Readonly<Record<string, RuleJson>> = {
+export const UPKEEP_RULES: Entries = {
   'dashboard-down': {
     severity: 'critical',
     metric: 'vedette.dashboard.down',
     threshold: 0.5,
     // A dashboard counts as silent after a minute.
     for: '1m',
+    since: 'release-0.4',
+    words: 'No installed dashboard has reported within a minute',
     message: 'No dashboard answers; the last one ran on {host}',
     why: 'The pages, the status pages and the URLs of scheduled jobs are down. Alerts still work. `journalctl -u vedette-dashboard` shows the reason.',
   },
   'dashboard-certificate': {
     metric: 'vedette.dashboard.certificate_failing',
     threshold: 0.5,
+    since: 'release-0.4',
+    words: 'The certificate of a dashboard cannot be renewed, or expires within two weeks',
     message: 'The certificate of the dashboard on {host} {reason}',
     why: 'Browsers and scheduled jobs refuse a certificate that has expired. `journalctl -u vedette-dashboard` shows each attempt to renew it.',
   },
@@ -25,12 +29,18 @@ export const UPKEEP_RULES: Readonly<Record<string, RuleJson>> = {
     threshold: 0.5,
     // A server that was switched off begins its missed backup when it starts.
     for: '1m',
+    since: 'release-0.4',
+    words: 'A nightly backup has failed, or is late',
     message: 'The backup of broker {host} {reason}',
     why: '`journalctl -u vedette-backup` shows the last runs, and `systemctl start vedette-backup` makes another.',
   },
   [OUTAGE_RULE]: {
     metric: 'vedette.cluster.unwatched',
     threshold: 0.5,
+    since: 'release-0.4',
+    isEvent: true,
+    isPast: true,
+    words: 'The brokers are back after all were down for more than five minutes',
     message: 'Nothing was watched for {reason}',
     why: 'No broker was running, so no alert was sent and no check ran. Agents have kept their samples. A heartbeat receiver tells of this while it lasts.',
   },

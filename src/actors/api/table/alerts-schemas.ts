@@ -1,5 +1,6 @@
 // The bodies and answers of alerts.ts. The parsers in src/core check the bodies, because they also read the stored documents.
 import { z } from 'zod';
+import { MEANS } from '../../../core/alerts/meaning.ts';
 import { RECEIVER_KINDS } from '../../../core/alerts/receiver.ts';
 import { DAYS } from '../../../core/alerts/weekly.ts';
 import { limits } from '../../../core/limits.ts';
@@ -53,6 +54,13 @@ const Rule = z.object({
   to: texts.describe('The receivers to notify. Empty notifies all.'),
   off: z.boolean(),
   prometheus,
+  replaces: texts.exactOptional().describe('The built-in rules whose alerts give way to those of this rule.'),
+  service: text.exactOptional().describe('The kind of server that the rule is about, such as `mysql`.'),
+  means: text.exactOptional().describe(`What is wrong with that server: ${MEANS.join(', ')}.`),
+  holdsBack: texts.exactOptional().describe('The built-in rules whose alerts about the same server this one explains.'),
+  usedUpAt: z.number().nullable().exactOptional().describe('From this value on, the alert waits at most 15s.'),
+  needsSeenUp: z.boolean().exactOptional().describe('True if a series that has always been 0 raises no alert.'),
+  words: text.exactOptional().describe('The condition as a sentence. `{n}`, `{share}` or `{size}` is the threshold.'),
 });
 
 const level = z.union([z.number(), text]).describe('A number, a share such as "90 %", or a size such as "4 GiB".');

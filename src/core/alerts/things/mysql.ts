@@ -1,5 +1,5 @@
-// The built-in rules about MySQL and MariaDB. service-rules.ts has their invariants.
-import { DOWN, NEARLY_FULL, REFUSES, RESTARTS, type ServiceEntry } from './entry.ts';
+// The built-in rules about MySQL and MariaDB. entry.ts has their invariants.
+import { DOWN, NEARLY_FULL, REFUSES, RESTARTS, type Entries, OF_SERVICE, sharing } from './entry.ts';
 
 const MYSQL = 'MySQL {labels.port} on {host}';
 const SERVER = 'on (instance, job, port)';
@@ -32,11 +32,20 @@ const EXPORTER_SHOWS_WAITS = [
   'max without (command, state) (min_over_time(mysql_info_schema_processlist_seconds{state=~"(?i)waiting.for.(table.flush|(.*metadata|table.level|global.read|backup|commit).lock)"}[45s])) > 2',
 ].join(' or ');
 
-export const OF_MYSQL: Readonly<Record<string, ServiceEntry>> = {
+const SHARED = {
+  ...OF_SERVICE,
+  service: 'mysql',
+  usualPorts: ['3306', '9104'],
+  upMetric: 'mysql_up',
+  since: 'release-0.4',
+} as const;
+
+export const OF_MYSQL: Entries = sharing(SHARED, {
   'mysql-down': {
     ...DOWN,
     metric: 'mysql_up',
-    topic: 'mysql_up',
+    // Some exporters could never log in, and the upgrade that brings this rule must page nobody.
+    needsSeenUp: true,
     words: 'MySQL does not answer',
     message: `${MYSQL} is down`,
     why: 'It has stopped, hangs, or no longer lets the agent in. Look at the page of its host, and at its log.',
@@ -44,7 +53,6 @@ export const OF_MYSQL: Readonly<Record<string, ServiceEntry>> = {
   'mysql-restarting': {
     ...RESTARTS,
     promql: `changes(mysql_restarts_total[5m]) or resets(${status('uptime')}[5m])`,
-    topic: 'mysql_restarts_total',
     words: 'MySQL has restarted more than {n} times in 5 min',
     message: `${MYSQL} restarts again and again`,
     why: 'Each restart ends all sessions, and empties its cache. Look at its log, and for a lack of memory.',
@@ -52,7 +60,7 @@ export const OF_MYSQL: Readonly<Record<string, ServiceEntry>> = {
   'mysql-refuses-connections': {
     ...REFUSES,
     promql: REFUSING,
-    topic: 'mysql_refusing_connections',
+    knowsCause: true,
     words: 'MySQL refuses connections',
     message: `${MYSQL} refuses connections: {labels.cause}`,
     why: 'New clients get an error. SHOW PROCESSLIST shows who holds the connections. End idle ones, use a pool, or raise the limit.',
@@ -61,7 +69,6 @@ export const OF_MYSQL: Readonly<Record<string, ServiceEntry>> = {
     ...NEARLY_FULL,
     promql: `(${status('threads_connected')} / ${variable('max_connections')} or mysql_account_connections_ratio) unless ${SERVER} ${REFUSING}`,
     unit: 'share',
-    topic: variable('max_connections'),
     words: 'MySQL uses more than {share} of its connections',
     message: `${MYSQL} uses {value} of its connections: {labels.limit}`,
     why: 'At the limit of the server or of an account, it refuses new clients. SHOW PROCESSLIST shows who holds them. Use a pool, or raise the limit.',
@@ -72,7 +79,6 @@ export const OF_MYSQL: Readonly<Record<string, ServiceEntry>> = {
     unit: 'share',
     threshold: 0.98,
     recover: 0.9,
-    topic: variable('max_prepared_stmt_count'),
     words: 'MySQL holds more than {share} of the prepared statements that it allows',
     message: `${MYSQL} refuses to prepare statements`,
     why: 'At max_prepared_stmt_count, queries with parameters fail. A client does not close its statements: restart it, or raise the limit.',
@@ -84,7 +90,7 @@ export const OF_MYSQL: Readonly<Record<string, ServiceEntry>> = {
     threshold: 0.95,
     recover: 0.9,
     for: '20s',
-    topic: variable('open_files_limit'),
+    means: 'full',
     words: 'MySQL uses more than {share} of its open files',
     message: `${MYSQL} runs out of open files`,
     why: 'At the limit it cannot open tables, or accept clients. Raise open_files_limit, and LimitNOFILE of its unit.',
@@ -92,8 +98,9 @@ export const OF_MYSQL: Readonly<Record<string, ServiceEntry>> = {
   'mysql-refuses-writes': {
     ...REFUSES,
     promql: 'mysql_refusing_writes',
-    explains: ['mysql-queries-blocked', 'mysql-connections-full'],
-    topic: 'mysql_refusing_writes',
+    holdsBack: ['mysql-queries-blocked', 'mysql-connections-full'],
+    knowsCause: true,
+    needsDisk: true,
     words: 'MySQL takes no writes',
     message: `${MYSQL} takes no writes: {labels.cause}`,
     why: 'Writes hang or fail. Free its disk, for example with PURGE BINARY LOGS. If it is read-only on purpose, delete its file in the folder `services` of the agent.',
@@ -102,7 +109,6 @@ export const OF_MYSQL: Readonly<Record<string, ServiceEntry>> = {
     ...REFUSES,
     // A member of a group becomes read-only when another one is elected.
     promql: `${READ_ONLY} == 1 and ${SERVER} (min_over_time(${READ_ONLY}[15m]) == 0 or ${firing('mysql-read-only')}) unless ${SERVER} (${IO} or ${variable('group_replication_single_primary_mode')} == 1)`,
-    topic: READ_ONLY,
     words: 'MySQL has become read-only, and is no replica',
     message: `${MYSQL} refuses writes: it has become read-only`,
     why: 'Its clients can store nothing. If it is still the primary, run SET GLOBAL read_only = 0. Otherwise make it a replica.',
@@ -111,7 +117,6 @@ export const OF_MYSQL: Readonly<Record<string, ServiceEntry>> = {
     ...REFUSES,
     // MariaDB also has the first metric without Galera.
     promql: `${status('wsrep_ready')} == 0 and ${variable('wsrep_on')} == 1`,
-    topic: status('wsrep_(?:ready|cluster_status)'),
     words: 'A node of Galera is not ready',
     message: `${MYSQL} refuses queries: it is no working member of its Galera cluster`,
     why: 'It has lost the majority of the nodes, or is still joining. Look at wsrep_cluster_status, and at the network between the nodes.',
@@ -119,8 +124,10 @@ export const OF_MYSQL: Readonly<Record<string, ServiceEntry>> = {
   'mysql-queries-blocked': {
     promql: `mysql_lock_wait_seconds > 20 or ((${EXPORTER_SHOWS_WAITS}) unless mysql_waiting_queries)`,
     for: '8s',
-    explains: ['mysql-connections-full'],
-    topic: 'mysql_lock_wait_seconds',
+    holdsBack: ['mysql-connections-full'],
+    knowsCause: true,
+    means: 'stuck',
+    needsDisk: true,
     words: 'Queries have been waiting for a lock or a replica for more than 20 s',
     message: `Queries hang in ${MYSQL}: {labels.cause}`,
     why: 'Their clients wait, or time out. SHOW PROCESSLIST and information_schema.innodb_trx show who has the lock: often a migration, a backup, or a transaction that was left open.',
@@ -129,7 +136,6 @@ export const OF_MYSQL: Readonly<Record<string, ServiceEntry>> = {
     // A promoted replica may keep its stopped channel for years.
     promql: `${STOPPED} and (${HAS_ERROR} or ${WAS_RUNNING} == 1) or ${STOPPED} and ${SERVER} (${READ_ONLY} == 1 or ${firing('mysql-replication-stopped')})`,
     for: '30s',
-    topic: 'mysql_slave_status_(?:slave|replica)_sql_running',
     words: 'A thread of a replica has stopped',
     message: `${MYSQL} has stopped replicating from its primary {labels.master_host}: {labels.connection_name}: {labels.channel_name}`,
     why: 'Its clients read old data, and a failover would lose changes. SHOW REPLICA STATUS has the error. If it is no replica any more, run RESET REPLICA ALL.',
@@ -138,8 +144,7 @@ export const OF_MYSQL: Readonly<Record<string, ServiceEntry>> = {
     // With the port as a label, the alert of a primary that is down holds this one back.
     promql: `count_values without () ("master_port", ${either('mysql_slave_status_master_port')} and ${IO} == 0 and ${CONNECTING} and ${SQL} == 1)`,
     for: '90s',
-    explains: ['mysql-replica-late'],
-    topic: 'mysql_slave_status_(?:slave|replica)_io_running',
+    holdsBack: ['mysql-replica-late'],
     words: 'A replica cannot reach its primary',
     message: `${MYSQL} has lost its primary {labels.master_host}: {labels.connection_name}: {labels.channel_name}`,
     why: 'Its clients read old data, and a failover would lose changes. Last_IO_Error in SHOW REPLICA STATUS has the reason.',
@@ -150,9 +155,9 @@ export const OF_MYSQL: Readonly<Record<string, ServiceEntry>> = {
     threshold: 60,
     recover: 20,
     for: '1m',
-    topic: 'mysql_slave_status_seconds_behind_(?:master|source)',
+    means: 'behind',
     words: 'A replica is more than {n} s behind, beyond its deliberate delay',
     message: `${MYSQL} is {value} behind its primary {labels.master_host}: {labels.connection_name}: {labels.channel_name}`,
     why: 'Its clients read old data, and a failover takes long. Look for a slow disk, a large transaction, a lock, or a table without a primary key.',
   },
-};
+});

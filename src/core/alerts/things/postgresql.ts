@@ -1,5 +1,5 @@
-// The built-in rules about PostgreSQL. service-rules.ts has their invariants.
-import { DOWN, IS_ZERO, NEARLY_FULL, REFUSES, RESTARTS, type ServiceEntry } from './entry.ts';
+// The built-in rules about PostgreSQL. entry.ts has their invariants.
+import { DOWN, IS_ZERO, NEARLY_FULL, REFUSES, RESTARTS, type Entries, OF_SERVICE, sharing } from './entry.ts';
 
 const POSTGRESQL = 'PostgreSQL {labels.port} on {host}';
 const CONNECTIONS = 'sum without (datid, datname) (pg_stat_database_numbackends)';
@@ -8,11 +8,12 @@ const UNRESERVED =
 const ARCHIVING_FAILS =
   'increase(pg_stat_archiver_failed_count[5m]) > 0 unless increase(pg_stat_archiver_archived_count[5m]) > 0';
 
-export const OF_POSTGRESQL: Readonly<Record<string, ServiceEntry>> = {
+const SHARED = { ...OF_SERVICE, service: 'postgresql', usualPorts: ['5432', '9187'], upMetric: 'pg_up' };
+
+export const OF_POSTGRESQL: Entries = sharing(SHARED, {
   'postgresql-down': {
     ...DOWN,
     metric: 'pg_up',
-    topic: 'pg_up',
     words: 'PostgreSQL does not answer',
     message: `${POSTGRESQL} is down`,
     why: 'It has stopped, hangs, or no longer lets the agent in. Look at the page of its host, and at its log.',
@@ -20,7 +21,7 @@ export const OF_POSTGRESQL: Readonly<Record<string, ServiceEntry>> = {
   'postgresql-restarting': {
     ...RESTARTS,
     promql: 'changes(pg_checkpointer_start_time_seconds[5m]) or changes(pg_postmaster_start_time_seconds[5m])',
-    topic: 'pg_checkpointer_start_time_seconds',
+    since: 'release-0.4',
     words: 'PostgreSQL has restarted more than {n} times in 5 min',
     message: `${POSTGRESQL} restarts again and again`,
     why: 'Each restart, also after the crash of one backend, ends all sessions. Its log names the query and the signal. Look for a lack of memory, or a faulty extension.',
@@ -28,8 +29,9 @@ export const OF_POSTGRESQL: Readonly<Record<string, ServiceEntry>> = {
   'postgresql-refuses-connections': {
     ...REFUSES,
     promql: 'pg_refusing_connections',
-    topic: 'pg_refusing_connections',
-    explains: ['postgresql-connections-full'],
+    holdsBack: ['postgresql-connections-full'],
+    since: 'release-0.4',
+    knowsCause: true,
     words: 'PostgreSQL refuses connections',
     message: `${POSTGRESQL} refuses connections: {labels.cause}`,
     why: 'New clients get an error. At a limit, pg_stat_activity shows who holds the connections: end idle ones, use a pool, or raise the limit. If a database or a role is closed for good, drop it.',
@@ -37,8 +39,10 @@ export const OF_POSTGRESQL: Readonly<Record<string, ServiceEntry>> = {
   'postgresql-refuses-writes': {
     ...REFUSES,
     promql: 'pg_refusing_writes',
-    topic: 'pg_refusing_writes',
-    explains: ['postgresql-queries-blocked', 'postgresql-connections-full'],
+    holdsBack: ['postgresql-queries-blocked', 'postgresql-connections-full'],
+    since: 'release-0.4',
+    knowsCause: true,
+    needsDisk: true,
     words: 'PostgreSQL takes no writes',
     message: `${POSTGRESQL} takes no writes: {labels.cause}`,
     why: 'Writes hang or fail. Compare synchronous_standby_names with pg_stat_replication, or look at default_transaction_read_only. If it is read-only on purpose, delete its file in the folder `services` of the agent.',
@@ -49,7 +53,9 @@ export const OF_POSTGRESQL: Readonly<Record<string, ServiceEntry>> = {
     unit: 's',
     threshold: 30,
     recover: 20,
-    topic: 'pg_lock_wait_seconds',
+    since: 'release-0.4',
+    means: 'stuck',
+    needsDisk: true,
     words: 'Queries have waited more than {n} s for a lock',
     message: `Queries hang in the database {labels.datname} of ${POSTGRESQL}: they wait for a lock`,
     why: 'Their clients wait, or time out. pg_blocking_pids() names the session that has the lock: often a migration, or a transaction that was left open.',
@@ -60,7 +66,7 @@ export const OF_POSTGRESQL: Readonly<Record<string, ServiceEntry>> = {
     threshold: 120,
     recover: 60,
     for: '1m',
-    topic: 'pg_prepared_xact\\w*',
+    since: 'release-0.4',
     words: 'A prepared transaction is more than {n} s old',
     message: `A prepared transaction was left in the database {labels.datname} of ${POSTGRESQL}`,
     why: 'It keeps its locks, and VACUUM cannot clean up, even after a restart. Find it in pg_prepared_xacts, and commit it or roll it back.',
@@ -76,7 +82,7 @@ export const OF_POSTGRESQL: Readonly<Record<string, ServiceEntry>> = {
       message: `${POSTGRESQL} uses {value} of its connections`,
     },
     unit: 'share',
-    topic: 'pg_settings_max_connections',
+    usedUpAt: 1,
     words: 'PostgreSQL uses more than {share} of its connections',
     message: `${POSTGRESQL} uses {value} of its connections: {labels.limit}`,
     why: 'At the limit of the server, a database or a role, it refuses new clients. pg_stat_activity shows who holds them. Use a pool, or raise the limit.',
@@ -85,7 +91,6 @@ export const OF_POSTGRESQL: Readonly<Record<string, ServiceEntry>> = {
     // A standby may have copies of its primary's slots, which are never active.
     promql: 'pg_replication_slots_active == 0 unless on (instance, job, port) pg_replication_is_replica == 1',
     for: '5m',
-    topic: 'pg_replication_slots?_(?:slot_is_)?active',
     words: 'A replication slot has no reader',
     message: `${POSTGRESQL} has lost the replica of its slot {labels.slot_name}`,
     why: 'The replica gets no changes, and the slot keeps WAL until the disk is full. Start the replica, or drop the slot.',
@@ -93,8 +98,9 @@ export const OF_POSTGRESQL: Readonly<Record<string, ServiceEntry>> = {
   'postgresql-replication-stopped': {
     promql: 'pg_replication_stopped',
     for: '1m',
-    topic: 'pg_replication_stopped',
-    explains: ['postgresql-replication-broken', 'postgresql-replica-late'],
+    holdsBack: ['postgresql-replication-broken', 'postgresql-replica-late'],
+    since: 'release-0.4',
+    knowsCause: true,
     words: 'A replay, a subscription or a slot has stopped',
     message: `Replication has stopped at ${POSTGRESQL}: {labels.cause}`,
     why: 'Clients of the copy read old data, and WAL piles up. The log has the reason. A replica whose slot has lost WAL needs a new base backup.',
@@ -103,7 +109,6 @@ export const OF_POSTGRESQL: Readonly<Record<string, ServiceEntry>> = {
     ...IS_ZERO,
     metric: 'pg_replication_is_streaming',
     for: '2m',
-    topic: 'pg_replication_is_streaming|pg_stat_wal_receiver_\\w+',
     words: 'A replica does not stream from its primary',
     message: `${POSTGRESQL} has lost its primary`,
     why: 'Its clients read old data, and a failover would lose changes. Its log has the reason.',
@@ -116,7 +121,7 @@ export const OF_POSTGRESQL: Readonly<Record<string, ServiceEntry>> = {
     threshold: 300,
     recover: 60,
     for: '2m',
-    topic: 'pg_replication_lag(?:_seconds)?',
+    means: 'behind',
     words: 'A replica is more than {n} s behind',
     message: `${POSTGRESQL} is {value} behind its primary`,
     why: 'Its clients read old data, and a failover takes long. Look for a slow disk, or for long queries that hold up the replay.',
@@ -127,7 +132,7 @@ export const OF_POSTGRESQL: Readonly<Record<string, ServiceEntry>> = {
     threshold: '1 GiB',
     recover: '256 MiB',
     for: '5m',
-    topic: 'pg_stat_replication_\\w*(?:diff|lag)\\w*',
+    means: 'behind',
     words: 'A replica lacks more than {size} of WAL',
     message: `The replica {labels.client_addr} of ${POSTGRESQL} is {value} behind`,
     why: 'Its clients read old data, and a failover may lose changes. Look for a slow network, or a slow disk of the replica.',
@@ -136,7 +141,7 @@ export const OF_POSTGRESQL: Readonly<Record<string, ServiceEntry>> = {
     promql: `pg_archiver_stalled_seconds > 30 or (${ARCHIVING_FAILS})`,
     former: { promql: ARCHIVING_FAILS },
     for: '2m',
-    topic: 'pg_(?:stat_)?archiver_failed_count',
+    needsDisk: true,
     words: 'PostgreSQL cannot archive its WAL',
     message: `${POSTGRESQL} cannot archive its WAL`,
     why: 'Backups lack the latest changes, and WAL piles up until the disk is full. The log has the error of archive_command, unless it hangs.',
@@ -149,9 +154,8 @@ export const OF_POSTGRESQL: Readonly<Record<string, ServiceEntry>> = {
     recover: 0.45,
     for: '2m',
     severity: 'critical',
-    topic: 'pg_\\w*(?:frozenxid|wraparound)\\w*',
     words: 'A database has used more than {share} of its transaction ids',
     message: `${POSTGRESQL} has used {value} of its transaction ids`,
     why: 'Without ids it refuses writes. End old transactions, drop unused replication slots, and run `vacuumdb --all --freeze`.',
   },
-};
+});

@@ -1,5 +1,4 @@
-// The built-in rules about programs, and about the limits of the kernel that stop them. Those about a share wait less once it is used up
-// (../used-up.ts).
+// The built-in rules about programs, and about the limits of the kernel that stop them.
 import { type Entry, IS_SET } from './entry.ts';
 
 const LABELS = '{labels.process.executable.name}: {labels.systemd.unit.name}: {labels.container.name}';
@@ -14,12 +13,14 @@ const ofKernel = (...names: string[]) => oneOf('system.limit.utilization', 'syst
 const inState = (state: string) => oneOf('process.stuck', 'process.state', state);
 
 const EACH = { each: 'series', fn: 'last' };
-const NEAR_LIMIT = { ...EACH, threshold: 0.9, recover: 0.8, for: '2m' };
+/** Counts of files, tasks and ports waver just below their limits. */
+const NEAR_LIMIT: Entry = { ...EACH, threshold: 0.9, recover: 0.8, for: '2m', means: 'full', usedUpAt: 0.97 };
 
 export const OF_PROGRAMS: Readonly<Record<string, Entry>> = {
   'program-files-full': {
     ...NEAR_LIMIT,
     metric: ofProgram('RLIMIT_NOFILE'),
+    about: 'program',
     words: 'A program uses more than {share} of its limit on open files',
     message: `${PROGRAM} has no room for more files or connections: {value} of its limit`,
     why: 'At its limit it fails with "Too many open files". Look for a leak, or raise LimitNOFILE or `ulimit -n`.',
@@ -35,6 +36,8 @@ export const OF_PROGRAMS: Readonly<Record<string, Entry>> = {
     ...IS_SET,
     metric: inState('stopped'),
     for: '15s',
+    means: 'stuck',
+    about: 'program',
     words: 'A signal has stopped a program that has no terminal',
     message: `${PROGRAM} is stopped by a signal, and does no work`,
     why: 'It looks alive, but its clients wait. `kill -CONT` lets it go on.',
@@ -43,6 +46,8 @@ export const OF_PROGRAMS: Readonly<Record<string, Entry>> = {
     ...IS_SET,
     metric: inState('blocked'),
     for: '30s',
+    means: 'stuck',
+    about: 'program',
     words: 'A program waits in the kernel, and makes no progress',
     message: `${PROGRAM} hangs in the kernel, and does no work`,
     why: 'It is in state D, and most likely waits for a disk, a network mount or a frozen file system. /proc/PID/stack shows for what.',
@@ -54,6 +59,9 @@ export const OF_PROGRAMS: Readonly<Record<string, Entry>> = {
     recover: 10,
     for: '5s',
     severity: 'critical',
+    means: 'stuck',
+    stopsWork: true,
+    about: 'port',
     words: 'A connection has waited more than {n} s for a program to accept it',
     message: `Port {labels.port} on {host} accepts no connections: ${LABELS}`,
     why: 'Its program listens, but hangs, or has no free worker or file. Clients wait until they give up. `ss -ltnp` names the program.',

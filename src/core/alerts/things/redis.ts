@@ -1,13 +1,14 @@
-// The built-in rules about Redis. service-rules.ts has their invariants.
-import { DOWN, IS_ZERO, NEARLY_FULL, REFUSES, RESTARTS, type ServiceEntry } from './entry.ts';
+// The built-in rules about Redis. entry.ts has their invariants.
+import { DOWN, IS_ZERO, NEARLY_FULL, REFUSES, RESTARTS, type Entries, OF_SERVICE, sharing } from './entry.ts';
 
 const REDIS = 'Redis {labels.port} on {host}';
 
-export const OF_REDIS: Readonly<Record<string, ServiceEntry>> = {
+const SHARED = { ...OF_SERVICE, service: 'redis', usualPorts: ['6379', '9121'], upMetric: 'redis_up' };
+
+export const OF_REDIS: Entries = sharing(SHARED, {
   'redis-down': {
     ...DOWN,
     metric: 'redis_up',
-    topic: 'redis_up',
     words: 'Redis does not answer',
     message: `${REDIS} is down`,
     why: 'It has stopped, hangs, or no longer lets the agent in. Look at the page of its host, and at its log.',
@@ -15,7 +16,7 @@ export const OF_REDIS: Readonly<Record<string, ServiceEntry>> = {
   'redis-restarting': {
     ...RESTARTS,
     promql: 'changes(redis_restarts_total[5m]) or resets(redis_uptime_in_seconds[5m])',
-    topic: 'redis_restarts_total',
+    since: 'release-0.4',
     words: 'Redis has restarted more than {n} times in 5 min',
     message: `${REDIS} restarts again and again`,
     why: 'Each restart ends all connections, and loses what was not saved. Look at its log, and for a lack of memory.',
@@ -23,8 +24,9 @@ export const OF_REDIS: Readonly<Record<string, ServiceEntry>> = {
   'redis-refuses-clients': {
     ...REFUSES,
     promql: 'redis_refusing_clients',
-    topic: 'redis_refusing_clients',
-    explains: ['redis-connections-full'],
+    holdsBack: ['redis-connections-full'],
+    since: 'release-0.4',
+    knowsCause: true,
     words: 'Redis refuses clients',
     message: `${REDIS} refuses clients: {labels.cause}`,
     why: 'They get errors. CLIENT LIST shows who holds the connections, SCRIPT KILL ends a script, and INFO persistence shows how far it has loaded.',
@@ -33,8 +35,10 @@ export const OF_REDIS: Readonly<Record<string, ServiceEntry>> = {
     ...REFUSES,
     // Only redis_exporter has the second metric. The errors of a failover show in at most two scrapes.
     promql: 'redis_refusing_writes or changes(redis_errors_total{err=~"OOM|MISCONF|NOREPLICAS|READONLY"}[2m]) > 2',
-    topic: 'redis_refusing_writes',
-    explains: ['redis-memory-full', 'redis-saving-fails'],
+    holdsBack: ['redis-memory-full', 'redis-saving-fails'],
+    since: 'release-0.4',
+    knowsCause: true,
+    needsDisk: true,
     words: 'Redis refuses writes',
     message: `${REDIS} refuses writes: {labels.cause}: {labels.err}`,
     why: 'Its clients can store nothing. Depending on the cause: raise maxmemory, free the disk, start the replicas, send the clients to the primary, or run CLIENT UNPAUSE.',
@@ -43,7 +47,7 @@ export const OF_REDIS: Readonly<Record<string, ServiceEntry>> = {
     ...REFUSES,
     // Without cluster-require-full-coverage, the state is ok while slots are missing.
     promql: 'redis_cluster_state * (redis_cluster_slots_assigned - redis_cluster_slots_fail) < 16384',
-    topic: 'redis_cluster_(?:state|slots_\\w+)',
+    since: 'release-0.4',
     words: 'A cluster of Redis is down, or has slots that no node serves',
     message: `${REDIS} refuses commands: its cluster is down, or has slots that no node serves`,
     why: 'Clients get CLUSTERDOWN. `redis-cli --cluster check` names the nodes and the slots.',
@@ -52,7 +56,6 @@ export const OF_REDIS: Readonly<Record<string, ServiceEntry>> = {
     ...NEARLY_FULL,
     promql: 'redis_connected_clients / (redis_config_maxclients > 0 or redis_max_clients > 0)',
     unit: 'share',
-    topic: 'redis_(?:config_maxclients|max_clients|rejected_connections_total)',
     words: 'Redis uses more than {share} of its connections',
     message: `${REDIS} uses {value} of its connections`,
     why: 'At maxclients it refuses new clients. CLIENT LIST shows who holds them.',
@@ -66,7 +69,7 @@ export const OF_REDIS: Readonly<Record<string, ServiceEntry>> = {
     threshold: 0.9,
     recover: 0.8,
     for: '2m',
-    topic: 'redis_(?:memory_max_bytes|config_maxmemory)',
+    means: 'full',
     words: 'Redis uses more than {share} of its memory, and can evict no keys',
     message: `${REDIS} uses {value} of its memory`,
     why: 'At maxmemory it refuses writes. Raise the limit, delete keys, or choose a maxmemory-policy that evicts them.',
@@ -75,7 +78,6 @@ export const OF_REDIS: Readonly<Record<string, ServiceEntry>> = {
     ...IS_ZERO,
     metric: 'redis_master_link_up',
     for: '2m',
-    topic: 'redis_master_link_up',
     words: 'A replica has no link to its primary',
     message: `${REDIS} has lost its primary {labels.master_host}`,
     why: 'Its clients read old data, and a failover would lose changes. Its log has the reason.',
@@ -86,7 +88,7 @@ export const OF_REDIS: Readonly<Record<string, ServiceEntry>> = {
     threshold: 2,
     recover: 0.5,
     for: '1m',
-    topic: 'redis_replica_resyncs_full',
+    since: 'release-0.4',
     words: 'Replicas have needed more than {n} further full copies in 5 min',
     message: `${REDIS} sends all its data to a replica again and again`,
     why: 'The replica has old data or none, and each copy slows the primary. Raise client-output-buffer-limit for replicas, or repl-backlog-size.',
@@ -98,7 +100,7 @@ export const OF_REDIS: Readonly<Record<string, ServiceEntry>> = {
     threshold: 10,
     recover: 5,
     for: '30s',
-    topic: 'redis_connected_slave_lag_seconds',
+    means: 'behind',
     words: "A replica's last confirmation is more than {n} s old",
     message: `The replica {labels.slave_ip} of ${REDIS} is {value} behind`,
     why: 'Its clients read old data, and a failover would lose changes. Look for a slow network, or a slow command on the replica.',
@@ -107,9 +109,9 @@ export const OF_REDIS: Readonly<Record<string, ServiceEntry>> = {
     promql: 'redis_rdb_last_bgsave_status == 0 or redis_aof_last_write_status == 0',
     for: '30s',
     severity: 'critical',
-    topic: 'redis_(?:rdb_last_bgsave|aof_last_write)_status',
+    needsDisk: true,
     words: 'Redis cannot save its data',
     message: `${REDIS} cannot save its data`,
     why: 'By default it now refuses writes, and a restart loses changes. Look for a full disk, or too little memory for a fork.',
   },
-};
+});

@@ -4,20 +4,20 @@ import { type Entry, IS_SET } from './entry.ts';
 const SCRIPT = 'Script {labels.script} on {host}';
 const WHY =
   'The message has the first line that the script printed when the problem began. Run its command as the user of the agent to see more.';
-const OF_SCRIPT = { ...IS_SET, for: '10s', reasons: 'script_problem_reason', why: WHY };
+const OF_SCRIPT = { ...IS_SET, for: '10s', reasons: 'script_problem_reason', isEvent: true, why: WHY };
 
 export const OF_SCRIPTS: Readonly<Record<string, Entry>> = {
   'script-critical': {
     ...OF_SCRIPT,
     metric: 'script_problem{level=critical}',
     severity: 'critical',
-    words: 'A script reports a critical state twice in a row',
+    words: 'A script reports a critical state, and its retries agree',
     message: `${SCRIPT} fails: {reason}`,
   },
   'script-warning': {
     ...OF_SCRIPT,
     metric: 'script_problem{level=warning}',
-    words: 'A script warns or has no result twice in a row',
+    words: 'A script warns or has no result, and its retries agree',
     message: `${SCRIPT} warns: {reason}`,
   },
 };

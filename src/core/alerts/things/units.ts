@@ -7,6 +7,8 @@ export const OF_UNITS: Readonly<Record<string, Entry>> = {
   'unit-restarting': {
     ...hasProblem('systemd.unit', 'restarting'),
     severity: 'critical',
+    means: 'restarts',
+    stopsWork: true,
     words: 'A systemd unit ends and is restarted again and again',
     message: `${UNIT} does not stay up: it ends again and again`,
     why: 'It does no work between its runs, and drops what it has begun. `journalctl -u` shows why it ends.',
@@ -21,12 +23,15 @@ export const OF_UNITS: Readonly<Record<string, Entry>> = {
     ...hasProblem('systemd.unit', 'exited'),
     // A script may end a daemon with a signal, and then start it.
     for: '30s',
+    means: 'down',
+    about: 'unit',
     words: 'A daemon has ended without an error, although nobody has stopped its unit',
     message: `${UNIT} has ended, although nobody has stopped it`,
     why: 'systemd takes this for a success, and does not restart it. Run `systemctl start`, and consider Restart=always. If it is meant to end, give it Type=oneshot; if it is no longer needed, disable it.',
   },
   'unit-stuck': {
     ...hasProblem('systemd.unit', 'stuck'),
+    means: 'stuck',
     words: 'A systemd unit has been starting or stopping for 2 min',
     message: `${UNIT} hangs while it starts or stops`,
     why: 'It does not do its work, and other units wait for it. `systemctl status` shows the process that it waits for.',
@@ -52,6 +57,7 @@ export const OF_UNITS: Readonly<Record<string, Entry>> = {
     threshold: 0.95,
     recover: 0.9,
     for: '2m',
+    usedUpAt: 0.99,
     words: 'A systemd unit uses more than {share} of its memory limit',
     message: `${UNIT} is running out of memory: {value} of its limit`,
     why: 'At MemoryHigh the kernel slows it down, and at MemoryMax it kills one of its processes. Look for a leak, or raise the limit.',
