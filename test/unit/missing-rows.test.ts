@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { builtInRules } from '../../src/core/alerts/built-in.ts';
-import { firesOnMissingRows } from '../../src/core/alerts/missing-rows.ts';
+import { firesOnMissingRows } from '../../src/core/alerts/parsed-query.ts';
 import type { Rule } from '../../src/core/alerts/rule.ts';
 import { parseRule, type RuleJson } from '../../src/core/alerts/rule.ts';
 

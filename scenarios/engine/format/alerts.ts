@@ -2,12 +2,12 @@
 // receiver has no URL.
 import { parseIntegration } from '../../../src/core/alerts/alertmanager/integration.ts';
 import { parseRouteTree } from '../../../src/core/alerts/alertmanager/route-tree.ts';
-import { withBuiltIn } from '../../../src/core/alerts/built-in.ts';
 import { parseRotation, type Rotation } from '../../../src/core/alerts/on-call/rotation.ts';
 import { parseRouting, type Routing, ROUTING_FIELDS } from '../../../src/core/alerts/routing.ts';
 import { checkFields } from '../../../src/core/alerts/fields.ts';
 import { parseInhibition } from '../../../src/core/alerts/inhibitions/inhibition.ts';
-import { checkName, parseRule } from '../../../src/core/alerts/rule.ts';
+import { checkName } from '../../../src/core/alerts/rule.ts';
+import { writtenRule } from '../../../src/core/alerts/stored-rule.ts';
 import { parseSilence } from '../../../src/core/alerts/silence.ts';
 import { parseCheck } from '../../../src/core/checks/check.ts';
 import { describeError } from '../../../src/core/errors.ts';
@@ -33,7 +33,7 @@ const named = <T>(parse: (name: string, written: unknown) => T): Codec<Named<T>>
 });
 
 export const alertRules: Codec<Named<object>> = named((name, written) => {
-  parseRule(name, withBuiltIn(name, written));
+  writtenRule(name, written);
   return written as object;
 });
 

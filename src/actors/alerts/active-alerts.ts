@@ -9,6 +9,7 @@ import {
   shownAcknowledgement,
 } from '../../core/alerts/alert-log.ts';
 import type { Dispatch } from '../../core/alerts/dispatch.ts';
+import { isServiceDown } from '../../core/alerts/meaning.ts';
 import { ruleJson } from '../../core/alerts/rule.ts';
 import { isInEffect, selectionOf } from '../../core/alerts/silence.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
@@ -59,6 +60,7 @@ function describer(dispatch: Dispatch): (alert: AgreedAlert) => AlertJson {
       replacedBy: isActive ? [...new Set(dispatch.standIns.of(alert).map((other) => other.rule))] : [],
       silencedBy: silences.flatMap(([id, silence]) => (isActive && selectionOf(silence)(alert) ? id : [])),
       why: rule?.why || (annotations['description'] ?? ''),
+      ...(rule?.service && { service: rule.service, serviceDown: isServiceDown(rule) }),
       ruleNow: rule === undefined ? null : ruleJson(rule),
     };
   };

@@ -1,13 +1,15 @@
 // Rules, silences and receivers as they are stored now.
 import { routeTreeKind, TREE_NAME } from '../../core/alerts/alertmanager/route-tree.ts';
 import { createRouted, type Routed } from '../../core/alerts/alertmanager/routed.ts';
-import { builtInRules, withQueryOfRelease } from '../../core/alerts/built-in.ts';
+import { builtInRules } from '../../core/alerts/built-in.ts';
 import { inhibitionKind } from '../../core/alerts/inhibitions/inhibition.ts';
 import { receiverKind, ruleKind, silenceKind } from '../../core/alerts/kinds.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
+import { kindOf } from '../../core/alerts/receivers/all.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import type { Labels } from '../../core/alerts/selection.ts';
 import type { Silence } from '../../core/alerts/silence.ts';
+import { withQueryOfRelease } from '../../core/alerts/stored-rule.ts';
 import { cached } from '../../core/cached.ts';
 import { type Feature, FEATURES } from '../../core/control/features.ts';
 import { type DocumentPorts, openDocuments } from '../control/document-store.ts';
@@ -33,7 +35,14 @@ export interface AlertDocuments {
   routed(): Routed | undefined;
 }
 
-export const getsAlerts = ([, { kind }]: readonly [string, Receiver]): boolean => kind !== 'heartbeat';
+function allRules(stored: ReadonlyMap<string, Rule>, has: (feature: Feature) => boolean): ReadonlyMap<string, Rule> {
+  const all = new Map([...builtInRules].filter(([, { since }]) => since === null || has(since)));
+  // The role `rules` may have taken a name before a release gave it to a built-in rule. The follower then stores its rule under another one.
+  for (const [name, rule] of stored) if (!(rule.hidesNothing && all.has(name))) all.set(name, rule);
+  return new Map(Array.from(all, ([name, rule]) => [name, withQueryOfRelease(rule, has('release-0.4'))]));
+}
+
+export const getsAlerts = ([, receiver]: readonly [string, Receiver]): boolean => !kindOf(receiver).isWatchdog;
 /** The rosters are cached for each map of receivers. */
 const withoutHeartbeats = new WeakMap<ReadonlyMap<string, Receiver>, ReadonlyMap<string, Receiver>>();
 
@@ -73,19 +82,14 @@ export function createAlertDocuments(
   has: (feature: Feature) => boolean,
   externalLabels: () => Labels | null = () => ({}),
 ): AlertDocuments {
-  let before: readonly unknown[] = [];
-  let builtIn: readonly [string, Rule][] = [];
-  let all = builtInRules;
-  const ofRelease = ([name, rule]: readonly [string, Rule]) =>
-    [name, withQueryOfRelease(rule, has('release-0.4'))] as const;
+  let last: { formats: number; stored: object; all: ReadonlyMap<string, Rule> } | undefined;
   const { allReceivers, routed } = joinRoutes(stores, externalLabels);
   return {
     rules() {
-      const [formats, stored] = [FEATURES.filter(has).length, stores.rules.all()];
-      if (formats !== before[0]) builtIn = [...builtInRules].filter(([, { since }]) => since === null || has(since));
-      if (formats !== before[0] || stored !== before[1])
-        [before, all] = [[formats, stored], new Map([...builtIn, ...stored].map(ofRelease))];
-      return all;
+      const formats = FEATURES.filter(has).length;
+      const stored = stores.rules.all();
+      if (formats !== last?.formats || stored !== last.stored) last = { formats, stored, all: allRules(stored, has) };
+      return last.all;
     },
     silences: stores.silences.all,
     receivers: () => cached(withoutHeartbeats, allReceivers(), (map) => new Map([...map].filter(getsAlerts))),

@@ -1,7 +1,8 @@
 // Lists, stores, tests and deletes alert rules.
 import { builtInRules, isBuiltInMetric } from '../../core/alerts/built-in.ts';
 import { builtInWords } from '../../core/alerts/built-in-words.ts';
-import { parseRule, type Rule, ruleJson } from '../../core/alerts/rule.ts';
+import { type Rule, ruleJson } from '../../core/alerts/rule.ts';
+import { writtenRule } from '../../core/alerts/stored-rule.ts';
 import { type KnownNames, NOT_CHECKED, receiverWarnings, ruleWarnings } from '../../core/alerts/warnings.ts';
 import { VedetteError } from '../../core/errors.ts';
 import { isObject } from '../../core/is-object.ts';
@@ -68,7 +69,7 @@ export function createRules(ports: RulesPorts): Pick<Alerts, 'rules' | 'putRule'
     rules: () =>
       [...documents.rules().values()].map((rule) => {
         // Built-in rules also watch metrics that not every cluster has.
-        const known = builtInRules.has(rule.name) || rule.promql !== '' ? null : names.recent();
+        const known = rule.isBuiltIn || rule.promql !== '' ? null : names.recent();
         return answerOf(rule, store.versionOf(rule.name), warningsAbout(rule, known));
       }),
     async putRule(name, given, version) {
@@ -84,11 +85,14 @@ export function createRules(ports: RulesPorts): Pick<Alerts, 'rules' | 'putRule'
       return store.remove(name, version);
     },
     async test(given, sinceMs, signal) {
-      const { metric } = parseRule('test', given);
+      // A built-in rule is tested with its meaning.
+      const named = String(isObject(given) && given['name']);
+      const name = builtInRules.has(named) ? named : 'test';
+      const { metric } = writtenRule(name, given);
       if (isBuiltInMetric(metric))
         throw new VedetteError('FAILED_PRECONDITION', `${metric} has no history to test with`, { field: 'metric' });
       const { written, known, notes } = await withNames(given);
-      const rule = parseRule('test', written);
+      const rule = writtenRule(name, written);
       return { ...(await testRule(rule, sinceMs, signal)), warnings: [...notes, ...ruleWarnings(rule, known)] };
     },
   };

@@ -49,11 +49,13 @@ export function createSurroundings(ports: SurroundingsPorts): (dispatch: Dispatc
     const { rules, alerts, now, table } = dispatch;
     const hosts = list.hosts();
     const forMs = ledMs();
+    let verdicts: ReadonlyMap<string, Verdict> | undefined;
     const around: Surroundings & Pick<Outlook, 'hosts'> = {
       hosts,
       isComplete: list.isComplete() && [...hosts.values()].every(({ current }) => current),
       findHost: (name) => cached(finders, hosts, () => hostFinder(hosts.values()))(name),
       checkOf: (name) => ports.checks().get(name)?.check,
+      verdictOf: (name) => (verdicts ??= ports.verdicts()).get(name),
     };
     let index: Prospects | undefined;
 

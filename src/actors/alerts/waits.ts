@@ -2,7 +2,7 @@
 import type { AgreedAlert } from '../../core/alerts/alert-log.ts';
 import { checkLagMs } from '../../core/alerts/inhibitions/ties.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
-import { rangeOf } from '../../core/alerts/stand-ins.ts';
+import { rangeOf } from '../../core/alerts/parsed-query.ts';
 import { cached } from '../../core/cached.ts';
 import type { Check } from '../../core/checks/check.ts';
 import { endpointOf, hostFinder, ownerOf } from '../../core/checks/owner.ts';

@@ -57,8 +57,9 @@ function warningsAbout(check: StoredCheck['check'], hasAgents: boolean): string[
 }
 
 function forAlerts(verdict: Verdict, { check }: StoredCheck, last: Ping | undefined, sinceOutageMs: number): Verdict {
-  if (check.kind !== 'job' || last?.failure !== undefined) return verdict;
-  if (last?.untold !== undefined) return failedVerdict(last.untold);
+  if (check.kind !== 'job') return verdict;
+  if (last?.failure !== undefined) return { ...verdict, hasCalled: true };
+  if (last?.untold !== undefined) return { ...failedVerdict(last.untold), hasCalled: true };
   // A job may have called while the brokers could not answer, so it gets the time for one more call.
   const isExcused = sinceOutageMs < Math.min(check.withinMs, limits.checks.excusedMaxMs);
   return verdict.state === 'down' && isExcused ? EXCUSED : verdict;

@@ -16,7 +16,7 @@ import { limits } from '../../core/limits.ts';
 import { seriesKey } from '../../core/names.ts';
 import { fromPromqlLabels } from '../../core/prometheus/series.ts';
 import type { QueryValue } from '../../core/promql/evaluate.ts';
-import { type RecordingRule, recordingRuleKind } from '../../core/promql/recording-rule.ts';
+import { checkHidesNothing, type RecordingRule, recordingRuleKind } from '../../core/promql/recording-rule.ts';
 import type { Labels } from '../../core/promql/samples.ts';
 import { estimatesIn, isMissingData } from '../../core/promql/warnings.ts';
 import { STALE } from '../../core/series/sample-record.ts';
@@ -72,6 +72,8 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
 
   const evaluate = (rule: RecordingRule, at: Millis): Promise<void> =>
     runner.run(rule, at, async () => {
+      // An earlier release may have stored the rule.
+      checkHidesNothing(rule);
       const { value, warnings } = await promql.query(rule.promql, { startMs: at, endMs: at, stepMs: 0 }, AS_RULE);
       // Do not store an incomplete result: a sample cannot carry a warning.
       const missing = warnings.find(isMissingData);

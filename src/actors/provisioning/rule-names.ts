@@ -6,9 +6,10 @@
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { PrometheusFields } from '../../core/alerts/prometheus-fields.ts';
-import type { RuleJson } from '../../core/alerts/rule.ts';
+import { DECLARED_FIELDS, type RuleJson } from '../../core/alerts/rule.ts';
 import { cached } from '../../core/cached.ts';
 import { isObject } from '../../core/is-object.ts';
+import { objectBehind } from '../../core/kubernetes/rule-source.ts';
 import type { ImportedRule } from './prometheus-rules.ts';
 
 export interface Naming {
@@ -124,8 +125,9 @@ export function nameRules(rules: readonly ImportedRule[], { stored, reserved, so
       holders.set(name, rule.body);
     }
     // The file of Prometheus says nothing about these, so what somebody has set in vedette stays.
-    const { to, off } = stored.get(name) ?? {};
-    named.set(name, to === undefined ? rule.body : { ...rule.body, to, off });
+    const kept = ['to', 'off', ...(objectBehind(rule.body) === null ? DECLARED_FIELDS : [])];
+    const fields = Object.entries(stored.get(name) ?? {}).filter(([field]) => kept.includes(field));
+    named.set(name, { ...rule.body, ...Object.fromEntries(fields) });
   }
   const paths = new Set([...sources].map((source) => pathOf(source)));
   const unpaired = [...free.values()].flatMap((versions) => [...versions]);

@@ -28,7 +28,7 @@ export function keepTexts(document: Document, visit: Visit, isTyped: IsTyped): v
 }
 
 const TYPED_IN_RULES = new Set([
-  ...['threshold', 'recover', 'for', 'window', 'ahead', 'off', 'together'],
+  ...['threshold', 'recover', 'for', 'window', 'ahead', 'off', 'together', 'usedUpAt', 'needsSeenUp'],
   ...['place', 'limit', 'after', 'repeat', 'start', 'from', 'until'],
 ]);
 

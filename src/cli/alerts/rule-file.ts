@@ -13,12 +13,13 @@ import { type Path, readDocuments, type YamlDocument } from '../../actors/stores
 import { inhibitionName } from '../../core/alerts/alertmanager/inhibit-rules.ts';
 import { isAlertmanagerFile } from '../../core/alerts/alertmanager/read-file.ts';
 import { routeTreeKind, TREE_NAME } from '../../core/alerts/alertmanager/route-tree.ts';
-import { BUILT_IN_METRICS, withBuiltIn } from '../../core/alerts/built-in.ts';
+import { BUILT_IN_METRICS } from '../../core/alerts/built-in.ts';
 import { inhibitionKind } from '../../core/alerts/inhibitions/inhibition.ts';
 import { receiverKind, ruleKind } from '../../core/alerts/kinds.ts';
 import { warningsAboutReceiver } from '../../core/alerts/receiver.ts';
 import type { RuleJson } from '../../core/alerts/rule.ts';
 import { formWarnings } from '../../core/alerts/selection-warnings.ts';
+import { withBuiltIn } from '../../core/alerts/stored-rule.ts';
 import { receiverWarnings, ruleWarnings } from '../../core/alerts/warnings.ts';
 import { contentOf } from '../../core/control/document-kind.ts';
 import { didYouMean } from '../../core/did-you-mean.ts';

@@ -106,7 +106,7 @@ export async function test(values: Values, words: readonly string[]): Promise<nu
   const { since } = periodOf(values);
   const results: Record<string, Json<'RuleTest'>> = {};
   for (const [rule, written] of rules) {
-    const body = { ...(written as object), since };
+    const body = { ...(written as object), name: rule, since };
     const result = await ask('POST /api/v1/alerts/test', { body });
     results[rule] = result;
     warnAbout(rule, result.warnings);

@@ -7,6 +7,7 @@ import { promqlLabel } from '../prometheus/names.ts';
 import type { HostService, PortUnits } from '../services/host-service.ts';
 import type { Alert } from './alert-log.ts';
 import { serviceOf } from './inhibitions/ties.ts';
+import { matchersOf, metricsInQuery } from './parsed-query.ts';
 import type { Rule } from './rule.ts';
 
 /** What the agent has found on a host. */
@@ -30,7 +31,6 @@ const SHORT_NAMES: ReadonlyMap<string, string> = new Map([
   ['process_executable_name', 'program'],
   ['k8s_namespace_name', 'namespace'],
 ]);
-const IN_QUERY = /([\w.]+)"?\s*(=~|!~|!=|=)\s*["'`]([^"'`]*)/g;
 const NAMING = ['job', 'port', 'server', 'datname', 'mountpoint', 'device', 'container', 'unit', 'program', 'pod'];
 
 /** cAdvisor and node_exporter call both containers and units `name`. */
@@ -46,11 +46,11 @@ export const shortLabels = ({ metric, labels }: Named): ReadonlyMap<string, stri
 /** A sum has lost the labels of its series, so those in the rule's selectors count, too. */
 export function objectLabels(rule: Rule, alert: Pick<Alert, 'labels' | 'seriesLabels'>): ObjectLabels {
   const labels = new Map<string, readonly string[]>();
-  const shorten = (name: string) => shortName(name, rule.promql || rule.metric);
+  const shorten = (name: string) => shortName(name, metricsInQuery(rule).join() || rule.metric);
   const select = (name: string, value: string, isExact: boolean) => {
     if (NAMING.includes(shorten(name))) labels.set(shorten(name), isExact && value !== '' ? [value] : []);
   };
-  for (const [, name = '', op, value = ''] of rule.promql.matchAll(IN_QUERY)) select(name, value, op === '=');
+  for (const { label, op, value } of matchersOf(rule)) select(label, value, op === '=');
   for (const [name, value] of labelsOfSelectors(rule.metric)) select(name, value, !isGlob(value));
   for (const [name, text] of Object.entries({ ...alert.seriesLabels, ...alert.labels }))
     if (name !== 'instance' && text !== '') labels.set(shorten(name), splitValues(text));

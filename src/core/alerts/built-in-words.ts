@@ -1,8 +1,9 @@
 // The conditions of the built-in rules in words. They follow a changed threshold or waiting time.
 import { exact, sizeText } from '../rounding.ts';
 import { durationText } from '../units.ts';
-import { builtInRules, withQueryOfRelease } from './built-in.ts';
+import { builtInRules } from './built-in.ts';
 import type { Rule } from './rule.ts';
+import { withQueryOfRelease } from './stored-rule.ts';
 
 const measureOf = ({ promql, metric, fn, windowMs, when, aheadMs, together, hosts, labels }: Rule): string =>
   JSON.stringify([promql, metric, fn, windowMs, when, aheadMs, together, hosts, labels]);

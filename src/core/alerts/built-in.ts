@@ -1,7 +1,6 @@
 // Rules that every cluster has. A rule of the same name replaces one of these, or changes some of its fields.
 import { UPKEEP_RULES } from '../upkeep/rules.ts';
 import { BROKER_RULES } from './broker-rules.ts';
-import { comparesLike } from './conditions.ts';
 import { HOST_RULES } from './host-rules.ts';
 import { type Meaning, NO_MEANING } from './meaning.ts';
 import { parseStoredRule, type Rule, type RuleJson } from './rule.ts';
@@ -158,7 +157,7 @@ interface BuiltIn {
 }
 
 function readEntry(name: string, { former = {}, ...entry }: Entry): BuiltIn {
-  const fields = Object.entries({ ...entry, isBuiltIn: true });
+  const fields = Object.entries({ ...entry, isBuiltIn: true, hasUsualMessage: true });
   const json = Object.fromEntries(fields.filter(([field]) => !(field in NO_MEANING)));
   const meaning = Object.fromEntries(fields.filter(([field]) => field in NO_MEANING));
   return { rule: { ...parseStoredRule(name, json), ...meaning }, json, meaning, former };
@@ -171,29 +170,6 @@ export const BUILT_IN: ReadonlyMap<string, BuiltIn> = new Map(
 export const builtInRules: ReadonlyMap<string, Rule> = new Map(
   Array.from(BUILT_IN, ([name, { rule }]) => [name, rule]),
 );
-
-/** Completes a change to a built-in rule, such as `{"off": true}`, with the other fields of this rule. Returns other rules as they are. */
-export function withBuiltIn(name: string, written: unknown): unknown {
-  if (!BUILT_IN.has(name) || typeof written !== 'object' || written === null) return written;
-  if (Array.isArray(written) || 'metric' in written || 'promql' in written) return written;
-  // The built-in `recover` is dropped if the threshold changes, because it may be on the wrong side of the new one.
-  return { ...BUILT_IN.get(name)?.json, ...('threshold' in written ? { recover: undefined } : {}), ...written };
-}
-
-export function withMeaning(given: Rule): Rule {
-  const rule = withQueryOfRelease(given, true);
-  const { rule: usual, meaning } = BUILT_IN.get(rule.name) ?? {};
-  if (usual === undefined || !comparesLike(rule, usual)) return rule;
-  return { ...rule, ...meaning, ...(rule.forMs !== usual.forMs && { usedUpAt: null }), ...rule.declared };
-}
-
-export function withQueryOfRelease(rule: Rule, isNewest: boolean): Rule {
-  const { former, rule: newest } = BUILT_IN.get(rule.name) ?? {};
-  if (former?.['promql'] === undefined || newest === undefined) return rule;
-  const [from, to] = isNewest ? [{ ...newest, ...former }, newest] : [newest, { ...newest, ...former }];
-  if (rule.promql !== from.promql) return rule;
-  return { ...rule, promql: to.promql, message: rule.message === from.message ? to.message : rule.message };
-}
 
 /** The names of all built-in alerts. Two have no rule, because nothing can be recorded while they last (actors/alerts/unrecorded-alarm.ts). */
 export const builtInAlerts: readonly string[] = [...builtInRules.keys(), 'no-quorum', 'no-writes'];

@@ -21,6 +21,7 @@ import { familyOf } from '../services/families.ts';
 import type { Alert } from './alert-log.ts';
 import { type HostParts, isOfAnother, type ObjectLabels, objectLabels } from './alert-object.ts';
 import { serverOf, shortLabels } from './alert-object.ts';
+import { metricsInQuery } from './parsed-query.ts';
 import type { Rule } from './rule.ts';
 import { watchesOffline } from './stand-ins.ts';
 
@@ -64,20 +65,14 @@ const SERVER_PROGRAMS: ReadonlyMap<string, readonly string[]> = new Map([
 ]);
 const WATCHED_MAX = 10;
 
-const NO_METRICS = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`|#.*/g;
-const LABEL_LISTS = /\{[^{}]*\}|\[[^[\]]*\]|\b(?:by|without|on|ignoring|group_left|group_right)\s*\([^()]*\)/gi;
-const KEYWORD = /^(?:and|or|unless|bool|offset|atan2|group_left|group_right|inf|nan)$/i;
-
-function watchedBy({ metric, promql }: Rule, labels: Alert['labels']): Named[] {
-  if (promql === '')
-    return splitSelectors(metric).map((text) => {
+function watchedBy(rule: Rule, labels: Alert['labels']): Named[] {
+  if (rule.promql === '')
+    return splitSelectors(rule.metric).map((text) => {
       const selector = parseSelector(text);
       return { metric: selector.name, labels: { ...labels, ...Object.fromEntries(selector.labels) } };
     });
-  const bare = promql.replaceAll(NO_METRICS, ' ').replaceAll(LABEL_LISTS, ' ');
-  const names = new Set(bare.match(/(?<![\w:.])[a-z_][\w:]*(?![\w:]|\s*\()/gi));
   // A recording rule is called level:metric:operations.
-  return [...names].flatMap((name) => (KEYWORD.test(name) ? [] : { metric: name.split(':')[1] || name, labels }));
+  return metricsInQuery(rule).map((name) => ({ metric: name.split(':')[1] || name, labels }));
 }
 
 /** Null for the memory of a service, or the temperature of a room: the host's programs say nothing about them. */

@@ -11,7 +11,8 @@ interface Value {
   /** The metrics, and how they are combined. It has `?` for a part that is not understood. */
   readonly formula: string;
   readonly matchers: readonly Matcher[];
-  readonly isScaled?: true;
+  /** The factor that the formula leaves out. */
+  readonly scale?: number;
 }
 
 export interface Condition extends Value {
@@ -46,17 +47,22 @@ function combined({ left, right }: Binary, opOf: (isScaled: boolean) => string):
   if (lefts.length * rights.length > VALUES_MAX) return UNKNOWN;
   return lefts.flatMap((one) =>
     rights.map((other) => ({
-      formula: `(${one.formula} ${opOf(one.isScaled ?? other.isScaled ?? false)} ${other.formula})`,
+      formula: `(${one.formula} ${opOf((one.scale ?? 1) !== (other.scale ?? 1))} ${other.formula})`,
       matchers: [...one.matchers, ...other.matchers],
+      scale: (one.scale ?? 1) / (other.scale ?? 1),
     })),
   );
 }
 
-/** True for a positive number, also one like `2^31`. */
-function isFactor(whole: Expr): boolean {
+/** NaN unless it is a number, or one like `2^31`. */
+function constantOf(whole: Expr): number {
   const expr = withoutParens(whole);
-  return expr.type === 'number' ? expr.value > 0 : expr.type === 'binary' && expr.op === '^' && isFactor(expr.left);
+  if (expr.type === 'number') return expr.value;
+  return expr.type === 'binary' && expr.op === '^' ? constantOf(expr.left) ** constantOf(expr.right) : Number.NaN;
 }
+
+const scaled = (expr: Expr, factor: number): Value[] =>
+  valuesOf(expr).map((value) => ({ ...value, scale: (value.scale ?? 1) * factor }));
 
 /** True if the right side only selects series, or adds labels to them. */
 const keepsLeft = ({ op, matching }: Binary): boolean =>
@@ -75,10 +81,11 @@ function valuesOf(whole: Expr | undefined): readonly Value[] {
   if (expr?.type !== 'binary' || expr.bool) return UNKNOWN;
   const { op, left, right } = expr;
   if (op === 'or') return [...valuesOf(left), ...valuesOf(right)];
-  if (keepsLeft(expr) || COMPARISONS.has(op)) return valuesOf(left);
-  const scaled = (side: Expr): Value[] => valuesOf(side).map((value) => ({ ...value, isScaled: true }));
-  if ((op === '*' || op === '/') && isFactor(right)) return scaled(left);
-  return op === '*' && isFactor(left) ? scaled(right) : combined(expr, () => op);
+  // `x > 0` only guards a division.
+  if (keepsLeft(expr) || op === '>') return valuesOf(left);
+  const factor = constantOf(right);
+  if ((op === '*' || op === '/') && factor > 0) return scaled(left, op === '*' ? factor : 1 / factor);
+  return op === '*' && constantOf(left) > 0 ? scaled(right, constantOf(left)) : combined(expr, () => op);
 }
 
 const being = (is: Condition['is'], values: readonly Value[]): Condition[] => values.map((value) => ({ ...value, is }));
@@ -132,4 +139,11 @@ export function comparesLike(rule: Rule, other: Rule): boolean {
   const own = conditionsOf(rule);
   const isAlike = own.length > 0 && rule.together === other.together && rule.aheadMs > 0 === other.aheadMs > 0;
   return isAlike && own.every((one) => conditionsOf(other).some((wide) => isWithin(one, wide)));
+}
+
+/** Like `comparesLike`, but the rules also have the same form, and their values the same unit. */
+export function narrows(rule: Rule, wide: Rule): boolean {
+  const formOf = (one: Rule): string =>
+    [one.promql === '', one.threshold === THRESHOLD_NONE, conditionsOf(one)[0]?.scale ?? 1].join();
+  return comparesLike(rule, wide) && formOf(rule) === formOf(wide);
 }

@@ -6,7 +6,6 @@ import { limits } from '../limits.ts';
 import { VERBATIM } from '../names.ts';
 import { shownName } from '../own-hosts.ts';
 import type { Alert } from './alert-log.ts';
-import { builtInRules } from './built-in.ts';
 import { type Finding, hostOf, type SeriesValue } from './findings.ts';
 import { nameAt } from './notification.ts';
 import { isSetByRule, TEMPLATE_ERROR } from './prometheus-templates.ts';
@@ -43,8 +42,8 @@ export function describe(
 }
 
 /** A message that a user has written gets no URL, because it may go to outsiders. */
-const urlText = ({ name, message }: Rule, check: Check | undefined): string =>
-  check?.kind === 'service' && message === builtInRules.get(name)?.message ? inParentheses(shownUrl(check.url)) : '';
+const urlText = ({ hasUsualMessage }: Rule, check: Check | undefined): string =>
+  check?.kind === 'service' && hasUsualMessage ? inParentheses(shownUrl(check.url)) : '';
 
 /** The summary, with the host and the labels that it does not name: `db-7: An array has lost a disk. (device=md0)`. */
 function prometheusText(rule: Rule, owner: string, { labels: all, annotations = {}, value }: SeriesValue): string {

@@ -15,8 +15,7 @@ import { isBuiltInMetric } from './built-in.ts';
 import { concernOf } from './concern.ts';
 import { watchesOffline } from './stand-ins.ts';
 import type { Rule } from './rule.ts';
-import { SERVICE_RULES } from './service-rules.ts';
-import { THING_RULES } from './things/all.ts';
+import { metricsInQuery } from './parsed-query.ts';
 
 /** A host, with its times by the brokers' clock. */
 export interface HostTimes extends HostParts {
@@ -27,13 +26,9 @@ export interface HostTimes extends HostParts {
 
 const { searchMinMs, searchMaxMs, k, changesMax, lengthMax } = limits.alerts.explanations;
 
-/** Other changes of the host would only distract from a cause that the agent has found. */
-const knowsCause = ({ name, message }: Rule): boolean =>
-  THING_RULES.has(name) || (SERVICE_RULES.has(name) && message.includes('{labels.cause}'));
-
 /** The samples of a host say nothing about its clock, or about the agents that use its name. */
 export const isExplainable = ({ host }: Alert, rule: Rule): boolean =>
-  host !== '' && !isOwnHost(host) && !knowsCause(rule) && (watchesOffline(rule) || !isBuiltInMetric(rule.metric));
+  host !== '' && !isOwnHost(host) && !rule.knowsCause && (watchesOffline(rule) || !isBuiltInMetric(rule.metric));
 
 /** The range does not depend on the time of the call, so a new leader asks the same. */
 export function questionAbout(alert: Alert, rule: Rule, times: HostTimes | undefined): ExplainRequest {
@@ -53,14 +48,12 @@ export function questionAbout(alert: Alert, rule: Rule, times: HostTimes | undef
 }
 
 /** True if the text of the alert is about this series already. */
-function isWatched({ promql, metric }: Rule, change: Change): boolean {
+function isWatched(rule: Rule, change: Change): boolean {
   if (isProgram(change)) return false;
-  if (promql === '') return matchSeries([metric])({ ...change, kind: 'gauge' });
+  if (rule.promql === '') return matchSeries([rule.metric])({ ...change, kind: 'gauge' });
   // PromQL adds the unit to a name with dots.
   const name = change.metric.replaceAll('.', '_');
-  return promql
-    .split(/[^\w:]+/)
-    .some((word) => word === name || (name !== change.metric && word.startsWith(`${name}_`)));
+  return metricsInQuery(rule).some((word) => word === name || (name !== change.metric && word.startsWith(`${name}_`)));
 }
 
 /** Null if nothing stands out. @param answer the answer to `questionAbout`. */

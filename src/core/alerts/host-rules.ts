@@ -221,6 +221,7 @@ export const HOST_RULES: Entries = {
     threshold: 0.5,
     recover: 0.5,
     for: '10m',
+    about: 'clock',
     words: 'Neither NTP nor PTP keeps the clock right',
     message: 'The clock of {host} is not synchronized',
     why: 'It will drift. Start chrony or systemd-timesyncd, and check that it reaches its servers.',

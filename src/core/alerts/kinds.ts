@@ -5,15 +5,15 @@ import { invalidArgument } from '../errors.ts';
 import { limits } from '../limits.ts';
 import { tooLarge } from '../promql/regex.ts';
 import { checkLogin } from '../url-login.ts';
-import { RULE_BLIND_METRIC, withBuiltIn, withMeaning, withQueryOfRelease } from './built-in.ts';
+import { RULE_BLIND_METRIC } from './built-in.ts';
 import { parseStoredReceiver, withFormerKeys } from './former-keys.ts';
 import { parseMatchers, regexSizeOf } from './matchers.ts';
 import { receiverSecrets, shownReceiver } from './receiver-secrets.ts';
 import { parseReceiver, type Receiver } from './receiver.ts';
-import { checkName, parseRule, parseStoredRule, ruleJson } from './rule.ts';
+import { checkName, ruleJson } from './rule.ts';
 import { parseSilence, type Silence } from './silence.ts';
 import { refuseUnclearZone } from './unclear-zones.ts';
-import { storedRule } from './stored-rule.ts';
+import { readRule, storedRule, writtenRule } from './stored-rule.ts';
 
 export const ruleKind = documentKind({
   name: 'rule',
@@ -21,11 +21,13 @@ export const ruleKind = documentKind({
   plural: 'rules',
   path: '/api/v1/alerts/rules',
   onlyAnswered: ['error', 'errorUnknown'],
-  read: (name, stored) => withMeaning(parseStoredRule(name, stored)),
-  parse: (name, written) => withMeaning(parseRule(name, withBuiltIn(name, written))),
-  stored: (rule, has) => storedRule(withQueryOfRelease(rule, has('release-0.4'))),
-  formats: ({ metric }) =>
-    metric === RULE_BLIND_METRIC ? [{ feature: 'release-0.4', field: 'metric', what: metric }] : [],
+  read: readRule,
+  parse: writtenRule,
+  stored: storedRule,
+  formats: ({ metric, declared }): Format[] => [
+    ...(metric === RULE_BLIND_METRIC ? [{ feature: 'release-0.4', field: 'metric', what: metric } as const] : []),
+    ...Object.keys(declared).map((field): Format => ({ feature: 'release-0.5', field })),
+  ],
   shown: ruleJson,
 });
 

@@ -25,9 +25,13 @@ export interface Declared {
 export interface Meaning extends Declared {
   /** Also true for a changed or narrowed one. False for a user's rule that has only its name. */
   readonly isBuiltIn: boolean;
+  /** False if a user has written the message. */
+  readonly hasUsualMessage: boolean;
+  /** Takes the place of the usual message if the agent knows a reason. Brokers of 0.3.0 know none, so that has no `{reason}`. */
+  readonly messageWithReason: string;
   /** An older leader would end the alerts of a rule that it lacks. So each new built-in rule waits for a format. */
   readonly since: Feature | null;
-  readonly about: 'broker' | 'disk' | 'engine' | 'port' | 'program' | 'unit' | 'upstream' | '';
+  readonly about: 'broker' | 'clock' | 'disk' | 'engine' | 'port' | 'program' | 'unit' | 'upstream' | '';
   /** The metric that is 0 while the service is down. The rule is evaluated only while some host has it. */
   readonly upMetric: string;
   /** The ports of the service and of its exporter that the built-in message leaves out. */
@@ -67,6 +71,8 @@ export const NO_MEANING: Meaning = {
   needsSeenUp: false,
   words: '',
   isBuiltIn: false,
+  hasUsualMessage: false,
+  messageWithReason: '',
   since: null,
   about: '',
   upMetric: '',

@@ -36,9 +36,11 @@ export const exactValue = (matchers: readonly Matcher[], name: string): string |
 export const matchersOf = (rule: Rule): Matcher[] =>
   partsOf(exprOf(rule)).flatMap((part) => (part.type === 'selector' ? part.matchers : []));
 
-export const metricsInQuery = (rule: Rule): string[] => [
-  ...new Set(matchersOf(rule).flatMap((matcher) => exactValue([matcher], '__name__') ?? [])),
-];
+/** Leaves out the quoted names that no selector of core/names.ts can hold. */
+export const metricsInQuery = (rule: Rule): string[] =>
+  [...new Set(matchersOf(rule).flatMap((matcher) => exactValue([matcher], '__name__') ?? []))].filter((name) =>
+    /^[\w.:]+$/.test(name),
+  );
 
 /** The time that a rule looks back. */
 export const rangeOf = remembered((rule: Rule): Millis => {

@@ -21,7 +21,6 @@ import { type HostParts, objectLabels, serverOf } from './alert-object.ts';
 import { isExplainable } from './explanation.ts';
 import { meansDown } from './inhibitions/ties.ts';
 import type { Rule } from './rule.ts';
-import { asServiceRule } from './service-rules.ts';
 
 export interface ChangeSources {
   readonly changesOf: (host: string) => readonly StoredChange[];
@@ -104,12 +103,12 @@ function placeOfAlert(alert: Alert, rule: Rule, found: Explanation | null, parts
   }
   const server = serverOf(rule, own, parts);
   const values = (name: string, more?: string) => [...(own.get(name) ?? []), ...(more ? [more] : [])];
-  const kind = server?.name ?? (asServiceRule(rule) ? rule.name : own.has('port') ? own.get('job')?.[0] : undefined);
+  const kind = server?.name ?? (rule.service || (own.has('port') ? own.get('job')?.[0] : undefined));
   const others = [...values('program', kind), ...values('container_runtime')];
   const place = placeOf(host, values('unit', server?.unit), values('container', server?.container), others);
   if (place.programs.length > 0) return place;
   const names = [...values('job'), ...(found?.changes.map(({ labels }) => placeName(labels)) ?? [])].filter(Boolean);
-  const ofHost = isExplainable(alert, rule) && !rule.name.startsWith('clock-') ? 'all' : 'none';
+  const ofHost = isExplainable(alert, rule) && rule.about !== 'clock' ? 'all' : 'none';
   return { host, names, programs: names, untied: own.has('job') ? 'base' : ofHost };
 }
 
@@ -138,7 +137,7 @@ function candidatesOf(alert: Alert, rule: Rule, place: Place, sources: ChangeSou
   // An upgrade stops its server before it records the new version. A restart in a loop is the alert itself.
   const isInTime: IsInTime = ({ verb, atMs }, isTied) =>
     verb === 'restarted' || verb === 'looping'
-      ? verb === 'restarted' && isBefore(atMs) && !alert.rule.endsWith('-restarting')
+      ? verb === 'restarted' && isBefore(atMs) && rule.means !== 'restarts'
       : isBefore(atMs, isTied && verb !== 'replaced' && meansDown(rule) ? lateMs : 0);
   const changes = sources.changesOf(place.host).toReversed();
   const ofKind = (kind: string) => changes.filter((change) => change.kind === kind);

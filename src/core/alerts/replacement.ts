@@ -26,10 +26,10 @@ const tellsSame = (rule: Rule, other: Rule): boolean =>
 export const isAboutScrape = (rule: Rule | undefined): boolean => rule?.off === false && tellsSame(rule, SCRAPE_FAILS);
 
 function sameAs(rule: Rule): string[] {
-  if (rule.isBuiltIn) return [];
   if (isAboutScrape(rule)) return ['target-down', 'host-offline'];
   if (rule.metric === HOST_OFFLINE_METRIC || rule.metric === TARGET_DOWN_METRIC)
     return conditionsOf(rule)[0]?.is === 'above' ? ['target-down'] : [];
+  if (rule.isBuiltIn) return [];
   return [...builtInRules].flatMap(([name, other]) => (other.service !== '' && tellsSame(rule, other) ? name : []));
 }
 

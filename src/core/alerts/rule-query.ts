@@ -7,13 +7,14 @@ import { parseSelector, splitSelectors } from '../names.ts';
 import { operatorAcross } from '../prometheus/across.ts';
 import { promqlLabel, promqlName } from '../prometheus/names.ts';
 import { durationText } from '../units.ts';
+import { exprOf } from './parsed-query.ts';
 import { type Rule, THRESHOLD_NONE } from './rule.ts';
 
 export function ruleQuery(rule: Rule): string {
   const { promql, when, threshold } = rule;
   if (threshold === THRESHOLD_NONE) return promql;
   if (/^vedette\.(?:(?:host|machine)\.offline|target\.down)$/.test(rule.metric)) return 'up == 0';
-  const value = promql === '' ? valueOf(rule) : /^[\w:]+(?:\{[^{}]*\})?$/.test(promql) ? promql : `(${promql})`;
+  const value = promql === '' ? valueOf(rule) : exprOf(rule)?.type === 'selector' ? promql : `(${promql})`;
   return `${value} ${when === 'above' ? '>' : '<'} ${threshold}`;
 }
 

@@ -21,6 +21,8 @@ import { checkTemplate } from './text.ts';
 
 export const DEFAULT_WINDOW_MS: Millis = 60_000;
 
+type Written = Declared & { readonly usedUpAt: number };
+
 export interface Rule extends Meaning {
   readonly name: string;
   /** A PromQL query; '' if there is none. With a query, `metric` is PROMQL_METRIC, and the query selects and combines the series itself. */
@@ -61,7 +63,7 @@ export interface Rule extends Meaning {
   /** Null unless the rule comes from a rule file of Prometheus. Then its alerts begin, read and end as they do there. */
   readonly prometheus: PrometheusFields | null;
   /** The part of its meaning that a user has written. Only this is shown and stored, so a copy of a built-in rule hides nothing. */
-  readonly declared: Partial<Declared>;
+  readonly declared: Partial<Written>;
   /** True for the rules that the role `rules` may write. Their alerts replace and hold back nothing, unless a person says so. */
   readonly hidesNothing: boolean;
 }
@@ -85,6 +87,7 @@ const DECLARED: { readonly [Field in keyof Declared]: (json: RuleJson, field: st
   needsSeenUp: switchOf,
   words: shortTextOf,
 };
+export const DECLARED_FIELDS = Object.keys(DECLARED);
 
 const FIELDS = [
   'name',
@@ -108,7 +111,7 @@ const FIELDS = [
   'to',
   'off',
   'prometheus',
-  ...Object.keys(DECLARED),
+  ...DECLARED_FIELDS,
 ];
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
@@ -138,6 +141,10 @@ export function checkRuleName(name: string): void {
 export function parseRule(name: string, written: unknown): Rule {
   const rule = parseStoredRule(name, written);
   if (rule.promql !== '') checkPromql(rule.promql, rule.prometheus !== null);
+  if (rule.needsSeenUp && (rule.promql !== '' || rule.each !== 'series'))
+    throw invalidArgument('needsSeenUp', 'needsSeenUp is only for a rule with metric and "each": "series"');
+  if (rule.usedUpAt !== null && rule.when === 'below')
+    throw invalidArgument('usedUpAt', 'usedUpAt is only for a rule with "when": "above"');
   return rule;
 }
 
@@ -197,7 +204,7 @@ export function parseStoredRule(name: string, written: unknown): Rule {
       'window',
       `window is ${durationText(windowMs)}; it must be 1s to ${durationText(windowMaxMs)}`,
     );
-  const declared: Partial<Declared> = Object.fromEntries(
+  const declared: Partial<Written> = Object.fromEntries(
     Object.entries(DECLARED).flatMap(([field, read]) =>
       json[field] === undefined ? [] : [[field, read(json, field)]],
     ),

@@ -11,7 +11,6 @@ import { durationText } from '../units.ts';
 import type { AgreedAlert } from './alert-log.ts';
 import type { SeriesValue } from './findings.ts';
 import { levelOf } from './level.ts';
-import { isServiceDown } from './meaning.ts';
 import type { Rule } from './rule.ts';
 
 /** The Collector has some of the agent's metrics with these labels. */
@@ -77,7 +76,8 @@ export function alertText(
   const defaultMessage = !Number.isFinite(threshold)
     ? `${title} of {host}: {value}`
     : `${title} of {host} ${verb} ${levelOf(rule, value) === 'breached' ? `${when} {threshold}` : '{value}'}${time}`;
-  const template = message === '' ? defaultMessage : message;
+  const template = (reason !== '' && rule.hasUsualMessage && rule.messageWithReason) || message || defaultMessage;
+  const unsaidPorts = rule.hasUsualMessage ? rule.usualPorts : [];
   const [shown, shownThreshold] = figureTexts(rule, value, threshold, rule.unit);
   const values: Readonly<Record<string, string>> = {
     host: checkTitle ?? shownName(host),
@@ -97,11 +97,9 @@ export function alertText(
   const valueOf = (label: string) => labelOf(labels, label) ?? labelOf(labels, IN_COLLECTOR.get(label) ?? label);
   // A label that the series lacks takes its separator with it.
   const known = template.replaceAll(/:? \{labels\.([^{}]*)\}/g, (whole, label: string) =>
-    valueOf(label) && !(label === 'port' && rule.usualPorts.includes(valueOf(label) ?? '')) ? whole : '',
+    valueOf(label) && !(label === 'port' && unsaidPorts.includes(valueOf(label) ?? '')) ? whole : '',
   );
-  // Brokers of 0.3.0 know no reason for a service, so the stored message has no placeholder for it.
-  const explained = reason !== '' && isServiceDown(rule) ? known.replace(/ is down$/, ' {reason}') : known;
-  const text = explained.replaceAll(PLACEHOLDER, (whole, placeholder: string) => {
+  const text = known.replaceAll(PLACEHOLDER, (whole, placeholder: string) => {
     const label = LABEL.exec(placeholder)?.[1];
     return label === undefined ? (values[placeholder] ?? whole) : (valueOf(label) ?? '');
   });
@@ -115,7 +113,7 @@ export function alertText(
   return `${text.replace(/broker (?=broker)/i, '')}${inParentheses(details.join('; '))}`;
 }
 
-export const hasReason = (rule: Rule): boolean => rule.message.includes('{reason}') || isServiceDown(rule);
+export const hasReason = (rule: Rule): boolean => rule.message.includes('{reason}') || rule.messageWithReason !== '';
 
 /** The text of an alert that is over. If a value ended it, the text is made again with that value. */
 export function endText(rule: Rule, { subject, host, value, text, labels }: AgreedAlert): string {

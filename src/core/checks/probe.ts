@@ -27,5 +27,10 @@ export interface ProbeResult {
   readonly cannotRun?: true;
 }
 
+/** Agents of all releases report an unexpected status of HTTP as the start of `reason`. So these words never change. */
+export const statusReason = (status: number): string => `status ${status}`;
+export const failedWithStatus = ({ reason }: Pick<ProbeResult, 'reason'>, status: number): boolean =>
+  reason.startsWith(statusReason(status));
+
 /** Opens a new connection. Resolves within `timeoutMs`, or soon after `signal` is aborted. A failure is a result, so it never rejects. */
 export type Probe = (input: ProbeInput, signal: AbortSignal) => Promise<ProbeResult>;

@@ -24,6 +24,8 @@ export interface Verdict {
   readonly agents: readonly Vote[];
   /** The number of votes, or calls of a job, that are expected soon. Their agents may be missing in `agents`. */
   readonly awaited: number;
+  /** Only for alerts: the job has reported its failure itself. */
+  readonly hasCalled?: true;
   readonly durationMs: Millis | null;
   readonly certificateEndMs: Millis | null;
   readonly renewal?: Renewal;

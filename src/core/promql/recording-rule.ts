@@ -1,16 +1,22 @@
 // Recording rules as people write them: { "promql": "avg by (zone) (load)", "every": "1m" }
+import { builtInRules } from '../alerts/built-in.ts';
 import { checkFields, labelsOf, textOf } from '../alerts/fields.ts';
+import { NAMED_BY } from '../alerts/host-rules.ts';
+import { metricsInQuery } from '../alerts/parsed-query.ts';
 import {
   checkLabelNames,
   type PrometheusFields,
   parsePrometheusFields,
   prometheusJson,
 } from '../alerts/prometheus-fields.ts';
-import { checkPromql, checkRuleName } from '../alerts/rule.ts';
+import { checkPromql, checkRuleName, type Rule } from '../alerts/rule.ts';
 import { documentKind } from '../control/document-kind.ts';
 import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
+import { objectBehind } from '../kubernetes/rule-source.ts';
 import { limits } from '../limits.ts';
+import { parseSelector, splitSelectors } from '../names.ts';
+import { fromPromqlLabels } from '../prometheus/series.ts';
 import { durationOf, durationText } from '../units.ts';
 
 export interface RecordingRule {
@@ -30,7 +36,31 @@ const { recordEveryMinMs } = limits.promql;
 export function parseRecordingRule(name: string, written: unknown): RecordingRule {
   const rule = parseStoredRecordingRule(name, written);
   checkPromql(rule.promql, rule.prometheus !== null);
+  checkHidesNothing(rule);
   return rule;
+}
+
+const withUnderscores = (metric: string): string => metric.replaceAll('.', '_');
+let watchedMetrics: ReadonlySet<string> | undefined;
+
+function metricsOf(rule: Rule): string[] {
+  const selectors = [rule.metric, ...Object.values(rule.related)].flatMap((text) => splitSelectors(text));
+  return [...metricsInQuery(rule), ...selectors.map((text) => parseSelector(text).name)];
+}
+
+/** The role `rules` could keep a built-in alert from firing by recording `mysql_up` as 1. @throws VedetteError INVALID_ARGUMENT */
+export function checkHidesNothing(rule: RecordingRule): void {
+  if (rule.prometheus === null || objectBehind(rule) === null) return;
+  watchedMetrics ??= new Set(
+    ['up', ...NAMED_BY.values(), ...[...builtInRules.values()].flatMap(metricsOf)].map(withUnderscores),
+  );
+  const { name } = rule.prometheus;
+  const stored = fromPromqlLabels({ __name__: name }).series.metric;
+  if (!watchedMetrics.has(name) && !watchedMetrics.has(withUnderscores(stored))) return;
+  throw invalidArgument(
+    'name',
+    `a PrometheusRule may not record ${name}, because built-in alerts read it; write for example job:${name}:max`,
+  );
 }
 
 /** Does not look into the query, for the reasons given at `parseStoredRule`. */

@@ -58,13 +58,13 @@ const Rule = z.object({
   service: text.exactOptional().describe('The kind of server that the rule is about, such as `mysql`.'),
   means: text.exactOptional().describe(`What is wrong with that server: ${MEANS.join(', ')}.`),
   holdsBack: texts.exactOptional().describe('The built-in rules whose alerts about the same server this one explains.'),
-  usedUpAt: z.number().nullable().exactOptional().describe('From this value on, the alert waits at most 15s.'),
+  usedUpAt: z.number().exactOptional().describe('From this value on, the alert waits at most 15s.'),
   needsSeenUp: z.boolean().exactOptional().describe('True if a series that has always been 0 raises no alert.'),
   words: text.exactOptional().describe('The condition as a sentence. `{n}`, `{share}` or `{size}` is the threshold.'),
 });
 
 const level = z.union([z.number(), text]).describe('A number, a share such as "90 %", or a size such as "4 GiB".');
-const writtenRule = z.strictObject({ ...Rule.shape, threshold: level, recover: level }).partial();
+const writtenRule = z.strictObject({ ...Rule.shape, threshold: level, recover: level, usedUpAt: level }).partial();
 
 const health = {
   error: text.exactOptional().describe('Present while the evaluation of the rule fails.'),
@@ -157,6 +157,8 @@ const Alert = z.object({
     .describe('The rules whose alerts tell the same as this one. Their receivers do not get it. Since 0.3.0.'),
   silencedBy: texts.describe('The ids of the silences that select the alert, and are in effect.'),
   why: text,
+  service: text.exactOptional().describe('The kind of server that its rule is about, such as `mysql`.'),
+  serviceDown: z.boolean().exactOptional().describe('True if the alert says that this server is down.'),
   ruleNow: Rule.nullable().describe('The rule as it is now; null if it was deleted.'),
 });
 

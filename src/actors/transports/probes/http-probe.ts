@@ -1,7 +1,7 @@
 // One run of an HTTP or HTTPS check. Each request, also after a redirect, has its own connection.
 import { canonicalHost } from '../../../core/checks/addresses.ts';
 import { expectsStatus } from '../../../core/checks/expect.ts';
-import type { ProbeInput } from '../../../core/checks/probe.ts';
+import { type ProbeInput, statusReason } from '../../../core/checks/probe.ts';
 import { limits } from '../../../core/limits.ts';
 import { HOST_LENGTH_MAX, parseUrl, toUrl } from '../../../core/url.ts';
 import { exchange, REDIRECTS } from '../outgoing/exchange.ts';
@@ -76,7 +76,7 @@ export async function probeHttp(run: Run, network: Network, tls: TlsSettings, in
       run.enter('transfer');
       return judgeBody(run, response, input.expect);
     }
-    if (!REDIRECTS.has(status) || headers.location === undefined) throw new Down(`status ${status}`);
+    if (!REDIRECTS.has(status) || headers.location === undefined) throw new Down(statusReason(status));
     socket.destroy();
     if (redirects === limits.checks.redirectsMax) throw new Down(`more than ${redirects} redirects`);
     await cookies.keep(page, headers);

@@ -5,9 +5,9 @@ import { isGlob, parseSelector, splitSelectors } from '../../names.ts';
 import { fromPromqlLabels } from '../../prometheus/series.ts';
 import type { RecordingRule } from '../../promql/recording-rule.ts';
 import { type Binary, type Call, type Expr, type Matcher, type Selector, withoutParens } from '../../promql/syntax.ts';
-import { builtInRules, isBuiltInMetric } from '../built-in.ts';
+import { isBuiltInMetric } from '../built-in.ts';
 import { levelOf } from '../level.ts';
-import { exprOf } from '../rule-inputs.ts';
+import { exactValue, exprOf } from '../parsed-query.ts';
 import type { Rule } from '../rule.ts';
 
 /** Tells whether a series with this value breaches the rule. Null if that does not follow from the value. */
@@ -58,7 +58,7 @@ function through(operation: string, place: Place): Place {
 }
 
 function ofSelector(selector: Selector, { breaches, recordersOf }: Place): Alternatives[] {
-  const metric = selector.matchers.find(({ label, op }) => label === '__name__' && op === '=')?.value;
+  const metric = exactValue(selector.matchers, '__name__');
   if (metric === undefined || metric.startsWith('ALERTS') || isOfAgent(metric)) return [];
   const recorders = recordersOf(metric).slice(0, inputsMax);
   const inner = { breaches: null, recordersOf: (name: string) => (name === metric ? [] : recordersOf(name)) };
@@ -107,7 +107,7 @@ function ofExpr(expr: Expr | null, place: Place): Alternatives[] {
 
 /** The rule needs each of the results. Built-in rules also watch metrics that not every cluster has, so they need none. */
 export function needsOf(rule: Rule, recordersOf: Place['recordersOf']): Alternatives[] {
-  if (rule.off || builtInRules.has(rule.name)) return [];
+  if (rule.off || rule.isBuiltIn) return [];
   const breaches = (value: number) => levelOf(rule, value) === 'breached';
   if (rule.promql !== '') {
     // Recording rules may read each other many times over.

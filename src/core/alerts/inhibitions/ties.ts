@@ -6,17 +6,19 @@
 //               └─ if 502 ─▶ upstream of port 443 ◀──── nginx-upstream-down, or the failure of what listens on its port
 import type { Check } from '../../checks/check.ts';
 import { endpointOf, type FindHost, isLoopback, type NamedHost, ownerOf } from '../../checks/owner.ts';
+import { failedWithStatus } from '../../checks/probe.ts';
+import type { Verdict } from '../../checks/vote.ts';
 import type { Millis } from '../../ids.ts';
 import { instanceName } from '../../instances.ts';
 import { findLabel } from '../../labels.ts';
 import { limits } from '../../limits.ts';
 import type { HostService, PortUnits } from '../../services/host-service.ts';
 import type { Ties } from '../alert-log.ts';
-import { builtInRules, TARGET_DOWN_METRIC } from '../built-in.ts';
+import { TARGET_DOWN_METRIC } from '../built-in.ts';
+import { rangeOf } from '../parsed-query.ts';
 import type { Rule } from '../rule.ts';
 import type { Selectable } from '../selection.ts';
-import { asServiceRule } from '../service-rules.ts';
-import { rangeOf, watchesOffline } from '../stand-ins.ts';
+import { watchesOffline } from '../stand-ins.ts';
 
 export interface TiedHost extends NamedHost {
   readonly services: readonly HostService[];
@@ -29,41 +31,20 @@ export interface Surroundings {
   readonly isComplete: boolean;
   readonly findHost: FindHost;
   readonly checkOf: (name: string) => Check | undefined;
+  /** A drill has none. */
+  readonly verdictOf?: (check: string) => Verdict | undefined;
 }
 
-/** A prospect has neither a text nor a value. */
-type Tied = Omit<Selectable, 'hostLabels'> & { readonly text?: string; readonly value?: number };
+/** A prospect has no value. */
+type Tied = Omit<Selectable, 'hostLabels'> & { readonly value?: number };
 
 export const NO_TIES: Ties = { host: '', things: [], needs: [], lagMs: 0, awaits: '' };
 const ENGINE = 'the container engine';
-const ENGINE_METRIC = 'container.engine.ok';
-const DOWN_METRICS = [
-  'vedette.check.down',
-  TARGET_DOWN_METRIC,
-  ENGINE_METRIC,
-  'container.problem',
-  'systemd.unit.failed',
-  'system.network.listen.wait',
-];
-const UPSTREAM_RULE = 'nginx-upstream-down';
-/** These have no metric of their own. */
-const DOWN_RULES = ['unit-restarting', 'unit-exited', 'nginx-refuses-connections', UPSTREAM_RULE];
-const DISK_RULES = ['disk-full', 'inodes-full', 'disk-read-only'];
-/** The rules about what a full disk does to a server. */
-const OF_WRITING = /-(?:down|failed|restarting|refuses-writes|saving-fails|archiving-fails|queries-blocked)$/;
 const { lagMs: usualLagMs, fullDisk } = limits.alerts.inhibitions;
-
-function isBuiltIn({ name, metric, promql }: Rule): boolean {
-  const builtIn = builtInRules.get(name);
-  return builtIn?.metric === metric && builtIn.promql === promql;
-}
 
 /** True if the alerts of a rule say that their things do no work. */
 export const meansDown = (rule: Rule | undefined): boolean =>
-  rule !== undefined &&
-  (DOWN_METRICS.includes(rule.metric.replace(/\{.*/s, '')) ||
-    asServiceRule(rule)?.up === rule.metric ||
-    (DOWN_RULES.includes(rule.name) && isBuiltIn(rule)));
+  rule !== undefined && (rule.means === 'down' || rule.stopsWork || rule.metric === 'vedette.check.down');
 
 /** Alerts that share such a thing are about the same service. */
 export const isPlace = (thing: string): boolean => /^(?:unit|container|port) /.test(thing);
@@ -84,28 +65,31 @@ const portsOfServices = (host: TiedHost | undefined, test: (service: HostService
   host?.services.flatMap((service) => (test(service) ? [`${service.port}`, ...portsOfUnit(host, service.unit)] : [])) ??
   [];
 
-function checkTies(
-  { subject: name, text }: Tied,
-  before: Ties,
-  { hosts, checkOf, findHost, isComplete }: Surroundings,
-): Ties {
+function checkTies({ subject: name }: Tied, rule: Rule, before: Ties, around: Surroundings): Ties {
+  const { hosts, checkOf, findHost, isComplete } = around;
   const check = checkOf(name);
   if (check === undefined) return before;
   const host = ownerOf(check, findHost) || (isComplete || check.host === '' ? '' : before.host);
   const { port } = endpointOf(check);
   const parents = check.dependsOn?.map((parent) => ` check ${parent}`) ?? [];
   const server = host === '' || port === 0 ? [] : [`${host} port ${port}`];
+  const verdict = around.verdictOf?.(name);
+  // While the check is not known to be down, an alert keeps what it had. A prospect may fail in any way.
+  const isDown = verdict?.state === 'down';
+  const isNew = before.things.length === 0;
+  const upstream = `${host} upstream of port ${port}`;
   // Many sites share the port of a proxy. A dead upstream explains no other answer than 502.
   const isBehind =
-    /\bstatus 502\b/.test(text ?? 'status 502') &&
+    meansDown(rule) &&
+    (isDown ? verdict.agents.some((vote) => failedWithStatus(vote, 502)) : isNew || before.needs.includes(upstream)) &&
     portsOfServices(hosts.get(host), ({ name: kind }) => kind === 'nginx').includes(`${port}`);
-  const upstream = isBehind ? [`${host} upstream of port ${port}`] : [];
+  const hasCalled = isDown ? verdict.hasCalled : !isNew && before.lagMs === 0;
   return {
     ...NO_TIES,
     host,
     things: [`check ${name}`],
-    needs: [...parents, ...server, ...upstream],
-    lagMs: checkLagMs(check),
+    needs: [...parents, ...server, ...(isBehind ? [upstream] : [])],
+    lagMs: hasCalled ? 0 : checkLagMs(check),
   };
 }
 
@@ -116,9 +100,8 @@ export function serviceOf(
   services: readonly HostService[],
 ): HostService | undefined {
   const { job, port } = alert.labels;
-  const isOfService = asServiceRule(rule) !== undefined;
-  const ofKind = services.filter(({ name }) => (isOfService ? rule.name.startsWith(`${name}-`) : name === job));
-  const isExported = isOfService && ofKind.length === 1 && ofKind[0]?.name !== job;
+  const ofKind = services.filter(({ name }) => name === (rule.service || job));
+  const isExported = ofKind.length === 1 && ofKind[0]?.name !== job;
   return isExported ? ofKind[0] : ofKind.find((service) => String(service.port) === port);
 }
 
@@ -144,10 +127,10 @@ function thingTies(alert: Tied, rule: Rule, { hosts, findHost }: Surroundings): 
   const host = hosts.get(alert.host);
   const server = serviceOf(alert, rule, host?.services ?? []);
   // That alert is about the application. nginx itself works.
-  const isUpstream = rule.name === UPSTREAM_RULE;
+  const isUpstream = rule.about === 'upstream';
   const service = isUpstream ? undefined : server;
   const container = service?.container ?? label('container.name');
-  const isEngine = rule.metric === ENGINE_METRIC;
+  const isEngine = rule.about === 'engine';
   const unit = isEngine ? `${label('container.runtime')}.service` : (service?.unit ?? label('systemd.unit.name'));
   const ports = [
     isUpstream ? undefined : (service?.port ?? label('port')),
@@ -165,10 +148,11 @@ function thingTies(alert: Tied, rule: Rule, { hosts, findHost }: Surroundings): 
     ...named('upstream of port', ...portsOfServices(host, isProxy)),
   ];
   const writer = service ?? host?.services.find((one) => unit !== undefined && one.unit === unit);
+  const needsDisk = rule.needsDisk || rule.means === 'down' || rule.means === 'restarts';
   const own = [
     ...(container ? [ENGINE] : []),
     ...named('unit', label('systemd.unit.dependency')),
-    ...named('disk', OF_WRITING.test(rule.name) ? writer?.mountpoint : undefined),
+    ...named('disk', needsDisk ? writer?.mountpoint : undefined),
   ];
   const needs = [...own.map((thing) => `${alert.host} ${thing}`), ...primaryOf(alert, findHost)];
   const isLagging = things.length + needs.length > 0 || rule.metric === TARGET_DOWN_METRIC;
@@ -185,11 +169,11 @@ function machineOf(target: string, { hosts, findHost }: Surroundings): string {
 /** Of users' rules, only those about checks and offline hosts have ties. Nobody knows what the others mean by their labels. */
 export function tiesOf(alert: Tied, rule: Rule | undefined, before: Ties, around: Surroundings): Ties {
   if (rule === undefined) return before;
-  if (rule.metric.startsWith('vedette.check.')) return checkTies(alert, before, around);
+  if (rule.metric.startsWith('vedette.check.')) return checkTies(alert, rule, before, around);
   if (alert.host === '') return NO_TIES;
   if (watchesOffline(rule)) return { ...NO_TIES, things: [`host ${instanceName(alert.host)}`], lagMs: usualLagMs };
-  if (!isBuiltIn(rule)) return NO_TIES;
-  const ties = DISK_RULES.includes(rule.name) ? diskTies(alert) : thingTies(alert, rule, around);
+  if (!rule.isBuiltIn) return NO_TIES;
+  const ties = rule.about === 'disk' ? diskTies(alert) : thingTies(alert, rule, around);
   const machine = rule.metric === TARGET_DOWN_METRIC ? machineOf(alert.host, around) || before.host : '';
   if (machine !== '') return { ...ties, host: machine };
   // The agent forgets a service or a port that stays down, a crash frees some space, and a new leader may not know the host yet.

@@ -48,6 +48,7 @@ export const OF_MYSQL: Entries = sharing(SHARED, {
     needsSeenUp: true,
     words: 'MySQL does not answer',
     message: `${MYSQL} is down`,
+    messageWithReason: `${MYSQL} {reason}`,
     why: 'It has stopped, hangs, or no longer lets the agent in. Look at the page of its host, and at its log.',
   },
   'mysql-restarting': {

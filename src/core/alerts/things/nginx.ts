@@ -12,6 +12,7 @@ export const OF_NGINX: Entries = sharing(SHARED, {
     metric: 'nginx_up',
     words: 'nginx does not answer',
     message: `${NGINX} is down`,
+    messageWithReason: `${NGINX} {reason}`,
     why: 'It has stopped, hangs, or no longer serves its stub_status. Its error log has the reason.',
   },
   'nginx-workers-crashing': {

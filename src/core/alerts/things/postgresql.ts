@@ -16,6 +16,7 @@ export const OF_POSTGRESQL: Entries = sharing(SHARED, {
     metric: 'pg_up',
     words: 'PostgreSQL does not answer',
     message: `${POSTGRESQL} is down`,
+    messageWithReason: `${POSTGRESQL} {reason}`,
     why: 'It has stopped, hangs, or no longer lets the agent in. Look at the page of its host, and at its log.',
   },
   'postgresql-restarting': {

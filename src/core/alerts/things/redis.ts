@@ -11,6 +11,7 @@ export const OF_REDIS: Entries = sharing(SHARED, {
     metric: 'redis_up',
     words: 'Redis does not answer',
     message: `${REDIS} is down`,
+    messageWithReason: `${REDIS} {reason}`,
     why: 'It has stopped, hangs, or no longer lets the agent in. Look at the page of its host, and at its log.',
   },
   'redis-restarting': {

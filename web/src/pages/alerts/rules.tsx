@@ -74,7 +74,9 @@ export function Rules(props: { data: AlertsData; search: () => string; onEdit: (
               <DeleteButton
                 label={`Delete ${entry.name}`}
                 question={
-                  entry.description ? `Return to the built-in rule ${entry.name}?` : `Delete the rule ${entry.name}?`
+                  entry.description && !entry.rule.words
+                    ? `Return to the built-in rule ${entry.name}?`
+                    : `Delete the rule ${entry.name}?`
                 }
                 onDelete={() =>
                   props.data.change('DELETE /api/v1/alerts/rules/{name}', { params: { name: entry.name } })

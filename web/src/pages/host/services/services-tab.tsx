@@ -67,16 +67,16 @@ function Charts({ host, service }: { host: ShownHost; service: Service }) {
 /** @param found missing for a service of which only an exporter tells. */
 function stateOf(host: ShownHost, name: string, found?: Found): Pick<Thing, 'state' | 'tone'> {
   const alerts = activeAlerts().filter(
-    ({ hostId, rule, state, labels }) =>
+    ({ hostId, service, state, labels }) =>
       hostId === host.id &&
-      rule.startsWith(`${name}-`) &&
+      service === name &&
       (state === 'firing' || state === 'silenced') &&
       (found === undefined || (labels['port'] ?? `${found.port}`) === `${found.port}`),
   );
-  if (found?.down || alerts.some(({ rule }) => rule === `${name}-down`)) return { state: 'down', tone: 'bad' };
+  if (found?.down || alerts.some(({ serviceDown }) => serviceDown)) return { state: 'down', tone: 'bad' };
   if (alerts[0] !== undefined)
     return {
-      state: alerts[0].rule.slice(name.length + 1).replaceAll('-', ' '),
+      state: alerts[0].rule.replace(`${name}-`, '').replaceAll('-', ' '),
       tone: alerts.some(isUrgent) ? 'bad' : 'warn',
     };
   if (found === undefined) return { state: 'from an exporter', tone: undefined };
