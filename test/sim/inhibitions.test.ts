@@ -371,6 +371,84 @@ test('a check waits for the next result of its parent, and recovers with it', as
   assert.match((await news(45)).join('|'), /^ops: check-down\/shop \[check slow\]$/);
 });
 
+for (const handling of ['left alone', 'silenced'])
+  test(`a check that has worked for three minutes under a cause that is ${handling} is news when it fails again`, async () => {
+    const { put, runChecks, down, news } = await started();
+    runChecks();
+    await put('checks/router', { url: 'ping://router', every: '10s' });
+    await put('checks/shop', { url: 'https://shop/', every: '10s', dependsOn: ['router'] });
+    await news(20);
+    down.add('ping://router').add('https://shop/');
+    assert.equal(causes(await news(40)), ['check-down/router']);
+    if (handling === 'silenced') await put('silences/s', { hosts: ['router'], for: '1h' });
+    async function worksFor(seconds: number): Promise<string[]> {
+      down.delete('https://shop/');
+      const told = await news(seconds);
+      down.add('https://shop/');
+      return [...told, ...(await news(40))];
+    }
+    assert.equal(await worksFor(40), []);
+    assert.equal(await worksFor(180), ['ops: check-down/shop']);
+  });
+
+test('a job that calls with a failure is news, although its host is offline', async () => {
+  const { put, call, host, news } = await started();
+  const db = host('db');
+  await put('checks/dump', { heartbeat: '25h', host: 'db' });
+  await news(10);
+  db.stop();
+  assert.equal(causes(await news(60)), ['host-offline/db']);
+  await call('checks/dump/ping/1', 'POST', {});
+  assert.equal(await news(20), ['ops: check-down/dump']);
+});
+
+test('a critical alert that ends before its old cause has named it is news', async () => {
+  const { put, runChecks, down, news } = await started();
+  runChecks();
+  down.add('ping://router');
+  await put('checks/router', { url: 'ping://router', every: '10s' });
+  assert.equal(await news(40), ['ops: check-down/router']);
+  down.add('https://shop/');
+  await put('checks/shop', { url: 'https://shop/', every: '5s', dependsOn: ['router'] });
+  assert.equal(await news(30), []);
+  down.delete('https://shop/');
+  assert.equal(await news(40), ['ops: over check-down/shop']);
+});
+
+test('a critical alert under a cause that stays pending is news after three minutes', async () => {
+  const { put, fire, host, news } = await started();
+  await put('alerts/rules/host-offline', { for: '1d' });
+  const db = host('db');
+  await news(10);
+  db.stop();
+  await news(20);
+  await fire('mine', { instance: 'db', severity: 'critical' });
+  assert.equal(await news(170), []);
+  assert.equal(await news(30), ['ops: mine/db']);
+});
+
+test('each receiver has a reason why it was told of an alert, or not', async () => {
+  const { put, call, fire, news } = await started({ ops: {}, boss: { after: '1h' }, db: OF_DB });
+  async function reasons(name: string): Promise<string[]> {
+    const { alerts, past } = await call<Json<'AlertList'>>('alerts');
+    const id = [...alerts, ...past].find(({ rule }) => rule === name)?.id ?? '';
+    const { receivers } = await call<Json<'AlertFate'>>(`alerts/explain?id=${encodeURIComponent(id)}`);
+    return receivers.map((one) => `${one.name} ${one.told ? 'told' : one.stage}${one.untilMs ? ' until' : ''}`).sort();
+  }
+  await put('alerts/inhibitions/uplink', row('alertname="uplink"', 'alertname="slow"'));
+  await put('silences/s', { rules: ['quiet'], for: '1h' });
+  await Promise.all([fire('uplink'), fire('slow'), fire('quiet')]);
+  await news(20);
+  assert.equal(await reasons('uplink'), ['boss escalation until', 'db route', 'ops told']);
+  assert.equal(await reasons('quiet'), ['boss silence until', 'db route', 'ops silence until']);
+  assert.equal(await reasons('slow'), ['boss inhibition', 'db route', 'ops inhibition']);
+  await Promise.all([fire('uplink', {}, false), fire('slow', {}, false)]);
+  await news(60);
+  assert.equal(await reasons('uplink'), ['boss escalation', 'db route', 'ops told']);
+  assert.equal(await reasons('slow'), ['boss inhibition', 'db route', 'ops inhibition']);
+  await rejects(call('alerts/explain?id=none'), /there is no alert "none"/);
+});
+
 test('saving warns of what has no effect, and older brokers get no new fields', async () => {
   const { put, host, news } = await started();
   host('db-1');

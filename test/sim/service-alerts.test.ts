@@ -275,13 +275,48 @@ for (const [what, expr] of [
     assert.match((await news(3 * MINUTE)).join('|'), 'ops: Redis on cache-1 is down');
   });
 
-test("no built-in message follows the end of a user's alert with a higher threshold", async () => {
+test("a built-in warning that outlasts a user's alert with a higher threshold is sent then", async () => {
   const cache: Page = { redis_up: 1, redis_connected_clients: 99, redis_config_maxclients: 100 };
   const { news, load } = await watched({ 'cache-1': cache });
   await load('Crowded', { expr: 'redis_connected_clients / redis_config_maxclients > 0.9', for: '2m' });
   assert.match((await news(5 * MINUTE)).join('\n'), /^ops: Crowded of cache-1.*$/);
   cache['redis_connected_clients'] = 85;
-  assert.match((await news(4 * MINUTE)).join('\n'), /^ops: over: Crowded of cache-1.*$/);
+  assert.match((await news(4 * MINUTE)).join('\n'), /^ops: Redis on cache-1 uses .*\nops: over: Crowded of cache-1.*$/);
+});
+
+test('a rule that only mentions a metric, or an old warning about it, hides no critical alert', async () => {
+  const AGE = 'pg_database_wraparound_age_datfrozenxid_seconds';
+  const db: Page = { mysql_up: 1, [READ_ONLY]: 0, [status('threads_connected')]: 150, pg_up: 1, [AGE]: 3e8 };
+  const { news, load, alerts, ask } = await watched({ db });
+  await ask(alerts().putRule('postgresql-ids-running-out', { for: '20s' }, undefined));
+  await load('Busy', { expr: `${status('threads_connected')} > 100 and on (instance) ${READ_ONLY} == 1`, for: '1h' });
+  await load('Aging', { expr: `${AGE} > 2e8` });
+  assert.match((await news(4 * MINUTE)).join('\n'), /^ops: Aging.*$/);
+  db[READ_ONLY] = 1;
+  db[AGE] = 0.98 * 2 ** 31;
+  assert.equal(await news(2 * MINUTE), [
+    'ops: MySQL on db refuses writes: it has become read-only',
+    'ops: PostgreSQL on db has used 98 % of its transaction ids',
+  ]);
+});
+
+test('a rule that stays pending or is silenced hides no critical alert after 15 minutes', async () => {
+  const db: Page = { pg_up: 0, redis_up: 0, nginx_up: 0 };
+  const { news, load, alerts, ask } = await watched({ db });
+  await ask(alerts().putSilence(null, { rules: ['Silenced'], for: '1h' }, undefined));
+  await load('Patient', { expr: 'pg_up == 0', for: '1d' });
+  await load('Silenced', { expr: 'redis_up == 0' });
+  await load('Sent', { expr: 'nginx_up == 0' });
+  assert.match((await news(14 * MINUTE)).join('\n'), /^ops: Sent.*$/);
+  assert.equal(await news(2 * MINUTE), ['ops: PostgreSQL on db is down', 'ops: Redis on db is down']);
+});
+
+test('a rule that says `replaces` is sent instead, for the server that its labels name', async () => {
+  const db: Page = { 'redis_up{port=1}': 0, 'redis_up{port=2}': 0, 'queue_errors{port=1}': 9 };
+  const { news, alerts, ask } = await watched({ db });
+  const rule = { promql: 'queue_errors > 0', each: 'series', message: 'The queue {labels.port} of {host} fails' };
+  await ask(alerts().putRule('queue', { ...rule, replaces: ['redis-down'] }, undefined));
+  assert.equal(await news(2 * MINUTE), ['ops: Redis 2 on db is down', 'ops: The queue 1 of db fails']);
 });
 
 test('no rule that release 0.3.0 lacks begins while it can lead, because it would end the alerts', async () => {

@@ -265,7 +265,7 @@ test('pending alerts that hold nothing are not compared with every firing one', 
   const some = (severity: string, state: string) =>
     Array.from({ length: 15_000 }, (_, at) => alertFromProto({ rule: severity, subject: `s${at}`, severity, state }));
   const warnings = some('warning', 'firing');
-  const { heldBy } = createDispatch({
+  const { inhibitor } = createDispatch({
     alerts: createAlertLog([...some('critical', 'pending'), ...warnings]),
     inhibitions: new Map([['row', { source: ['severity="critical"'], target: ['severity="warning"'], equal: ['x'] }]]),
     rules: new Map(),
@@ -274,7 +274,7 @@ test('pending alerts that hold nothing are not compared with every firing one', 
     versionOf: () => 1,
     now: START,
   });
-  assert.not.ok(warnings.some(heldBy));
+  assert.not.ok(warnings.some(inhibitor.holdOf));
 });
 
 test.run();

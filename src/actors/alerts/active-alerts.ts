@@ -10,8 +10,8 @@ import {
 } from '../../core/alerts/alert-log.ts';
 import type { Dispatch } from '../../core/alerts/dispatch.ts';
 import { isServiceDown } from '../../core/alerts/meaning.ts';
+import { fatesOf } from '../../core/alerts/fate.ts';
 import { ruleJson } from '../../core/alerts/rule.ts';
-import { isInEffect, selectionOf } from '../../core/alerts/silence.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
 import { type Feature, needsFormat } from '../../core/control/features.ts';
 import { VedetteError } from '../../core/errors.ts';
@@ -31,13 +31,12 @@ export interface ActiveAlertsPorts {
 const newestFirst = (a: AgreedAlert, b: AgreedAlert): number => b.sinceMs - a.sinceMs;
 
 function describer(dispatch: Dispatch): (alert: AgreedAlert) => AlertJson {
-  const silences = [...dispatch.silences].filter(([, silence]) => isInEffect(silence, dispatch.now));
   return (alert) => {
     const { host, severity, annotations, state, beganMs, sinceMs, firedMs, value, text, labels } = alert;
     const { to, notified, notifiedOfEnd, deliveries, acknowledged, unacknowledged, explanation, textNow } = alert;
     const rule = dispatch.rules.get(alert.rule);
     const isActive = state !== 'ended';
-    const holding = isActive ? dispatch.heldBy(alert) : undefined;
+    const holding = isActive ? dispatch.inhibitor.holdOf(alert)?.cause : undefined;
     const nextOnDuty = state === 'firing' && acknowledged === null && to.length > 0 && dispatch.duty.nextFor(alert);
     return {
       ...{ id: alertId(alert), hostId: hostOrSubject(alert), host, rule: alert.rule, severity, annotations },
@@ -57,8 +56,8 @@ function describer(dispatch: Dispatch): (alert: AgreedAlert) => AlertJson {
       escalations: dispatch.escalationsOf(alert),
       ...(nextOnDuty && { nextOnDuty }),
       heldBy: holding === undefined ? '' : alertId(holding),
-      replacedBy: isActive ? [...new Set(dispatch.standIns.of(alert).map((other) => other.rule))] : [],
-      silencedBy: silences.flatMap(([id, silence]) => (isActive && selectionOf(silence)(alert) ? id : [])),
+      replacedBy: isActive ? [...new Set(dispatch.inhibitor.replacing(alert).map((other) => other.rule))] : [],
+      silencedBy: isActive ? [...dispatch.silencesOf(alert).keys()] : [],
       why: rule?.why || (annotations['description'] ?? ''),
       ...(rule?.service && { service: rule.service, serviceDown: isServiceDown(rule) }),
       ruleNow: rule === undefined ? null : ruleJson(rule),
@@ -66,23 +65,25 @@ function describer(dispatch: Dispatch): (alert: AgreedAlert) => AlertJson {
   };
 }
 
+/** @throws VedetteError NOT_FOUND */
+function findAlert({ alerts }: Dispatch, id: string): AgreedAlert {
+  const alert = activeAlert(alerts, id) ?? alerts.past.findLast((each) => alertId(each) === id);
+  if (alert !== undefined) return alert;
+  const message = `there is no alert ${JSON.stringify(id)}; "vedette alerts list" shows the ids`;
+  throw new VedetteError('NOT_FOUND', message, { field: 'id' });
+}
+
 /** @throws VedetteError NOT_FOUND, or FAILED_PRECONDITION if the alert has ended or has not fired. */
-function firedAlert({ alerts }: Dispatch, id: string): AgreedAlert {
-  const alert = activeAlert(alerts, id);
-  if (alert !== undefined && alert.firedMs > 0) return alert;
-  const [quoted, options] = [JSON.stringify(id), { field: 'id' }];
-  if (alert !== undefined) {
-    const message = `the alert ${quoted} has not fired yet; a silence keeps it from being sent`;
-    throw new VedetteError('FAILED_PRECONDITION', message, options);
-  }
-  if (alerts.past.some((each) => alertId(each) === id))
-    throw new VedetteError('FAILED_PRECONDITION', `the alert ${quoted} has ended`, options);
-  throw new VedetteError('NOT_FOUND', `there is no alert ${quoted}; "vedette alerts list" shows the ids`, options);
+function firedAlert(dispatch: Dispatch, id: string): AgreedAlert {
+  const alert = findAlert(dispatch, id);
+  if (alert.state !== 'ended' && alert.firedMs > 0) return alert;
+  const problem = alert.state === 'ended' ? 'has ended' : 'has not fired yet; a silence keeps it from being sent';
+  throw new VedetteError('FAILED_PRECONDITION', `the alert ${JSON.stringify(id)} ${problem}`, { field: 'id' });
 }
 
 export function createActiveAlerts(
   ports: ActiveAlertsPorts,
-): Pick<Alerts, 'list' | 'acknowledge' | 'unacknowledge' | 'end'> {
+): Pick<Alerts, 'list' | 'explain' | 'acknowledge' | 'unacknowledge' | 'end'> {
   /** @param isNeeded false if the change would do nothing to this alert. */
   async function record(
     change: vedette.v1.IAlertAcknowledged & { id: string },
@@ -123,6 +124,11 @@ export function createActiveAlerts(
         alerts: listed([...dispatch.alerts.active.values()]),
         past: listed(dispatch.alerts.past.slice(-PAST_KEPT)),
       };
+    },
+    explain(id) {
+      const dispatch = ports.dispatch();
+      const alert = findAlert(dispatch, id);
+      return { id, text: alert.text, receivers: fatesOf(dispatch, alert) };
     },
     async end(id) {
       await ports.caughtUp();

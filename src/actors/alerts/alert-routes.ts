@@ -44,6 +44,10 @@ export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
       const confirmed = await completeness();
       return { ...alerts.list(wanted), ...confirmed };
     }),
+    route('GET /api/v1/alerts/explain', async ({ query }) => {
+      const confirmed = await completeness();
+      return { ...alerts.explain(query.get('id') ?? ''), ...confirmed };
+    }),
     route('POST /api/v1/alerts/acknowledge', async ({ body: { id, by, note }, caller = localCaller }) => {
       const alert = await alerts.acknowledge(id, nameOf(caller, by), note?.trim());
       return changed(

@@ -31,6 +31,8 @@ export interface Alerts {
     readonly id: string | null;
     readonly withLogLines: boolean;
   }): Pick<Json<'AlertList'>, 'past'> & { readonly alerts: readonly AlertJson[] };
+  /** Says for each receiver what was sent, or why not. @throws VedetteError NOT_FOUND */
+  explain(id: string): Omit<Json<'AlertFate'>, keyof Completeness>;
   /** Stops the escalations and reminders of an alert that has fired, until it ends. A later call changes only the note. */
   acknowledge(id: string, by: string, note?: string): Promise<AlertJson>;
   unacknowledge(id: string, by: string): Promise<AlertJson>;

@@ -54,12 +54,7 @@ export function withRoutes(
 
   const receivers = joined(drill.receivers, isFree);
   const later = joined(drill.later, false);
-  const others = drill.others.map((other) => {
-    const name = fileNameOf(other);
-    if (name === undefined) return other;
-    const isRouted = routed.routesOf(alert).some(({ receiver }) => receiver === name);
-    return { name, why: isRouted ? other.why : 'no route leads the alert to it' };
-  });
+  const others = drill.others.map((other) => ({ ...other, name: fileNameOf(other) ?? other.name }));
   const unique = new Map(
     [...others, ...[...muted].map((name) => ({ name, why: MUTED }))].map((one) => [one.name, one]),
   );

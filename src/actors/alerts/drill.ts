@@ -6,8 +6,8 @@ import { createDispatch, type Dispatch } from '../../core/alerts/dispatch.ts';
 import { type Imagined, imagineAlert } from '../../core/alerts/on-call/imagined-alert.ts';
 import { rostersOf } from '../../core/alerts/on-call/roster.ts';
 import { routeOf } from '../../core/alerts/routing.ts';
-import { isSentTo } from '../../core/alerts/rule.ts';
-import { isInEffect, selectionOf, windowOf } from '../../core/alerts/silence.ts';
+import { selectionOf, windowOf } from '../../core/alerts/silence.ts';
+import { escalation, silence } from '../../core/alerts/stages.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { MINUTE_MS } from '../../core/units.ts';
@@ -37,8 +37,8 @@ function advance(real: Dispatch, before: AgreedAlert, now: Millis): { dispatch: 
 
 /** The next time at which the answer can change. */
 function nextStep({ receivers, silences, now }: Dispatch, alert: AgreedAlert): Millis {
-  const ofSilences = [...silences.values()].flatMap((silence) => {
-    const window = selectionOf(silence)(alert) ? windowOf(silence, now) : null;
+  const ofSilences = [...silences.values()].flatMap((one) => {
+    const window = selectionOf(one)(alert) ? windowOf(one, now) : null;
     return window === null ? [] : [window.from, window.until];
   });
   const ofEscalations = [...receivers.values()].map((receiver) => alert.raisedMs + routeOf(receiver).afterMs);
@@ -48,8 +48,6 @@ function nextStep({ receivers, silences, now }: Dispatch, alert: AgreedAlert): M
 
 /** Says who gets the message that names a held alert. */
 function namedAtText(dispatch: Dispatch, alert: AgreedAlert, cause: AgreedAlert): string {
-  const above = dispatch.heldBy(cause);
-  if (above !== undefined) return namedAtText(dispatch, alert, above);
   const isNamedAt = (name: string): boolean =>
     dispatch.namingOf(cause, name).held.some((held) => alertKey(held) === alertKey(alert));
   const listOf = (names: readonly string[]): string =>
@@ -63,24 +61,16 @@ function namedAtText(dispatch: Dispatch, alert: AgreedAlert, cause: AgreedAlert)
 
 /** The reason why no receiver can get the alert; '' if there is none. */
 function obstacleOf(dispatch: Dispatch, alert: AgreedAlert): string {
-  const silences = [...dispatch.silences].filter(([, one]) => isInEffect(one, dispatch.now) && selectionOf(one)(alert));
-  if (silences.length > 0) return `it is silenced by ${silences.map(([id]) => id).join(', ')}`;
-  const cause = dispatch.heldBy(alert);
-  return cause === undefined ? '' : `it is held back by ${alertId(cause)}${namedAtText(dispatch, alert, cause)}`;
+  if (silence.stops(alert, '', dispatch)) return silence.reason(alert, '', dispatch);
+  const hold = dispatch.inhibitor.holdOf(alert);
+  return hold === undefined
+    ? ''
+    : `it is held back by ${alertId(hold.cause)}${namedAtText(dispatch, alert, hold.root)}`;
 }
 
-function whyNotTold(dispatch: Dispatch, alert: AgreedAlert, name: string, obstacle: string): string {
-  const { receivers, rules, duty, now } = dispatch;
-  const rosters = rostersOf(receivers);
-  const receiver = receivers.get(name) ?? {};
-  const rule = rules.get(alert.rule);
-  if (duty.waysOf(alert, name).length > 0)
-    return obstacle || 'it gets another alert in its place, or goes off duty before its escalation is due';
-  if (rosters.onlyMembers.has(name) && !rule?.to.includes(name)) return 'it has no shift for this alert';
-  if (!routeOf(receiver).matches(alert)) return 'its match does not fit';
-  if (!isSentTo(rule, name) && !('fallback' in receiver)) return 'the rule names other receivers';
-  if (!rosters.at(now).ways.has(name)) return 'it is off duty';
-  return 'fallback' in receiver ? 'it is a fallback, and the alert goes to others' : 'the alert goes to others';
+function whyNotTold(dispatch: Dispatch, alert: AgreedAlert, name: string): string {
+  const stage = dispatch.stageOf(alert, name) ?? escalation;
+  return stage === escalation ? 'it goes off duty before its escalation is due' : stage.reason(alert, name, dispatch);
 }
 
 function whyNobody(dispatch: Dispatch, alert: AgreedAlert): string {
@@ -91,19 +81,8 @@ function whyNobody(dispatch: Dispatch, alert: AgreedAlert): string {
 
 function toldOf({ duty, now }: Dispatch, alert: AgreedAlert, name: string): Told {
   const via = duty.waysOf(alert, name).flatMap(({ chooser }) => (chooser === name ? [] : chooser));
-  const repeatMs = duty.timingOf(alert, name)?.repeatMs ?? 0;
+  const { repeatMs } = duty.timingOf(alert, name);
   return { name, afterMs: now - alert.firedMs, via, repeatMs };
-}
-
-/** The receivers for which the imagined alert is due. */
-function* dueNow(dispatch: Dispatch, alert: AgreedAlert): Work<string[]> {
-  const names: string[] = [];
-  for (const name of dispatch.receivers.keys()) {
-    if (alert.notified.includes(name)) continue;
-    if (dispatch.dueFor(name, dispatch.now).some((due) => alertKey(due.alert) === alertKey(alert))) names.push(name);
-    yield 100 * dispatch.alerts.active.size;
-  }
-  return names;
 }
 
 export function* runDrill(real: Dispatch, imagined: Imagined, routed?: Routed): Work<Omit<Drill, 'warnings'>> {
@@ -117,10 +96,13 @@ export function* runDrill(real: Dispatch, imagined: Imagined, routed?: Routed): 
   let { dispatch, alert } = first;
   for (let steps = 0; steps < drillStepsMax; steps++) {
     const { now } = dispatch;
-    const names = yield* dueNow(dispatch, alert);
+    const names = [...real.receivers.keys()].filter(
+      (name) => !alert.notified.includes(name) && !dispatch.stageOf(alert, name),
+    );
+    yield 1_000 * dispatch.alerts.active.size;
     for (const name of names) {
-      const dueMs = atMs + (dispatch.duty.timingOf(alert, name)?.afterMs ?? 0);
-      const isSettled = now === atMs + SETTLED_MS && first.dispatch.duty.waysOf(alert, name).length > 0;
+      const dueMs = atMs + dispatch.duty.timingOf(alert, name).afterMs;
+      const isSettled = now === atMs + SETTLED_MS && first.dispatch.duty.chooses(alert, name);
       const isInTurn = first.alert.state === 'firing' && (now === dueMs || isSettled);
       (isInTurn ? receivers : later).push(toldOf(dispatch, alert, name));
     }
@@ -140,7 +122,7 @@ export function* runDrill(real: Dispatch, imagined: Imagined, routed?: Routed): 
     alert: { rule, host: imagined.host, severity, labels, hostLabels },
     receivers,
     later,
-    others: others.map(([name]) => ({ name, why: whyNotTold(first.dispatch, first.alert, name, obstacle) })),
+    others: others.map(([name]) => ({ name, why: whyNotTold(first.dispatch, first.alert, name) })),
     why: receivers.length > 0 ? '' : obstacle || whyNobody(first.dispatch, first.alert),
   };
   if (routed === undefined) return drill;

@@ -1,12 +1,14 @@
 // The fields of an alert's record that say where it goes. The evaluator records them with the state of the alert.
 import type { AgreedAlert, Alert } from '../../core/alerts/alert-log.ts';
 import type { Dispatch } from '../../core/alerts/dispatch.ts';
+import { isPartOfRoot } from '../../core/alerts/inhibitions/audience.ts';
 import { NO_TIES } from '../../core/alerts/inhibitions/ties.ts';
 import type { Labels, Selectable } from '../../core/alerts/selection.ts';
+import { waitsUntil } from '../../core/alerts/stand-ins.ts';
 import { sameLabels } from '../../core/names.ts';
 import type { AlertTies } from './surroundings.ts';
 
-type Watched = Omit<Selectable, 'hostLabels'> & Pick<Alert, 'beganMs' | 'firedMs' | 'textNow'>;
+type Watched = Omit<Selectable, 'hostLabels'> & Pick<Alert, 'beganMs' | 'sinceMs' | 'firedMs' | 'textNow'>;
 type RoutingFields = Pick<
   Alert,
   'to' | 'hostLabels' | 'seriesLabels' | 'raisedMs' | 'waitsUntilMs' | 'ties' | 'textNow'
@@ -44,8 +46,10 @@ export function createRouter(dispatch: Dispatch, { labelsOf, alertTies }: Router
       const { hostLabels, seriesLabels } = alert;
       const same = before?.beganMs === watched.beganMs ? before : undefined;
       const { to = [], notified = [], deliveries = [], raisedMs: raisedBefore = 0, acknowledged = null } = same ?? {};
-      const waitsUntilMs = dispatch.waitsUntil({ ...alert, waitsUntilMs: same?.waitsUntilMs ?? 0 });
-      const isSent = state === 'firing' && dispatch.heldBy(alert) === undefined;
+      const hold = dispatch.inhibitor.holdOf(alert);
+      const replacing = dispatch.inhibitor.replacing(alert);
+      const waitsUntilMs = waitsUntil(same?.waitsUntilMs, replacing, dispatch.now);
+      const isSent = state === 'firing' && hold === undefined;
       const mayWait = isSent && deliveries.length === 0 && (!same?.firedMs || Boolean(same.ties?.awaits));
       const awaits = (mayWait && alertTies?.awaitedBy(alert)) || '';
       const isTied = alert.ties !== NO_TIES || awaits !== '';
@@ -59,16 +63,16 @@ export function createRouter(dispatch: Dispatch, { labelsOf, alertTies }: Router
         ...(isTied && { ties: { ...alert.ties, awaits } }),
       };
       if (state === 'recovering') return { ...fields, to, raisedMs: raisedBefore };
-      const isRaised = state === 'firing' && !dispatch.isPartOfCause(alert);
+      const isRaised = state === 'firing' && !isPartOfRoot(alert, hold);
       // Nobody can acknowledge an alert of which nobody was told. So its time for `after` begins anew.
       const raisedMs = isRaised ? raisedBefore || dispatch.now : notified.length > 0 ? raisedBefore : 0;
       const receivers =
         state === 'firing'
-          ? dispatch.receiversOf({ ...alert, ...fields, raisedMs, acknowledged, notified, deliveries })
+          ? dispatch.receiversOf({ ...alert, ...fields, state, raisedMs, acknowledged, notified, deliveries })
           : [];
       const isUnheard = state === 'firing' && receivers.length + notified.length === 0 && acknowledged === null;
-      const next = isUnheard && dispatch.standIns.of(alert).length === 0 ? dispatch.duty.nextFor(alert) : undefined;
-      const waiting = next?.receivers.filter((name) => isSent || dispatch.isOwed({ ...alert, notified }, name));
+      const next = isUnheard && replacing.length === 0 ? dispatch.duty.nextFor(alert) : undefined;
+      const waiting = next?.receivers.filter((name) => isSent || dispatch.audience.isOwed(alert, name));
       return { ...fields, to: waiting ?? receivers, raisedMs };
     },
   };

@@ -46,7 +46,8 @@ export function createSurroundings(ports: SurroundingsPorts): (dispatch: Dispatc
   }
 
   function alertTiesOf(dispatch: Dispatch): AlertTies {
-    const { rules, alerts, now, table } = dispatch;
+    const { rules, alerts, now } = dispatch;
+    const { table } = dispatch.inhibitor;
     const hosts = list.hosts();
     const forMs = ledMs();
     let verdicts: ReadonlyMap<string, Verdict> | undefined;

@@ -9,6 +9,7 @@ import { findBrokers } from '../common/ask-brokers.ts';
 import { acknowledge, end, list, unacknowledge } from './active.ts';
 import { inhibitions, uninhibit } from './inhibitions.ts';
 import { drill, drillFlags } from './drill.ts';
+import { explain } from './explain.ts';
 import { receivers as listReceivers } from './on-call.ts';
 import { print } from './output.ts';
 import { apply, check, deleteRule, exportAll, printRules, test } from './rules.ts';
@@ -17,6 +18,7 @@ import { SUMMARIES } from '../summaries.ts';
 
 const ACTIONS = {
   list,
+  explain,
   acknowledge,
   unacknowledge,
   end,
@@ -41,7 +43,7 @@ export const alertsCommand: Command = {
   name: 'alerts',
   summary: SUMMARIES.alerts,
   words:
-    'list | acknowledge ID | unacknowledge ID | end ID | rules | export | check FILE… | apply FILE… | follow NAMESPACE… | test FILE|RULE | delete RULE | silence HOST [RULE] | silences | unsilence ID | inhibitions | uninhibit NAME | receivers | drill [HOST] | notify-test [RECEIVER]',
+    'list | explain ID | acknowledge ID | unacknowledge ID | end ID | rules | export | check FILE… | apply FILE… | follow NAMESPACE… | test FILE|RULE | delete RULE | silence HOST [RULE] | silences | unsilence ID | inhibitions | uninhibit NAME | receivers | drill [HOST] | notify-test [RECEIVER]',
   flags: {
     brokers: brokersFlag,
     ...credentialFlags,

@@ -1,30 +1,26 @@
 // Decides who is told of which alert, and when. The answers follow from the state of the control group and the time alone, so a new leader
 // gives the same ones.
 //
-//   firing ─▶ not silenced ─▶ not held back ─▶ the rule's `to` and the receiver's `match` fit ─▶ `after` has passed ─▶ told
+// stages.ts says whether an alert reaches a receiver. This file says on which occasions.
 //
 // Invariants
-//   1. An acknowledgement stops escalations and reminders. It does not stop the first message to a receiver without `after`, nor the end.
+//   1. An acknowledgement stops escalations and reminders, but not the end.
 //   2. A receiver that knows of an alert is told of its end, whatever has changed meanwhile.
 //   3. Alertmanager holds back and repeats by its own rules. So it gets the alerts of offline hosts, and no reminders.
-//   4. Each receiver for which an alert is due soon gets it, or a message that names it (inhibitions/audience.ts). The exception is a
-//      built-in alert for which a user's alert stands in (stand-ins.ts).
-//   5. An alert of Prometheus's rules ends when its host dies, because its series do. Only Alertmanager hears of that before the host is back.
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
-import { OUTAGE_RULE } from '../upkeep/rules.ts';
 import { type AgreedAlert, alertKey, awaitingEnd, type Delivery } from './alert-log.ts';
 import { formerTargetOf } from './former-keys.ts';
-import { createHeldEnds, type HeldEnds } from './held-ends.ts';
-import { type Audience, createAudience, isPartOfRoot } from './inhibitions/audience.ts';
-import { createInhibitor, type Inhibitor, type InhibitorState } from './inhibitions/inhibitor.ts';
+import { Audience, type AudienceState } from './inhibitions/audience.ts';
+import { createInhibitor, type InhibitorState } from './inhibitions/inhibitor.ts';
 import type { Naming } from './inhibitions/naming.ts';
-import { createDuty, type Duty, type Handled } from './on-call/duty.ts';
+import { createDuty } from './on-call/duty.ts';
 import type { Receiver } from './receiver.ts';
-import { routeOf } from './routing.ts';
+import { kindOf } from './receivers/all.ts';
 import type { Selectable } from './selection.ts';
-import { type Silence, silencer } from './silence.ts';
-import type { StandIns, Timed } from './stand-ins.ts';
+import { isInEffect, selectionOf, type Silence, silencer } from './silence.ts';
+import { cause, escalation, type Routable, type Stage, STAGES } from './stages.ts';
+import { type Timed, watchesOffline } from './stand-ins.ts';
 
 export interface DispatchState extends InhibitorState {
   readonly receivers: ReadonlyMap<string, Receiver>;
@@ -41,22 +37,19 @@ export interface Due {
   readonly occasion: 'fired' | 'escalation' | 'ended' | 'reminder' | 'update' | 'acknowledged' | 'reopened' | 'again';
 }
 
-export interface Dispatch
-  extends DispatchState,
-    Omit<HeldEnds, 'isEndHeld'>,
-    Pick<StandIns, 'waitsUntil'>,
-    Pick<Audience, 'isOwed'>,
-    Pick<Inhibitor, 'table'> {
-  readonly standIns: Pick<StandIns, 'of'>;
-  readonly duty: Duty;
-  isSilenced(alert: Selectable): boolean;
-  /** The alert because of which this one is not sent. */
-  heldBy(alert: Timed): AgreedAlert | undefined;
-  /** True if it is held back as a part of its cause's outage. Then it has no time for `after` of its own. */
-  isPartOfCause(alert: Timed): boolean;
+export interface Dispatch extends AudienceState {
+  readonly audience: Audience;
+  /** True if the rule of the alert watches whether hosts are offline. */
+  isAboutOffline(alert: Pick<AgreedAlert, 'rule'>): boolean;
+  /** The alert that says that this host is offline. */
+  offlineAlertOf(host: string): AgreedAlert | undefined;
+  /** The silences that cover the alert now, by id. */
+  silencesOf(alert: Selectable): Map<string, Silence>;
+  /** The first stage that stops the alert; undefined if the receiver must get it. */
+  stageOf(alert: Routable, name: string): Stage | undefined;
   /** What a message about the alert tells this receiver of those that it holds back. */
   namingOf(alert: AgreedAlert, name: string): Naming;
-  /** The receivers that must know of a firing alert now. */
+  /** The receivers that must know of a firing alert, even if it ends now. */
   receiversOf(alert: Routable): string[];
   /** The receivers that will get the alert unless somebody acknowledges it. */
   escalationsOf(alert: AgreedAlert): { readonly receiver: string; readonly atMs: Millis }[];
@@ -66,58 +59,34 @@ export interface Dispatch
   knownTo(name: string): Due[];
 }
 
-type Routable = Timed & Handled & Pick<AgreedAlert, 'raisedMs'>;
-
 const { resendEndsMs, reminderSlack } = limits.alerts;
 
 export function createDispatch(state: DispatchState): Dispatch {
   const { alerts, rules, receivers, now } = state;
   const isSilenced = silencer([...state.silences.values()], now);
-  const inhibitor = createInhibitor(state, isSilenced);
-  const { isAboutOffline, offlineAlertOf, isEndHeld } = createHeldEnds(alerts, rules, now);
   const duty = createDuty(receivers, (rule) => rules.get(rule), now);
-  const fits = (alert: Selectable, name: string): boolean => duty.waysOf(alert, name).length > 0;
-  const audience = createAudience({ inhibitor, alerts, rules, receivers, fits, isDue, isSilenced, now });
-
-  function isDue(alert: Routable, name: string): boolean {
-    const { afterMs } = duty.timingOf(alert, name) ?? routeOf(receivers.get(name) ?? {});
-    const raisedMs = alert.raisedMs || (isPartOfCause(inhibitor, alert) ? alert.firedMs : now);
-    const isTime = afterMs === 0 || (alert.acknowledged === null && now >= raisedMs + afterMs);
-    return isTime && !duty.isTakenBefore(alert, name);
-  }
-
-  /** @param counts tests the alert, or the held one for which the receiver would get it. */
-  function isChosen(alert: Routable, name: string, receiver: Receiver, counts = (_: Routable) => true): boolean {
-    if (audience.givesWay(alert, name)) return false;
-    const isOwn = fits(alert, name) && counts(alert);
-    if (receiver.kind === 'alertmanager') return isOwn;
-    if (inhibitor.holdOf(alert) !== undefined) return isOwn && audience.isLeftOut(alert, name);
-    return isOwn || audience.speaksFor(alert, name, counts);
-  }
-
-  const mustKnow = (alert: Routable, name: string, receiver: Receiver): boolean =>
-    isChosen(alert, name, receiver, (each) => isDue(each, name));
+  const inhibitor = createInhibitor(state, isSilenced, duty.hasReceiver);
+  const isAboutOffline = ({ rule }: Pick<AgreedAlert, 'rule'>): boolean => watchesOffline(rules.get(rule));
+  const offline = new Map([...alerts.active.values()].filter(isAboutOffline).map((alert) => [alert.host, alert]));
+  const audience = new Audience({ ...state, inhibitor, duty, isSilenced });
+  const stageOf = (alert: Routable, name: string) => STAGES.find((stage) => stage.stops(alert, name, dispatch));
 
   /** @param share the part of `repeat` that must have passed for a reminder. */
   function occasionOf(alert: AgreedAlert, name: string, receiver: Receiver, share: number): Due['occasion'] | null {
-    const { afterMs, repeatMs } = duty.timingOf(alert, name) ?? routeOf(receiver);
-    const { kind } = receiver;
-    const { atMs } = deliveryOf(alert, name);
-    const knows = isDealtWith(alert, name, receiver, state.versionOf(name));
-    if (knows && mustReopen(alert, receiver, atMs) && !isSilenced(alert) && mustKnow(alert, name, receiver))
-      return 'reopened';
-    if (knows && kind !== 'alertmanager' && audience.needsUpdate(alert, deliveryOf(alert, name))) return 'update';
-    if (knows && alert.acknowledged !== null)
-      return kind === 'pagerduty' && atMs < alert.acknowledged.atMs ? 'acknowledged' : null;
-    const isRepeated = repeatMs > 0 && now - atMs >= share * repeatMs;
-    if (knows && (kind === 'alertmanager' || !(isRepeated || duty.isBackSince(alert, name, atMs)))) return null;
-    if (alert.state !== 'firing' || isSilenced(alert) || (kind !== 'alertmanager' && isAwaiting(state, alert)))
-      return null;
-    // A further series has failed, or the receiver has changed. An acknowledgement was not about that one.
-    if (!knows && alert.deliveries.some((each) => each.receiver === name))
-      return isChosen(alert, name, receiver) && !duty.isTakenBefore(alert, name) ? 'fired' : null;
-    if (!mustKnow(alert, name, receiver)) return null;
-    return knows ? 'reminder' : afterMs > 0 ? 'escalation' : 'fired';
+    const { afterMs, repeatMs } = duty.timingOf(alert, name);
+    const last = deliveryOf(alert, name);
+    const passes = (): boolean => alert.state === 'firing' && stageOf(alert, name) === undefined;
+    if (!isDealtWith(alert, name, receiver, state.versionOf(name))) {
+      if (!passes()) return null;
+      return afterMs > 0 && !alert.deliveries.includes(last) ? 'escalation' : 'fired';
+    }
+    if (kindOf(receiver).managesAlerts) return null;
+    if (mustReopen(alert, receiver, last.atMs) && passes()) return 'reopened';
+    if (audience.needsUpdate(alert, last)) return 'update';
+    if (alert.acknowledged !== null)
+      return kindOf(receiver).opensIncidents && last.atMs < alert.acknowledged.atMs ? 'acknowledged' : null;
+    const isRepeated = repeatMs > 0 && now - last.atMs >= share * repeatMs;
+    return (isRepeated || duty.isBackSince(alert, name, last.atMs)) && passes() ? 'reminder' : null;
   }
 
   function firingFor(name: string, receiver: Receiver, share: number): Due[] {
@@ -132,32 +101,34 @@ export function createDispatch(state: DispatchState): Dispatch {
   const dispatch: Dispatch = {
     ...state,
     isSilenced,
-    standIns: inhibitor.standIns,
-    table: inhibitor.table,
+    inhibitor,
+    audience,
     duty,
     isAboutOffline,
-    offlineAlertOf,
-    waitsUntil: inhibitor.standIns.waitsUntil,
-    heldBy: (alert) => inhibitor.holdOf(alert)?.cause,
-    isPartOfCause: (alert) => isPartOfCause(inhibitor, alert),
-    isOwed: audience.isOwed,
+    offlineAlertOf: (host) => offline.get(host),
+    stageOf,
+    silencesOf: (alert) =>
+      new Map([...state.silences].filter(([, one]) => isInEffect(one, now) && selectionOf(one)(alert))),
     namingOf: (alert, name) =>
       audience.namingOf(alert, deliveryOf(alert, name), (causes) => state.foresee?.(dispatch, causes) ?? []),
-    receiversOf: (alert) => [...receivers].flatMap(([name, receiver]) => (mustKnow(alert, name, receiver) ? name : [])),
-    escalationsOf(alert) {
-      if (alert.state !== 'firing' || alert.acknowledged !== null || alert.raisedMs === 0) return [];
-      return [...receivers].flatMap(([name, receiver]) => {
-        const { afterMs } = duty.timingOf(alert, name) ?? routeOf(receiver);
-        const isAhead = afterMs > 0 && !alert.notified.includes(name) && isChosen(alert, name, receiver);
-        return isAhead ? duty.escalationAt(alert, name, alert.raisedMs + afterMs) : [];
-      });
-    },
+    receiversOf: (alert) => [...receivers.keys()].filter((name) => (stageOf(alert, name) ?? cause) === cause),
+    escalationsOf: (alert) =>
+      [...receivers.keys()].flatMap((name) => {
+        const isAhead = duty.timingOf(alert, name).afterMs > 0 && !alert.notified.includes(name);
+        const atMs = isAhead ? escalation.until?.(alert, name, dispatch) : undefined;
+        if (atMs === undefined || (stageOf(alert, name) ?? escalation) !== escalation) return [];
+        return duty.escalationAt(alert, name, atMs);
+      }),
     dueFor(name, endedSince) {
       const receiver = receivers.get(name);
       if (receiver === undefined) return [];
+      const { managesAlerts, opensIncidents } = kindOf(receiver);
       const ended = alerts.past
         .filter((alert) => awaitingEnd(alert).includes(name) && duty.isEndDue(alert, name, endedSince))
-        .filter((alert) => receiver.kind === 'alertmanager' || !(isEndHeld(alert) || isNoNews(alert, name, receiver)));
+        .filter(
+          (alert) =>
+            managesAlerts || opensIncidents || !(rules.get(alert.rule)?.isPast && alert.notified.includes(name)),
+        );
       const firing = firingFor(name, receiver, 1);
       // Reminders that are nearly due go along, so that alerts that fired at different times share their messages.
       const hasReminder = firing.some(({ occasion }) => occasion === 'reminder');
@@ -174,20 +145,7 @@ export function createDispatch(state: DispatchState): Dispatch {
 /** PagerDuty has no event that undoes an acknowledgement. Only a new incident pages again. */
 function mustReopen({ state, acknowledged, unacknowledged }: AgreedAlert, receiver: Receiver, toldMs: Millis): boolean {
   const isUndone = state === 'firing' && acknowledged === null && toldMs < (unacknowledged?.atMs ?? 0);
-  return isUndone && receiver.kind === 'pagerduty' && receiver.alertmanager === undefined;
-}
-
-/** The alert about an outage of the brokers begins when that is over. Its end only closes an incident. */
-const isNoNews = ({ rule, notified }: AgreedAlert, name: string, { kind }: Receiver): boolean =>
-  rule === OUTAGE_RULE && notified.includes(name) && kind !== 'pagerduty';
-
-/** The record of a wait is a round behind the alert for which it waits. */
-const isAwaiting = ({ alerts }: DispatchState, { ties }: AgreedAlert): boolean =>
-  Boolean(ties?.awaits) && !alerts.active.get(ties?.awaits ?? '')?.firedMs;
-
-function isPartOfCause({ holdOf }: Inhibitor, alert: Timed): boolean {
-  const hold = holdOf(alert);
-  return hold !== undefined && isPartOfRoot(alert, hold);
+  return isUndone && kindOf(receiver).opensIncidents === true && receiver.alertmanager === undefined;
 }
 
 function knownTo({ alerts, now }: DispatchState, name: string): Due[] {

@@ -16,3 +16,5 @@ export const urgencyOf = ({ severity }: { readonly severity: string }): Urgency 
 
 /** The most urgent has the lowest rank. */
 export const rankOf = (severity: string): number => URGENCIES.length - 1 - URGENCIES.indexOf(urgencyOf({ severity }));
+
+export const isCritical = (alert: { readonly severity: string }): boolean => urgencyOf(alert) === 'critical';

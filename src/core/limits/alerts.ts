@@ -30,8 +30,10 @@ export const alerts = {
     max: 500,
     equalMax: 50,
     labelLengthMax: 200,
-    /** An alert that begins later than this after another one has fired is not taken for the same outage. */
+    /** An alert that begins later than this after another one has fired is not taken for the same outage. A critical one waits no longer for a cause that is not sent. */
     outageMs: 3 * 60_000,
+    /** A user's alert that replaces a critical built-in one, and has reached nobody, puts it off for this time. It exceeds the usual `for` of 5 or 10 minutes, and leaves half a minute to send. */
+    putOffMs: 14.5 * 60_000,
     /** A disk explains the failures of its servers from this share on, and for longer: they work until a file must grow. */
     fullDisk: { share: 0.99, outageMs: 15 * 60_000 },
     /** After a cause has ended, the alerts of hosts, services, units and containers have this much longer to end. None has more than `graceMaxMs`. */
@@ -193,11 +195,6 @@ export const alerts = {
   groupMaxMs: 20_000,
   /** The other alerts of an offline host are held back until it has been online for this time. A query needs `rowsLateMs` to end one. */
   backOnlineMs: { metric: 9_000, query: 20_000 },
-  /**
-   * The end of an alert of Prometheus's rules waits for its host. Within `minMs`, a host that has died is seen to miss a heartbeat. `maxMs`
-   * leaves time to send the end before `giveUpAfterMs`.
-   */
-  endsHeld: { minMs: 12_000, maxMs: 23 * 60 * 60 * 1000 },
   /** The longest `after` and `repeat` of a receiver. */
   routingMaxMs: 30 * 24 * 60 * 60 * 1000,
   onCall: {

@@ -80,8 +80,8 @@ export const jobs = {
   machineWaitMs: 90_000,
   /** A built-in alert waits at most this long for a user's rule about `up` to begin its own. */
   ruleWaitMaxMs: 10 * 60_000,
-  /** When an alert that stood in for a built-in one is over, the built-in one has this long to end, too; after `job-silent`, `togetherMs`. */
-  standInMs: 30_000,
+  /** When an alert that has replaced a built-in one is over, the built-in one has this long to end, too. */
+  standInMs: 90_000,
   /** A host keeps as many scrape jobs as fit into this size, failing ones first, and each this many labels. Longer values are left out. */
   bytesMax: 24 * KIB,
   labelsMax: 40,

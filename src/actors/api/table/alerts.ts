@@ -20,6 +20,12 @@ export const alerts = {
     },
     answer: 'AlertList',
   },
+  'GET /api/v1/alerts/explain': {
+    summary: 'Says for each receiver what was sent of an alert, or which stage stops it and until when.',
+    ...read,
+    query: { id: { about: 'The id of an active or past alert.', isRequired: true } },
+    answer: 'AlertFate',
+  },
   'POST /api/v1/alerts/acknowledge': {
     summary: 'Acknowledges an alert, which stops its escalations and reminders until it ends.',
     ...change,

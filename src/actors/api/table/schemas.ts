@@ -1,5 +1,6 @@
 // The schemas of all bodies and answers, by name. This file loads zod: import it for types only, or with `loadSchemas` (../check-body.ts).
 import { accessSchemas } from './access-schemas.ts';
+import { alertFateSchemas } from './alert-fate-schemas.ts';
 import { alertSchemas } from './alerts-schemas.ts';
 import { checkSchemas } from './checks-schemas.ts';
 import { clusterSchemas } from './cluster-schemas.ts';
@@ -21,6 +22,7 @@ export const schemas = {
   ...clusterSchemas,
   ...upkeepSchemas,
   ...alertSchemas,
+  ...alertFateSchemas,
   ...checkSchemas,
   ...logSchemas,
   ...statusPageSchemas,

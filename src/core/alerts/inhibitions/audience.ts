@@ -9,205 +9,245 @@
 //   4. The integrations of alertmanager.yml get a source of its `inhibit_rules` only where the routes send it, as in Alertmanager.
 //   5. A receiver gets a held alert itself if no message of the cause has named it there, and none is going to: the cause is acknowledged,
 //      silenced, or on a route that is muted or slow.
+//   6. A critical alert gives way for good only to a message. Every other wait has a limit.
 import { cached } from '../../cached.ts';
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
-import { type AgreedAlert, alertId, alertKey, type AlertLog, type Delivery } from '../alert-log.ts';
-import { isMuted } from '../alertmanager/route-tree.ts';
-import { keepsUp, routesTo } from '../alertmanager/routed.ts';
-import type { Routing } from '../routing.ts';
-import type { Rule } from '../rule.ts';
+import { type AgreedAlert, alertId, alertKey, type Delivery } from '../alert-log.ts';
+import { keepsUp } from '../alertmanager/routed.ts';
+import type { DispatchState } from '../dispatch.ts';
+import type { Duty } from '../on-call/duty.ts';
+import { kindOf } from '../receivers/all.ts';
 import type { Selectable } from '../selection.ts';
-import { rankOf } from '../severity.ts';
-import type { Timed } from '../stand-ins.ts';
+import { isCritical, rankOf } from '../severity.ts';
+import type { Routable } from '../stages.ts';
+import { awaitsReplacement, type Timed } from '../stand-ins.ts';
 import { isSameOutage } from './built-in.ts';
 import type { Hold, Inhibitor } from './inhibitor.ts';
 import { type Naming, namingOf } from './naming.ts';
 import { unheardBy } from './unheard.ts';
 
-type Told = Timed & Pick<AgreedAlert, 'notified'>;
+export type Told = Timed & Pick<AgreedAlert, 'notified'>;
 
-export interface Audience {
-  /** True if the receiver gets a user's alert in place of this one, or may be about to. */
-  givesWay(alert: Told, name: string): boolean;
-  /** True if the alert is held back, and the receiver must get it all the same if it chooses it (invariant 5). */
-  isLeftOut(alert: Told, name: string): boolean;
-  /** True if the alert is held back, and the receiver has yet to learn of it. */
-  isOwed(alert: Told, name: string): boolean;
-  /** True if the cause holds back an alert that the receiver would have got, and that passes the test. */
-  speaksFor(cause: Timed, name: string, test: (alert: AgreedAlert) => boolean): boolean;
-  /** @param last the last message about the cause to a receiver. */
-  needsUpdate(cause: AgreedAlert, last: Delivery): boolean;
-  namingOf(cause: AgreedAlert, last: Delivery, foresee: (causes: readonly Timed[]) => Timed[]): Naming;
-}
+/** Whether a receiver does without an alert. */
+type Answer = 'yes' | 'for now' | 'no';
 
-export interface AudienceState {
+export interface AudienceState extends DispatchState {
   readonly inhibitor: Inhibitor;
-  readonly alerts: Pick<AlertLog, 'active' | 'past'>;
-  readonly rules: ReadonlyMap<string, Rule>;
-  readonly receivers: ReadonlyMap<string, Pick<Routing, 'alertmanager' | 'routed'>>;
-  /** True if the receiver chooses the alert. */
-  readonly fits: (alert: Selectable, name: string) => boolean;
-  /** True if the receiver's `after` and its shift let it get the alert now. */
-  readonly isDue: (alert: AgreedAlert, name: string) => boolean;
+  readonly duty: Duty;
   readonly isSilenced: (alert: Selectable) => boolean;
-  readonly now: Millis;
 }
 
-const { updateMs } = limits.alerts.inhibitions;
+const { updateMs, outageMs, putOffMs } = limits.alerts.inhibitions;
+
+/** Undefined for an alert that may wait without a limit. */
+export const putOffUntil = (alert: Timed): Millis | undefined =>
+  isCritical(alert) && alert.firedMs > 0 ? alert.firedMs + putOffMs : undefined;
 
 /** True if a built-in row holds the alert under one about the same host. The two are one outage, with one acknowledgement. */
-export function isPartOfRoot({ host, ties }: Timed, { row, root }: Hold): boolean {
-  return 'shown' in row && root.host !== '' && (host || ties?.host) === root.host;
+export function isPartOfRoot({ host, ties }: Timed, hold: Hold | undefined): boolean {
+  return hold !== undefined && 'shown' in hold.row && hold.root.host !== '' && (host || ties?.host) === hold.root.host;
 }
 
-/** Answers invariant 5. */
-function createReach({ inhibitor, receivers, fits, isDue, now }: AudienceState) {
-  const { standIns, holdOf, isNamed } = inhibitor;
+export class Audience {
+  readonly #state: AudienceState;
+  readonly #inhibitor: Inhibitor;
+  readonly #duty: Duty;
+  readonly #unheard = new Map<string, ReturnType<typeof unheardBy>>();
 
-  const givesWay = (alert: Told, name: string): boolean =>
-    !alert.notified.includes(name) && standIns.givesWay(alert, name, (other) => fits(other, name));
-
-  /** Another row may have taken the alert first, so this asks the file's rows themselves. */
-  const isInhibitedFor = (alert: Timed, name: string): boolean =>
-    receivers.get(name)?.alertmanager !== undefined && inhibitor.isInhibitedByFile(alert);
-
-  function isOpen(alert: Selectable, name: string): boolean {
-    if (!fits(alert, name)) return false;
-    const { routed, alertmanager } = receivers.get(name) ?? {};
-    return !routed || !alertmanager || routesTo(routed, alertmanager.receiver, alert).some((one) => !isMuted(one, now));
+  constructor(state: AudienceState) {
+    this.#state = state;
+    this.#inhibitor = state.inhibitor;
+    this.#duty = state.duty;
   }
 
-  const hasReceiver = (alert: Selectable): boolean => [...receivers.keys()].some((name) => isOpen(alert, name));
+  /** Whether the receiver gets a user's alert in place of this one. */
+  replacedAt(alert: Told, name: string): Answer {
+    if (alert.notified.includes(name)) return 'no';
+    const { holdOf, replacing } = this.#inhibitor;
+    const all = replacing(alert);
+    // An alert must not give way to one that it holds back, also not through others.
+    const isCircular = (root: AgreedAlert | undefined): boolean => root !== undefined && replacing(root).length > 0;
+    const others = all.filter((other) => this.#duty.isOpen(other, name) && !isCircular(holdOf(other)?.root));
+    const isSent = (other: AgreedAlert): boolean =>
+      holdOf(other) === undefined
+        ? other.state === 'firing' || other.deliveries.length > 0
+        : other.notified.includes(name) || this.isNamedAt(other, name);
+    if (others.some(isSent)) return 'yes';
+    const isWaiting = others.length > 0 || awaitsReplacement(alert, name, all.length > 0, this.#state);
+    return isWaiting && (putOffUntil(alert) === undefined || this.#ageOf(alert) < putOffMs) ? 'for now' : 'no';
+  }
 
-  function isSpared(alert: Timed): boolean {
+  /** Whether the receiver gets a cause in place of this alert. */
+  heldAt(alert: Told, name: string): Answer {
+    if (this.#holdsByItself(name)) return 'no';
+    const { holdOf, isNamed, isMute, replacing } = this.#inhibitor;
     const hold = holdOf(alert);
-    return (
-      hold?.row.isOwnHost === true && rankOf(alert.severity) > rankOf(hold.cause.severity) && hasReceiver(hold.root)
+    if (hold === undefined) return this.#awaitsCause(alert) ? 'for now' : 'no';
+    const { root, row } = hold;
+    const knows = alert.notified.includes(name);
+    const isTakenWithRoot =
+      isPartOfRoot(alert, hold) &&
+      alert.beganMs <= (root.acknowledged?.atMs ?? 0) &&
+      this.#duty.chooses(root, name) &&
+      root.deliveries.some((delivery) => isNamed(alert, root, delivery));
+    // An offline host gives no news for a reminder.
+    if ((row.isOwnHost && knows) || isTakenWithRoot || !this.isOwed(alert, name)) return 'yes';
+
+    const isReplaced = this.replacedAt(root, name) !== 'no';
+    const senders = isReplaced ? replacing(root).filter((other) => this.#duty.chooses(other, name)) : [root];
+    const reaching = senders.filter((sender) => this.#reaches(sender, alert, name));
+    const isCutOff = isMute(root) || (senders.length > 0 && reaching.length === 0);
+    if (isCutOff && root.state !== 'pending' && root.state !== 'ended') return 'no';
+    if (knows || !isCritical(alert)) return 'yes';
+    const isComing = reaching.some((sender) => sender.state === 'firing' && holdOf(sender) === undefined);
+    if (!isComing && this.#ageOf(alert) >= outageMs) return 'no';
+    // A person who has written the row wants no message about a short alert.
+    return 'shown' in row ? 'for now' : 'yes';
+  }
+
+  /** True if the receiver's `after` and its shift let it get the alert now. */
+  isDue(alert: Routable, name: string): boolean {
+    const { now } = this.#state;
+    const { afterMs } = this.#duty.timingOf(alert, name);
+    const raisedMs = alert.raisedMs || (isPartOfRoot(alert, this.#inhibitor.holdOf(alert)) ? alert.firedMs : now);
+    // An acknowledgement was not about a further series that has failed since the last message.
+    const wasSent = alert.deliveries?.some(({ receiver }) => receiver === name) === true;
+    const isTime = afterMs === 0 || wasSent || (alert.acknowledged === null && now >= raisedMs + afterMs);
+    return isTime && !this.#duty.isTakenBefore(alert, name);
+  }
+
+  /** True if the alert is held back, and a message to this receiver has named it. */
+  isNamedAt(alert: Timed, name: string): boolean {
+    const { holdOf, speakersOf, isNamed } = this.#inhibitor;
+    const root = holdOf(alert)?.root;
+    const hasNamed = (sender: AgreedAlert): boolean =>
+      sender.deliveries.some((delivery) => delivery.receiver === name && isNamed(alert, sender, delivery));
+    return root !== undefined && speakersOf(root).some(hasNamed);
+  }
+
+  /** True if the receiver has yet to learn of this held alert. */
+  isOwed(alert: Timed, name: string): boolean {
+    return !this.isNamedAt(alert, name) && !this.#isSpared(alert, name);
+  }
+
+  /** True if the cause holds back an alert that the receiver would have got, and that passes the test. */
+  speaksFor(cause: Timed, name: string, test = (_: AgreedAlert) => true): boolean {
+    const { heldUnder, holdOf } = this.#inhibitor;
+    return heldUnder(cause).some(
+      (alert) =>
+        this.#wouldGet(alert, name) &&
+        !this.#isSpared(alert, name) &&
+        test(alert) &&
+        this.#reaches(holdOf(alert)?.root ?? alert, alert, name),
     );
   }
 
-  function isOwed(alert: Told, name: string): boolean {
-    const hold = holdOf(alert);
-    if (hold === undefined || isInhibitedFor(alert, name) || isSpared(alert)) return false;
-    const hasNamed = (sender: AgreedAlert): boolean =>
-      sender.deliveries.some((delivery) => delivery.receiver === name && isNamed(alert, sender, delivery));
-    return ![hold.root, ...standIns.of(hold.root)].some(hasNamed);
+  /** @param last the last message about the cause to a receiver. */
+  needsUpdate(cause: AgreedAlert, last: Delivery): boolean {
+    const { heldUnder, replacedBy, holdOf, isNamed } = this.#inhibitor;
+    const { receiver: name } = last;
+    if (heldUnder(cause).length + replacedBy(cause).length === 0 || holdOf(cause) !== undefined) return false;
+    if (Math.abs(this.#state.now - last.atMs) < updateMs || !this.#isLoud(cause)) return false;
+    const isUntold = (alert: AgreedAlert): boolean =>
+      this.#isLoud(alert) &&
+      alert.notified.length === 0 &&
+      this.#isSpared(alert, name) &&
+      this.#duty.hasReceiver(alert) &&
+      !cause.deliveries.some((delivery) => isNamed(alert, cause, delivery));
+    const isMissing = (alert: AgreedAlert): boolean =>
+      this.#ageOf(alert) >= updateMs &&
+      holdOf(alert) !== undefined &&
+      !isNamed(alert, cause, last) &&
+      (this.#wouldGet(alert, name) || (this.#duty.chooses(cause, name) && isUntold(alert)));
+    return this.#hiddenBy(cause, name).some(isMissing);
+  }
+
+  namingOf(cause: AgreedAlert, last: Delivery, foresee: (causes: readonly Timed[]) => Timed[]): Naming {
+    const { holdOf, table } = this.#inhibitor;
+    const { receiver: name } = last;
+    // An alert that comes and goes is named once.
+    const missed = new Map(this.#missedUnder(cause, last).map((alert) => [alertKey(alert), alert]));
+    if (cause.state === 'ended') return { held: [...missed.values()], foreseen: [], marks: [] };
+    const isShown = (alert: Selectable): boolean => this.#duty.chooses(cause, name) || this.#duty.chooses(alert, name);
+    const hidden = this.#hiddenBy(cause, name);
+    // An alert that is only replaced says the same as the cause.
+    const isHeld = (alert: AgreedAlert) => holdOf(alert) !== undefined && !this.#state.isSilenced(alert);
+    const held = hidden.filter((alert) => isHeld(alert) && isShown(alert));
+    const mayHold = hidden.length + table(cause).source.length > 0;
+    const prospects = mayHold ? foresee([cause, ...hidden]).filter((one) => isSameOutage(cause, one)) : [];
+    for (const alert of held) missed.delete(alertKey(alert));
+    return namingOf(cause, [...held, ...missed.values()], prospects.filter(isShown), this.#state.rules);
+  }
+
+  /** The clock may have been set back. */
+  #ageOf({ firedMs }: Timed): Millis {
+    return Math.abs(this.#state.now - firedMs);
+  }
+
+  #isLoud(alert: AgreedAlert): boolean {
+    return alert.state === 'firing' && !this.#state.isSilenced(alert);
+  }
+
+  #holdsByItself(name: string): boolean {
+    const receiver = this.#state.receivers.get(name);
+    return receiver !== undefined && kindOf(receiver).managesAlerts === true;
+  }
+
+  /** The record of a wait (prospects.ts) is a round behind the alert for which it waits. */
+  #awaitsCause({ ties }: Timed): boolean {
+    return Boolean(ties?.awaits) && !this.#state.alerts.active.get(ties?.awaits ?? '')?.firedMs;
+  }
+
+  /** The exceptions in invariants 1 and 4. Another row may have taken the alert first, so this asks the file's rows themselves. */
+  #isSpared(alert: Timed, name: string): boolean {
+    if (this.#state.receivers.get(name)?.alertmanager && this.#inhibitor.isInhibitedByFile(alert)) return true;
+    const hold = this.#inhibitor.holdOf(alert);
+    if (!hold?.row.isOwnHost) return false;
+    return rankOf(alert.severity) > rankOf(hold.cause.severity) && this.#duty.hasReceiver(hold.root);
   }
 
   /** True if the receiver gets a message about the sender that names the alert. */
-  function reaches(sender: AgreedAlert, alert: Timed, name: string): boolean {
-    const { routed, alertmanager } = receivers.get(name) ?? {};
-    if (routed && alertmanager && !keepsUp(routed, alertmanager.receiver, sender, alert, now)) return false;
+  #reaches(sender: AgreedAlert, alert: Timed, name: string): boolean {
+    const { routed, alertmanager } = this.#state.receivers.get(name) ?? {};
+    if (routed && alertmanager && !keepsUp(routed, alertmanager.receiver, sender, alert, this.#state.now)) return false;
     if (sender.acknowledged === null || sender.notified.includes(name)) return true;
-    return fits(sender, name) && isDue(sender, name);
+    return this.#duty.chooses(sender, name) && this.isDue(sender, name);
   }
 
-  function isLeftOut(alert: Told, name: string): boolean {
-    const hold = holdOf(alert);
-    if (hold === undefined) return false;
-    const { root, row } = hold;
-    // The wait for such a root is short. An offline host gives no news for a reminder.
-    if (root.state === 'pending' || root.state === 'ended') return false;
-    if (row.isOwnHost && alert.notified.includes(name)) return false;
-    const isTakenWithRoot =
-      isPartOfRoot(alert, hold) && alert.beganMs <= (root.acknowledged?.atMs ?? 0) && fits(root, name);
-    if (isTakenWithRoot && root.deliveries.some((delivery) => isNamed(alert, root, delivery))) return false;
-    const senders = givesWay(root, name) ? standIns.of(root).filter((other) => fits(other, name)) : [root];
-    const isComing = senders.length === 0 || senders.some((sender) => reaches(sender, alert, name));
-    return (!isComing || inhibitor.isMute(root)) && isOwed(alert, name);
+  #wouldGet(alert: AgreedAlert, name: string): boolean {
+    const isNews = !alert.notified.includes(name) && this.#isLoud(alert) && this.#duty.isOpen(alert, name);
+    return isNews && this.replacedAt(alert, name) === 'no' && this.heldAt(alert, name) !== 'no';
   }
 
-  return { givesWay, isInhibitedFor, isOpen, hasReceiver, isSpared, isOwed, isLeftOut, reaches };
-}
-
-export function createAudience(state: AudienceState): Audience {
-  const { inhibitor, rules, fits, isSilenced, now } = state;
-  const { holdOf, heldUnder, replacedBy, isNamed } = inhibitor;
-  const { givesWay, isInhibitedFor, isOpen, hasReceiver, isSpared, isOwed, isLeftOut, reaches } = createReach(state);
-  const isLoud = (alert: AgreedAlert): boolean => alert.state === 'firing' && !isSilenced(alert);
-
-  const wouldGet = (alert: AgreedAlert, name: string): boolean =>
-    !alert.notified.includes(name) &&
-    isLoud(alert) &&
-    isOpen(alert, name) &&
-    !givesWay(alert, name) &&
-    !isLeftOut(alert, name);
-
-  /** The alerts that this receiver does not get because of the cause. A stand-in takes over the tree of the alert that it replaces. */
-  function hiddenBy(cause: AgreedAlert, name: string): AgreedAlert[] {
+  /** The alerts that this receiver does not get because of the cause. An alert takes over the tree of one that it replaces. */
+  #hiddenBy(cause: AgreedAlert, name: string): AgreedAlert[] {
+    const { heldUnder, replacedBy } = this.#inhibitor;
     const all = new Set([cause]);
     for (const each of all) {
-      const replaced = replacedBy(each).filter(({ notified }) => !notified.includes(name) && fits(each, name));
+      const replaced = replacedBy(each).filter((one) => !one.notified.includes(name) && this.#duty.chooses(each, name));
       for (const alert of [...heldUnder(each), ...replaced]) all.add(alert);
     }
     return [...all].slice(1);
   }
 
-  const isFor = (cause: Timed, name: string) => (alert: Selectable) => fits(cause, name) || fits(alert, name);
-  const unheard = new Map<string, ReturnType<typeof unheardBy>>();
-
   /** The alerts that no message has named, and that have left the tree of the cause by their end or its own. */
-  function missedUnder(cause: AgreedAlert, last: Delivery): AgreedAlert[] {
+  #missedUnder(cause: AgreedAlert, last: Delivery): AgreedAlert[] {
+    const { alerts, rules, isSilenced } = this.#state;
+    const { table, holdOf, isNamed } = this.#inhibitor;
     const { receiver: name } = last;
-    if (inhibitor.table(cause).source.length === 0) return [];
-    const all = cached(unheard, name, () => unheardBy(name, state.alerts, inhibitor.table)).get(alertId(cause)) ?? [];
+    if (table(cause).source.length === 0) return [];
+    const all = cached(this.#unheard, name, () => unheardBy(name, alerts, table)).get(alertId(cause)) ?? [];
     // The alert of a deleted rule fits no receiver.
-    const showsAll = fits(cause, name) || !rules.has(cause.rule);
+    const showsAll = this.#duty.chooses(cause, name) || !rules.has(cause.rule);
+    const wasNamed = (alert: AgreedAlert): boolean =>
+      (alert.state === 'ended' && alert.sinceMs < last.atMs) || isNamed(alert, cause, last);
     return all.filter(
       (alert) =>
         (alert.state === 'ended' || holdOf(alert)?.root === cause) &&
-        (fits(alert, name) || (showsAll && alert.deliveries.length === 0)) &&
+        (this.#duty.chooses(alert, name) || (showsAll && alert.deliveries.length === 0)) &&
         !isSilenced(alert) &&
-        !(cause.deliveries.includes(last) && isNamed(alert, cause, last)),
+        !(cause.deliveries.includes(last) && wasNamed(alert)),
     );
   }
-
-  return {
-    givesWay,
-    isLeftOut,
-    isOwed,
-    speaksFor: (cause, name, test) =>
-      heldUnder(cause).some(
-        (alert) =>
-          wouldGet(alert, name) &&
-          !isInhibitedFor(alert, name) &&
-          !isSpared(alert) &&
-          test(alert) &&
-          reaches(holdOf(alert)?.root ?? alert, alert, name),
-      ),
-    needsUpdate(cause, last) {
-      const { receiver: name } = last;
-      const hidesSome = heldUnder(cause).length + replacedBy(cause).length > 0;
-      if (!hidesSome || Math.abs(now - last.atMs) < updateMs || !isLoud(cause) || holdOf(cause) !== undefined)
-        return false;
-      const isUntold = (alert: AgreedAlert): boolean =>
-        isLoud(alert) &&
-        alert.notified.length === 0 &&
-        (isSpared(alert) || isInhibitedFor(alert, name)) &&
-        hasReceiver(alert) &&
-        !cause.deliveries.some((delivery) => isNamed(alert, cause, delivery));
-      const isMissing = (alert: AgreedAlert): boolean =>
-        Math.abs(now - alert.sinceMs) >= updateMs &&
-        holdOf(alert) !== undefined &&
-        !isNamed(alert, cause, last) &&
-        (wouldGet(alert, name) || (fits(cause, name) && isUntold(alert)));
-      return hiddenBy(cause, name).some(isMissing);
-    },
-    namingOf(cause, last, foresee) {
-      // An alert that comes and goes is named once.
-      const missed = new Map(missedUnder(cause, last).map((alert) => [alertKey(alert), alert]));
-      if (cause.state === 'ended') return { held: [...missed.values()], foreseen: [], marks: [] };
-      const isShown = isFor(cause, last.receiver);
-      const hidden = hiddenBy(cause, last.receiver);
-      // An alert that is only replaced says the same as the cause.
-      const isHeld = (alert: AgreedAlert) =>
-        holdOf(alert) !== undefined && (alert.state === 'pending' || isLoud(alert));
-      const held = hidden.filter((alert) => isHeld(alert) && isShown(alert));
-      const mayHold = hidden.length + inhibitor.table(cause).source.length > 0;
-      const prospects = mayHold ? foresee([cause, ...hidden]).filter((one) => isSameOutage(cause, one)) : [];
-      for (const alert of held) missed.delete(alertKey(alert));
-      return namingOf(cause, [...held, ...missed.values()], prospects.filter(isShown), last, rules);
-    },
-  };
 }

@@ -1,43 +1,36 @@
-// The inhibitions that every cluster has. They go by what the rules watch, and by the ties of alerts (ties.ts).
+// The inhibitions that every cluster has. They go by what the rules mean (meaning.ts), and by the ties of alerts (ties.ts).
 import type { Millis } from '../../ids.ts';
-import { splitValues } from '../../labels.ts';
 import { limits } from '../../limits.ts';
 import { CONFIG_ERROR } from '../../scrape-targets/config-series.ts';
-import { alertKey } from '../alert-log.ts';
-import { HOST_OFFLINE_METRIC, JOB_SILENT_METRIC, TARGET_DOWN_METRIC } from '../built-in.ts';
+import { alertKey, hostOrSubject } from '../alert-log.ts';
+import { type ObjectLabels, objectLabels } from '../alert-object.ts';
+import { JOB_SILENT_METRIC, TARGET_DOWN_METRIC } from '../built-in.ts';
+import { isServiceDown } from '../meaning.ts';
+import { isAboutScrape, replacementOf } from '../replacement.ts';
 import type { Rule } from '../rule.ts';
 import { rulesOf } from '../selection.ts';
-import { asServiceRule, SERVER_LABELS, SERVICE_RULES } from '../service-rules.ts';
-import { rankOf } from '../severity.ts';
-import {
-  isAboutScrape,
-  isHostOffline,
-  isTargetDown,
-  jobsOf,
-  sameTopicOf,
-  sentJobsOf,
-  type Timed,
-  watchesOffline,
-} from '../stand-ins.ts';
-import { USED_UP_FROM } from '../used-up.ts';
+import { isCritical, rankOf } from '../severity.ts';
+import { jobsOf, sentJobsOf, type Timed, watchesOffline } from '../stand-ins.ts';
 import type { Inhibition } from './inhibition.ts';
 import { isPlace, meansDown, thingKeysOf } from './ties.ts';
 
 /** Returns the values under which an alert meets those of the other side; none if the row is not about it. */
 type Side = (alert: Timed, rule: Rule | undefined) => readonly string[];
 
+type RuleOf = (alert: Timed) => Rule | undefined;
+
 /** An inhibition as inhibitor.ts applies it. */
 export interface Row {
   readonly source: Side;
   readonly target: Side;
-  readonly fits?: (source: Timed, target: Timed) => boolean;
+  readonly fits?: (source: Timed, target: Timed, ruleOf: RuleOf) => boolean;
   /** The time for which a source that has ended still counts. By default, the time that the target needs to see a recovery. */
   readonly graceMs?: (rule: Rule | undefined) => Millis;
   /** The time for which a target waits for a source that nothing announces (prospects.ts). */
-  readonly waitMs?: (target: Timed) => Millis;
+  readonly waitMs?: (target: Timed, rule: Rule | undefined) => Millis;
   /** The source also holds while it is pending. It does not go to the receivers of less urgent targets, if another one gets it. */
   readonly isOwnHost?: true;
-  /** The source tells the same as the target. It replaces that only at its own receivers, and also while it is pending or silenced. */
+  /** The source tells the same as the target. It replaces that only at its own receivers (audience.ts). */
   readonly replaces?: true;
   /** The row is one of `inhibit_rules`. At the integrations of that file, its source goes only where the routes send it. */
   readonly isFromFile?: true;
@@ -64,9 +57,11 @@ const isDisk = ({ ties }: Timed): boolean => has(ties?.things, /^disk /);
 const UPSTREAM = /(?:^| )upstream of /;
 
 /** False for a problem that began long after the cause. A forgotten alert must not hide it. */
-export const isSameOutage = (cause: Timed, { beganMs, ties }: Timed): boolean =>
-  beganMs <=
-  cause.firedMs + (isDisk(cause) ? inhibitions.fullDisk.outageMs : inhibitions.outageMs) + (ties?.lagMs ?? 0);
+export function isSameOutage(cause: Timed, { host, beganMs, ties }: Timed): boolean {
+  // A check is as slow to see a failure as a recovery. The range of a query delays only the recovery.
+  const lagMs = Math.min(ties?.lagMs ?? 0, host === '' ? Number.POSITIVE_INFINITY : inhibitions.lagMs);
+  return beganMs <= cause.firedMs + (isDisk(cause) ? inhibitions.fullDisk.outageMs : inhibitions.outageMs) + lagMs;
+}
 
 const byHost =
   (test: (alert: Timed, rule: Rule | undefined) => boolean): Side =>
@@ -83,37 +78,49 @@ const scrapeProblem: Side = ({ rule: name, labels }, rule) =>
 
 const server =
   (isDown: boolean): Side =>
-  ({ host }, rule) => {
-    const up = asServiceRule(rule)?.up;
-    return up !== undefined && (rule?.metric === up) === isDown ? [`${host} ${up}`] : [];
-  };
+  ({ host }, rule) =>
+    rule?.service && isServiceDown(rule) === isDown ? [`${host} ${rule.service}`] : [];
 
-/** False if two alerts of one host name different servers. */
-const isSameServer = (one: Timed, other: Timed): boolean =>
-  SERVER_LABELS.every((name) => {
-    const [own = [], others = []] = [one, other].map((alert) =>
-      splitValues(alert.labels[name] ?? alert.seriesLabels?.[name]),
-    );
-    return own.length === 0 || others.length === 0 || own.some((value) => others.includes(value));
+const builtInName: Side = (alert, rule) => (rule?.isBuiltIn ? [`${hostOrSubject(alert)} ${rule.name}`] : []);
+const replacedNames: Side = (alert, rule) =>
+  replacementOf(rule)?.rules.map((name) => `${alert.labels['check'] ?? hostOrSubject(alert)} ${name}`) ?? [];
+const isHostOffline = (rule: Rule | undefined): boolean => rule?.isBuiltIn === true && watchesOffline(rule);
+
+/** These tell the objects of one host apart. */
+const OBJECT_LABELS = ['job', 'server', 'port', 'mountpoint', 'device', 'container', 'unit', 'program', 'script'];
+
+function objectOf(alert: Timed, ruleOf: RuleOf): ObjectLabels {
+  const rule = ruleOf(alert);
+  return rule === undefined ? new Map() : objectLabels(rule, alert);
+}
+
+/** False if two alerts of one host name different objects. @param isStrict also false if the source does not say which. */
+function isSameObject(source: Timed, target: Timed, ruleOf: RuleOf, isStrict = false): boolean {
+  const ofSource = objectOf(source, ruleOf);
+  return [...objectOf(target, ruleOf)].every(([name, values]) => {
+    if (!OBJECT_LABELS.includes(name) || values.length === 0) return true;
+    const own = ofSource.get(name) ?? [];
+    return own.length === 0 ? !isStrict : own.some((value) => values.includes(value));
   });
+}
+
+const isOlder = (source: Timed, target: Timed): boolean => source.beganMs < target.beganMs - inhibitions.outageMs;
 
 /** It tells only that clients wait. Any other alert about the same tells why. */
-const isVague = ({ rule }: Timed): number => Number(rule === 'port-not-accepting');
-
-const isEndOfUnit = (rule: string): boolean => rule === 'unit-failed' || rule === 'unit-exited';
+const isVague = (rule: Rule | undefined): number => Number(rule?.about === 'port');
 
 /** A warning about a program waits for the urgent alert about its clients, which the agent notices later. */
-function clientsWaitMs({ rule, severity, ties }: Timed): Millis {
-  if (severity === 'critical') return 0;
-  if (/^program-(?:files-full|stopped|hangs)$/.test(rule) && has(ties?.things, /^port /))
-    return inhibitions.wait.queueMs;
-  return isEndOfUnit(rule) && has(ties?.things, UPSTREAM) ? inhibitions.wait.scrapeMs : 0;
+function clientsWaitMs({ severity, ties }: Timed, rule: Rule | undefined): Millis {
+  if (isCritical({ severity })) return 0;
+  if (rule?.about === 'program' && has(ties?.things, /^port /)) return inhibitions.wait.queueMs;
+  return rule?.about === 'unit' && has(ties?.things, UPSTREAM) ? inhibitions.wait.scrapeMs : 0;
 }
 
 /** A strict order, so that of two alerts only one holds the other. */
-function goesFirst(one: Timed, other: Timed): boolean {
+function goesFirst(one: Timed, other: Timed, ruleOf: RuleOf): boolean {
   const [firedMs = 0, otherMs = 0] = [one, other].map((alert) => alert.firedMs || NOT_YET);
-  const order = rankOf(one.severity) - rankOf(other.severity) || isVague(one) - isVague(other) || firedMs - otherMs;
+  const order =
+    rankOf(one.severity) - rankOf(other.severity) || isVague(ruleOf(one)) - isVague(ruleOf(other)) || firedMs - otherMs;
   return order === 0 ? alertKey(one) < alertKey(other) : order < 0;
 }
 
@@ -156,7 +163,8 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
       'A check belongs to the host that it names, or to the one in its URL.',
     ),
     source: offlineHost,
-    target: ({ ties }) => (ties?.host ? [ties.host] : []),
+    // A job without a lag has called with its failure, so its host lives.
+    target: ({ ties }) => (ties?.host && ties.lagMs > 0 ? [ties.host] : []),
     fits: isSameOutage,
   },
   'parent-of-check': {
@@ -168,7 +176,7 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
     shown: words('a server that is down', 'its other alerts', ['host', 'port'], 'Such as postgresql-down.'),
     source: server(true),
     target: server(false),
-    fits: isSameServer,
+    fits: isSameObject,
   },
   'server-refuses': {
     shown: words(
@@ -177,11 +185,12 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
       ['host', 'port'],
       'Such as redis-refuses-writes and redis-memory-full.',
     ),
-    source: ({ host }, rule) => asServiceRule(rule)?.explains?.map((name) => `${host} ${name}`) ?? [],
-    target: (alert, rule) => (asServiceRule(rule) === undefined ? [] : [`${alert.host} ${alert.rule}`]),
-    fits: (source, target) => isSameServer(source, target) && source.labels['slot_name'] === target.labels['slot_name'],
+    source: ({ host }, rule) => rule?.holdsBack.map((name) => `${host} ${name}`) ?? [],
+    target: builtInName,
+    fits: (source, target, ruleOf) =>
+      isSameObject(source, target, ruleOf) && source.labels['slot_name'] === target.labels['slot_name'],
     // A limit that is used up shows at once. The refusals show only in a later reading, after a client has met the limit.
-    waitMs: ({ rule }) => (USED_UP_FROM.has(rule) ? inhibitions.wait.queueMs : 0),
+    waitMs: (_, rule) => (rule?.service && rule.usedUpAt !== null ? inhibitions.wait.queueMs : 0),
   },
   'needed-server': {
     shown: words(
@@ -203,7 +212,7 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
       'A warning must not stand for an urgent alert.',
     ),
     source: (alert, rule) => (isAboutCheck(rule) && meansDown(rule) ? needs(alert, rule) : []),
-    target: (alert, rule) => (isEndOfUnit(alert.rule) ? places(alert, rule) : []),
+    target: (alert, rule) => (rule?.about === 'unit' ? places(alert, rule) : []),
     fits: (source, target) => rankOf(source.severity) < rankOf(target.severity) && isSameOutage(source, target),
   },
   'same-thing': {
@@ -217,16 +226,16 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
     source: (alert, rule) => [...places(alert, rule), ...downPlaces(alert, rule)],
     target: (alert, rule) => (meansDown(rule) ? downPlaces : places)(alert, rule),
     // Two rules about one service see different problems, unless a row above says otherwise.
-    fits: (source, target) =>
-      !(SERVICE_RULES.has(source.rule) && SERVICE_RULES.has(target.rule)) &&
-      goesFirst(source, target) &&
+    fits: (source, target, ruleOf) =>
+      !(ruleOf(source)?.service && ruleOf(target)?.service) &&
+      goesFirst(source, target, ruleOf) &&
       isSameOutage(source, target),
     waitMs: clientsWaitMs,
   },
   'killed-thing': {
     shown: words('a service, unit or container that has just failed', 'oom-kill', ['host'], 'It is the likely victim.'),
     source: byHost((alert) => thingKeysOf(alert, isPlace).length > 0),
-    target: byHost((alert, rule) => alert.rule === 'oom-kill' && rule?.metric === 'system.memory.oom_kills'),
+    target: byHost((_, rule) => rule?.means === 'killed'),
     // Only the time ties them. So the kill is held only by a more urgent alert. It waits for any, and then shares its message.
     fits: (source, target) =>
       (rankOf(source.severity) < rankOf(target.severity) || source.firedMs === NOT_YET) &&
@@ -247,16 +256,19 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
     // The agents report it some seconds apart. The first alert waits for the others, so that its message needs no update.
     waitMs: () => inhibitions.wait.scrapeMs,
   },
-  'own-rule-for-target': {
-    shown: words('your rule about “up” or offline hosts', 'target-down', ['host', 'job'], 'Only at its own receivers.'),
-    source: byHost(
-      (alert, rule) =>
-        isAboutScrape(rule) ||
-        rule?.metric === HOST_OFFLINE_METRIC ||
-        (rule?.metric === TARGET_DOWN_METRIC && !isTargetDown(alert, rule)),
+  'own-rule': {
+    shown: words(
+      'your rule',
+      'the built-in alerts that it replaces',
+      ['host', 'job', 'port'],
+      'It names them in “replaces”, or makes the same comparison. Only at its own receivers.',
     ),
-    target: byHost(isTargetDown),
-    fits: sharesJob,
+    source: replacedNames,
+    target: (alert, rule) => (isHostOffline(rule) ? [] : builtInName(alert, rule)),
+    // An old message has told of this outage only if it was as urgent, and about this very object.
+    fits: (source, target, ruleOf) =>
+      isSameObject(source, target, ruleOf, isOlder(source, target)) &&
+      !(isOlder(source, target) && rankOf(source.severity) > rankOf(target.severity)),
     replaces: true,
   },
   'own-rule-for-host': {
@@ -266,31 +278,17 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
       ['host', 'every scrape job'],
       'Only at their own receivers.',
     ),
-    source: byHost((_, rule) => isAboutScrape(rule)),
-    target: byHost(isHostOffline),
+    source: replacedNames,
+    target: (alert, rule) => (isHostOffline(rule) ? builtInName(alert, rule) : []),
     // A job that failed long before says nothing about the machine.
-    fits: (source, target) =>
-      sharesJob(source, target) && source.beganMs >= target.beganMs - 2 * limits.jobs.machineWaitMs,
+    fits: (source, target) => sharesJob(source, target) && !isOlder(source, target),
     cover: (sources, target) => jobsOf(target).every((job) => sources.some((source) => coversJob(source, job))),
-    replaces: true,
-  },
-  'own-rule-for-service': {
-    shown: words(
-      'your rule about a service',
-      'the built-in alert about the same metric',
-      ['host', 'port'],
-      'Only at its own receivers.',
-    ),
-    source: ({ host }, rule) => sameTopicOf(rule)?.builtIn.map((name) => `${host} ${name}`) ?? [],
-    target: (alert, rule) => (asServiceRule(rule) === undefined ? [] : [`${alert.host} ${alert.rule}`]),
-    fits: isSameServer,
     replaces: true,
   },
   'silent-job': {
     shown: words('job-silent', 'host-offline', ['job', 'sender'], 'Only at its own receivers.'),
     source: (alert, rule) => (rule?.metric === JOB_SILENT_METRIC ? sentJobsOf(alert) : []),
-    target: (alert, rule) => (isHostOffline(alert, rule) ? [...jobsOf(alert), ...sentJobsOf(alert)] : []),
-    graceMs: () => limits.jobs.togetherMs,
+    target: (alert, rule) => (isHostOffline(rule) ? [...jobsOf(alert), ...sentJobsOf(alert)] : []),
     replaces: true,
   },
 };

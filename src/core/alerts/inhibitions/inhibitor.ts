@@ -7,16 +7,17 @@
 //   1. Every held alert has a root that is not held. So the alerts of a cycle are all sent.
 //   2. A root that can send no more messages, because it is silenced or recovers, holds only the alerts that its messages have named.
 //   3. A source that has ended holds until its targets have had the time to recover, too.
-//   4. An alert never gives way to one that it holds back.
-import { cached } from '../../cached.ts';
+//   4. By a built-in row, a cause does not hold what has worked under it and fails anew.
+//   5. An alert that Prometheus would not have sent, and that reaches nobody, is no source of `inhibit_rules`.
+import { cached, remembered } from '../../cached.ts';
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
-import { type AgreedAlert, alertKey, type AlertLog, type Delivery } from '../alert-log.ts';
+import { type AgreedAlert, alertKey, type AlertLog, isFromPrometheus } from '../alert-log.ts';
 import type { Rule } from '../rule.ts';
-import { createStandIns, type StandIns, type Timed } from '../stand-ins.ts';
+import type { Timed } from '../stand-ins.ts';
 import { type Row, settlingMs } from './built-in.ts';
 import type { Inhibition } from './inhibition.ts';
-import { namedTest } from './naming.ts';
+import { type Outages, outagesIn } from './naming.ts';
 import { Index, type Table, tableOf } from './table.ts';
 
 export interface Hold {
@@ -25,21 +26,22 @@ export interface Hold {
   readonly root: AgreedAlert;
 }
 
-export interface Inhibitor {
+export interface Inhibitor extends Pick<Outages, 'isNamed'> {
   readonly table: Table;
-  readonly standIns: StandIns;
   /** Undefined unless the alert is held back. It need not be recorded yet. */
   holdOf(alert: Timed): Hold | undefined;
   /** The alerts in the tree of this one, nearest first. Empty unless it is a root. */
   heldUnder(alert: Timed): readonly AgreedAlert[];
   /** True if a source of the `inhibit_rules` of alertmanager.yml fits it. */
   isInhibitedByFile(alert: Timed): boolean;
-  /** The alerts for which this one stands in. */
+  /** The alerts that tell the same as this one. */
+  replacing(alert: Timed): readonly AgreedAlert[];
+  /** The alerts that this one replaces. */
   replacedBy(alert: Timed): readonly AgreedAlert[];
+  /** The alerts whose messages speak for a root: itself, those that replace it, and after its end those that have held it. */
+  speakersOf(root: AgreedAlert): readonly AgreedAlert[];
   /** True if a root sends no more messages (invariant 2). */
   isMute(root: AgreedAlert): boolean;
-  /** True if this message about the cause has named the alert. */
-  isNamed(alert: Timed, cause: Timed, delivery: Delivery): boolean;
 }
 
 export interface InhibitorState {
@@ -131,21 +133,27 @@ const withoutIdleSources =
         }))
       : table(alert);
 
-export function createInhibitor(state: InhibitorState, isSilenced: (alert: Timed) => boolean): Inhibitor {
+export function createInhibitor(
+  state: InhibitorState,
+  isSilenced: (alert: Timed) => boolean,
+  hasReceiver: (alert: Timed) => boolean,
+): Inhibitor {
   const { alerts, rules, now } = state;
   const wholeTable = tableOf(state.inhibitions ?? NO_INHIBITIONS, rules);
   const table = withoutIdleSources(wholeTable);
-  const isNamed = namedTest(rules);
+  const { isNamed, isRelapse } = outagesIn(alerts.past, rules, now);
   const ageOf = ({ sinceMs }: AgreedAlert): Millis => Math.abs(now - sinceMs);
   const all = [...alerts.active.values(), ...alerts.past.filter((alert) => ageOf(alert) < graceMaxMs)];
   const sources = new Index(table, 'source', all);
 
   function counts(source: AgreedAlert, target: Timed, row: Row): boolean {
+    if ('shown' in row && isRelapse(target, source)) return false;
+    if (row.isFromFile && !isFromPrometheus(source) && !hasReceiver(source)) return false;
     if (source.state !== 'ended') return true;
     // A problem that begins well after the end of the source is a new one.
-    if (!row.replaces && target.beganMs > source.sinceMs + lagMs) return false;
+    if (target.beganMs > source.sinceMs + lagMs) return false;
     const rule = rules.get(target.rule);
-    const usualMs = row.replaces ? 0 : settlingMs(rule) + (target.ties?.lagMs ?? 0);
+    const usualMs = row.replaces ? limits.jobs.standInMs : settlingMs(rule) + (target.ties?.lagMs ?? 0);
     return ageOf(source) < (row.graceMs?.(rule) ?? usualMs);
   }
 
@@ -157,26 +165,18 @@ export function createInhibitor(state: InhibitorState, isSilenced: (alert: Timed
     return [...new Set([...byRow].flatMap(([row, found]) => (row.cover?.(found, alert) === false ? [] : found)))];
   }
 
-  /** Invariant 4. A root that may give way itself could close a longer circle. */
-  function mayStandIn(alert: AgreedAlert): boolean {
-    const root = holds.get(alert)?.root;
-    return root === undefined || replacing(root).length === 0;
-  }
-
-  const standIns = createStandIns(replacing, mayStandIn, rules, now);
-
-  /** The alerts whose messages speak for a root that sends no more; null if it does. */
-  const sendersByRoot = new Map<AgreedAlert, readonly AgreedAlert[] | null>();
-  function lastSenders(root: AgreedAlert): readonly AgreedAlert[] | null {
-    const senders = [root, ...replacing(root)];
-    const isRecovering = root.state === 'recovering' && ageOf(root) >= recoveringMs;
-    return isRecovering || senders.some(isSilenced) || standIns.isReplacedForGood(root) ? senders : null;
-  }
-
-  function mayHide(root: AgreedAlert, alert: Timed): boolean {
-    const senders = cached(sendersByRoot, root, lastSenders);
-    return senders?.some((sender) => sender.deliveries.some((delivery) => isNamed(alert, sender, delivery))) ?? true;
-  }
+  const speakersOf = remembered((root: AgreedAlert): AgreedAlert[] => {
+    const found = new Set([root]);
+    for (const each of root.state === 'ended' ? found : [])
+      for (const [source] of each.deliveries.length === 0 ? sources.meeting(each) : []) found.add(source);
+    return [...found].flatMap((each) => [each, ...replacing(each)]);
+  });
+  const isMute = remembered(
+    (root: AgreedAlert): boolean =>
+      (root.state === 'recovering' && ageOf(root) >= recoveringMs) || [root, ...replacing(root)].some(isSilenced),
+  );
+  const mayHide = (root: AgreedAlert, alert: Timed): boolean =>
+    !isMute(root) || speakersOf(root).some((one) => one.deliveries.some((delivery) => isNamed(alert, one, delivery)));
 
   const involved = all.filter((alert) => table(alert).source.length > 0 || sources.mayMeet(alert, false));
   const holds = growTrees(table, involved, { counts, mayHide });
@@ -189,9 +189,10 @@ export function createInhibitor(state: InhibitorState, isSilenced: (alert: Timed
 
   return {
     table: wholeTable,
-    standIns,
+    replacing,
     isNamed,
-    isMute: (root) => cached(sendersByRoot, root, lastSenders) !== null,
+    speakersOf,
+    isMute,
     holdOf(alert) {
       const recorded = alerts.active.get(alertKey(alert));
       if (recorded?.beganMs === alert.beganMs) return holds.get(recorded);

@@ -3,9 +3,10 @@
 // A message also names things whose alerts are still to come, such as the checks behind a router. These then need no further message.
 import { cached } from '../../cached.ts';
 import { hash32 } from '../../hash.ts';
+import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
-import { type AgreedAlert, alertKey, type Delivery } from '../alert-log.ts';
-import type { Rule } from '../rule.ts';
+import { type AgreedAlert, alertKey, type AlertLog, type Delivery } from '../alert-log.ts';
+import { recoveryMs, type Rule } from '../rule.ts';
 import type { Timed } from '../stand-ins.ts';
 import { isSameOutage } from './built-in.ts';
 import { meansDown, thingKeysOf } from './ties.ts';
@@ -25,27 +26,66 @@ type Rules = ReadonlyMap<string, Rule>;
 /** A message that only warns of a thing has not said that it is down. So the two have different marks. */
 const warnedKeysOf = (alert: Timed): string[] => thingKeysOf(alert).map((key) => `warned ${key}`);
 
-/** A message of release 0.3.0 counts as naming all, so that an upgrade sends nothing. */
-export const namedTest =
-  (rules: Rules) =>
-  (alert: Timed, cause: Timed, { named }: Delivery): boolean => {
-    if (named === undefined) return true;
-    const marks = cached(markSets, named, () => new Set(named));
-    const things = [...thingKeysOf(alert), ...(meansDown(rules.get(alert.rule)) ? [] : warnedKeysOf(alert))];
-    return [alertKey(alert), ...(isSameOutage(cause, alert) ? things : [])].some((key) => marks.has(hash32(key)));
+export interface Outages {
+  /** True if the alert's subject has worked for a while under this cause. Then the cause does not explain it. */
+  isRelapse(alert: Timed, cause: Timed): boolean;
+  /** True if this message about the cause has named the alert, and not only an earlier outage of its subject. */
+  isNamed(alert: Timed, cause: Timed, delivery: Delivery): boolean;
+}
+
+const { outageMs, lagMs, marksMax } = limits.alerts.inhibitions;
+const pastByKey = new WeakMap<AlertLog['past'], Map<string, AgreedAlert[]>>();
+
+function newestFirstByKey(past: AlertLog['past']): Map<string, AgreedAlert[]> {
+  const byKey = new Map<string, AgreedAlert[]>();
+  for (const alert of past.toReversed()) cached(byKey, alertKey(alert), () => []).push(alert);
+  return byKey;
+}
+
+export function outagesIn(past: AlertLog['past'], rules: Rules, now: Millis): Outages {
+  /** Alerts that follow each other closely are one outage. Returns its beginning, and the end of the one before it or 0. */
+  function outageOf(alert: Timed): { readonly beganMs: Millis; readonly formerEndMs: Millis } {
+    const rule = rules.get(alert.rule);
+    // An alert ends some time after its subject works again.
+    const gapMs = outageMs - lagMs - (rule === undefined ? 0 : recoveryMs(rule));
+    let { beganMs } = alert;
+    for (const former of cached(pastByKey, past, newestFirstByKey).get(alertKey(alert)) ?? []) {
+      if (former.beganMs >= beganMs) continue;
+      if (beganMs - former.sinceMs >= gapMs) return { beganMs, formerEndMs: former.sinceMs };
+      beganMs = former.beganMs;
+    }
+    return { beganMs, formerEndMs: 0 };
+  }
+
+  function isRelapse(alert: Timed, cause: Timed): boolean {
+    const { beganMs, formerEndMs } = outageOf(alert);
+    return formerEndMs > cause.beganMs && beganMs - cause.beganMs >= outageMs;
+  }
+
+  return {
+    isRelapse,
+    isNamed(alert, cause, { named, atMs }) {
+      // Without the format `release-0.4`, no marks are recorded.
+      const has = (key: string) =>
+        named === undefined || cached(markSets, named, () => new Set(named)).has(hash32(key));
+      // An alert seems to begin in the future if the clock was set back.
+      if (has(alertKey(alert)) && (outageOf(alert).beganMs <= atMs || alert.beganMs > now)) return true;
+      const things = [...thingKeysOf(alert), ...(meansDown(rules.get(alert.rule)) ? [] : warnedKeysOf(alert))];
+      return isSameOutage(cause, alert) && things.some(has) && !isRelapse(alert, cause);
+    },
   };
+}
 
 /** A text may name its check by the title. */
 const thingsInText = ({ ties, text, subject }: AgreedAlert): string[] =>
   ties?.things.filter((thing) => thing === `check ${subject}` || text.includes(thing.slice(thing.indexOf(' ') + 1))) ??
   [];
 
-/** @param prospects the alerts that the cause would hold if they fired. @param before its last delivery to this receiver. */
+/** @param prospects the alerts that the cause would hold if they fired. */
 export function namingOf(
   cause: AgreedAlert,
   held: readonly AgreedAlert[],
   prospects: readonly Timed[],
-  before: Delivery,
   rules: Rules,
 ): Naming {
   // An alert that has ended says nothing about the next ones of its things.
@@ -56,12 +96,11 @@ export function namingOf(
   const said = new Set(current.flatMap(thingsInText));
   const things = new Set([...places, ...prospects.flatMap(({ ties }) => ties?.things[0] ?? [])]);
   const keysOf = (alert: Timed) => (meansDown(rules.get(alert.rule)) ? thingKeysOf(alert) : warnedKeysOf(alert));
-  const keys = [...held.map(alertKey), ...[...current, ...prospects].flatMap(keysOf)];
-  // An alert that comes and goes is named once.
-  const marks = new Set([...keys.map((key) => hash32(key)), ...(before.named ?? [])]);
+  const keys = [...current.slice(1).map(alertKey), ...[...current, ...prospects].flatMap(keysOf)];
+  const marks = new Set(keys.map((key) => hash32(key)));
   return {
     held,
     foreseen: [...things].filter((thing) => !said.has(thing)),
-    marks: [...marks].slice(0, limits.alerts.inhibitions.marksMax),
+    marks: [...marks].slice(0, marksMax),
   };
 }

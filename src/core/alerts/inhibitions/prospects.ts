@@ -11,6 +11,7 @@ import { labelsOfHost } from '../../labels.ts';
 import { limits } from '../../limits.ts';
 import { matchHosts } from '../../own-hosts.ts';
 import { type AgreedAlert, alertKey } from '../alert-log.ts';
+import { isServiceDown } from '../meaning.ts';
 import type { Rule } from '../rule.ts';
 import type { Selectable } from '../selection.ts';
 import type { Timed } from '../stand-ins.ts';
@@ -72,11 +73,12 @@ export function prospectsOf(outlook: Outlook): Prospect[] {
     const about = { rule: 'check-down', subject: name, host: '', labels: { check: name } };
     add(about, workedMsOf(verdict), checkWaitMs(outlook.checkOf(name), verdict, now));
   }
+  const downRules = [...rules.values()].filter((rule) => rule.isBuiltIn && isServiceDown(rule));
   for (const { hostId: host, kind, lastSeen, services } of hosts.values()) {
     if (kind === 'host') add({ rule: 'host-offline', subject: host, host, labels: {} }, lastSeen ?? 0, wait.hostMs);
     for (const { name, port, state, down } of services) {
       if (state !== 'read' && !down) continue;
-      const rule = rules.has(`${name}-down`) ? `${name}-down` : 'target-down';
+      const rule = downRules.find(({ service }) => service === name)?.name ?? 'target-down';
       const labels = { instance: instanceName(host), job: name, port: String(port) };
       add({ rule, subject: `${host} ${name}:${port}`, host, labels }, down ? 0 : now - wait.scrapeMs, wait.serviceMs);
     }
@@ -122,7 +124,8 @@ export function indexProspects(table: Table, prospects: readonly Prospect[]): Pr
         // gathering.ts waits for an alert's own host.
         if (hasTime && parent.workedMs <= alert.beganMs + hangMs && !row.isOwnHost) return alertKey(parent);
       }
-      const isEarly = table(alert).target.some(({ row }) => Math.abs(now - alert.firedMs) < (row.waitMs?.(alert) ?? 0));
+      const { rule, target } = table(alert);
+      const isEarly = target.some(({ row }) => Math.abs(now - alert.firedMs) < (row.waitMs?.(alert, rule) ?? 0));
       return isEarly ? ANY_SOURCE : '';
     },
     under(alerts) {

@@ -19,7 +19,7 @@ interface Key {
   readonly text: string;
 }
 
-export type Table = (alert: Timed) => Readonly<Record<SideName, readonly Key[]>>;
+export type Table = (alert: Timed) => Readonly<Record<SideName, readonly Key[]> & { rule: Rule | undefined }>;
 
 /** Sees only the labels that Alertmanager would get. So a rule of Prometheus without a severity has none. */
 const exactly = (matchers: readonly string[]) => (alert: Timed) =>
@@ -52,12 +52,14 @@ export const tableOf = (inhibitions: ReadonlyMap<string, Inhibition>, rules: Rea
     () => {
       const rows = [...Object.values(BUILT_IN_ROWS), ...Array.from(inhibitions, rowOf)];
       const known = new WeakMap<Timed, ReturnType<Table>>();
-      const keysOf = (alert: Timed, side: SideName): Key[] =>
-        rows.flatMap((row, at) =>
-          row[side](alert, rules.get(alert.rule)).map((key) => ({ row, text: `${at} ${key}` })),
-        );
-      return (alert) =>
-        cached(known, alert, () => ({ source: keysOf(alert, 'source'), target: keysOf(alert, 'target') }));
+      function describe(alert: Timed): ReturnType<Table> {
+        const rule = rules.get(alert.rule);
+        const keysOf = (side: SideName): Key[] =>
+          rows.flatMap((row, at) => row[side](alert, rule).map((key) => ({ row, text: `${at} ${key}` })));
+        const source = keysOf('source').filter(({ row }) => !(rule?.hidesNothing && 'shown' in row));
+        return { rule, source, target: keysOf('target') };
+      }
+      return (alert) => cached(known, alert, describe);
     },
   );
 
@@ -87,10 +89,11 @@ export class Index<Member extends Timed> {
   /** The members that meet an alert of the other side. @param replaces selects the rows with this field, or the others. */
   *meeting(alert: Timed, replaces = false): Generator<readonly [Member, Row]> {
     const isSources = this.#side === 'source';
+    const ruleOf = (one: Timed) => this.#table(one).rule;
     for (const { row, text } of this.#table(alert)[isSources ? 'target' : 'source']) {
       if ((row.replaces === true) !== replaces) continue;
       for (const member of this.#groups.get(text) ?? []) {
-        const fits = isSources ? row.fits?.(member, alert) : row.fits?.(alert, member);
+        const fits = isSources ? row.fits?.(member, alert, ruleOf) : row.fits?.(alert, member, ruleOf);
         const isSame = member.rule === alert.rule && member.subject === alert.subject;
         if (fits !== false && !isSame) yield [member, row];
       }

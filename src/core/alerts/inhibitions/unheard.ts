@@ -21,7 +21,7 @@ export function unheardBy(
   );
 
   function takeUnder(root: AgreedAlert): AgreedAlert[] {
-    // A stand-in takes over the tree of the alert that it replaces.
+    // An alert takes over the tree of one that it replaces.
     const heads = [root, ...Array.from(unheard.meeting(root, true), ([alert]) => alert)];
     const tree = [...heads];
     for (const cause of tree)

@@ -6,6 +6,8 @@
 //   3. An alert for which nobody is on duty waits for the next who is. They hear of it even if it has ended by then.
 import type { Millis } from '../../ids.ts';
 import type { AgreedAlert } from '../alert-log.ts';
+import { isMuted } from '../alertmanager/route-tree.ts';
+import { routesTo } from '../alertmanager/routed.ts';
 import { isRoutedTo, routeOf } from '../routing.ts';
 import type { Rule } from '../rule.ts';
 import type { Selectable } from '../selection.ts';
@@ -17,8 +19,15 @@ export type Handled = Pick<AgreedAlert, 'acknowledged' | 'notified'> & Partial<P
 export interface Duty {
   /** The ways on which the alert reaches this receiver now. */
   waysOf(alert: Selectable, name: string): readonly Way[];
-  /** `after` and `repeat` for this alert. @returns undefined if the receiver is off duty. */
-  timingOf(alert: Selectable, name: string): Pick<Way, 'afterMs' | 'repeatMs'> | undefined;
+  /** True if there is such a way. */
+  chooses(alert: Selectable, name: string): boolean;
+  /** Like `chooses`, but false while alertmanager.yml mutes the alert's routes to it. */
+  isOpen(alert: Selectable, name: string): boolean;
+  hasReceiver(alert: Selectable): boolean;
+  /** The next time at which the receiver is on duty for the alert. */
+  nextTurn(alert: Selectable, name: string): Millis | undefined;
+  /** `after` and `repeat` for this alert. */
+  timingOf(alert: Selectable, name: string): Pick<Way, 'afterMs' | 'repeatMs'>;
   /** True if the alert was acknowledged before the receiver came on duty. */
   isTakenBefore(alert: Selectable & Handled, name: string): boolean;
   /** True if the receiver has come on duty again since this time. */
@@ -34,11 +43,9 @@ export interface Duty {
 const hasOneOf = (roster: Roster, ways: readonly Way[]): boolean =>
   ways.some(({ chooser, receiver }) => roster.ways.get(chooser)?.receiver === receiver);
 
-export function createDuty(
-  receivers: Receivers,
-  ruleOf: (name: string) => Pick<Rule, 'to'> | undefined,
-  now: Millis,
-): Duty {
+type RuleOf = (name: string) => Pick<Rule, 'to'> | undefined;
+
+function createWays(receivers: Receivers, ruleOf: RuleOf, now: Millis) {
   const rosters = rostersOf(receivers);
   const current = rosters.at(now);
 
@@ -63,8 +70,6 @@ export function createDuty(
     return own.length > 0 ? own : all.filter(({ chooser }) => current.choosing.has(chooser));
   }
 
-  const isAlways = ({ chooser, receiver }: Way): boolean => chooser === receiver && !receivers.get(chooser)?.during;
-
   function isMeantForAny(alert: Selectable): boolean {
     const rule = ruleOf(alert.rule);
     return [...receivers].some(
@@ -75,19 +80,39 @@ export function createDuty(
     );
   }
 
-  /** 0 unless the alert has ended before the receiver came on duty for it. */
-  function endWaitsUntil(alert: AgreedAlert, name: string): Millis {
-    if (alert.notified.includes(name) || !isMeantForAny(alert)) return 0;
-    for (const roster of rosters.from(alert.sinceMs))
-      if (waysIn(roster, alert, name).length > 0) return roster.from > alert.sinceMs ? roster.from : 0;
-    return 0;
+  /** Undefined unless the receiver comes on duty for the alert only after this time. */
+  function turnAfter(sinceMs: Millis, alert: Selectable, name: string): Millis | undefined {
+    for (const roster of isMeantForAny(alert) ? rosters.from(sinceMs) : [])
+      if (waysIn(roster, alert, name).length > 0) return roster.from > sinceMs ? roster.from : undefined;
+    return undefined;
+  }
+
+  return { rosters, current, waysIn, receiversIn, currentWays, isMeantForAny, turnAfter };
+}
+
+export function createDuty(receivers: Receivers, ruleOf: RuleOf, now: Millis): Duty {
+  const { rosters, current, waysIn, receiversIn, currentWays, isMeantForAny, turnAfter } = createWays(
+    receivers,
+    ruleOf,
+    now,
+  );
+  const isAlways = ({ chooser, receiver }: Way): boolean => chooser === receiver && !receivers.get(chooser)?.during;
+
+  function isOpen(alert: Selectable, name: string): boolean {
+    if (waysIn(current, alert, name).length === 0) return false;
+    const { routed, alertmanager } = receivers.get(name) ?? {};
+    return !routed || !alertmanager || routesTo(routed, alertmanager.receiver, alert).some((one) => !isMuted(one, now));
   }
 
   return {
     waysOf: (alert, name) => waysIn(current, alert, name),
+    chooses: (alert, name) => waysIn(current, alert, name).length > 0,
+    isOpen,
+    hasReceiver: (alert) => [...receivers.keys()].some((name) => isOpen(alert, name)),
+    nextTurn: (alert, name) => turnAfter(now, alert, name),
     timingOf(alert, name) {
       const ways = currentWays(alert, name);
-      if (ways.length <= 1) return ways[0];
+      if (ways.length <= 1) return ways[0] ?? routeOf(receivers.get(name) ?? {});
       const repeats = ways.map(({ repeatMs }) => repeatMs).filter(Boolean);
       const afterMs = Math.min(...ways.map((way) => way.afterMs));
       return { afterMs, repeatMs: repeats.length === 0 ? 0 : Math.min(...repeats) };
@@ -127,7 +152,7 @@ export function createDuty(
       return undefined;
     },
     isEndDue(alert, name, givenUpMs) {
-      const waitedUntil = endWaitsUntil(alert, name);
+      const waitedUntil = alert.notified.includes(name) ? 0 : (turnAfter(alert.sinceMs, alert, name) ?? 0);
       const isRotation = receivers.get(name)?.rotation !== undefined;
       return !isRotation && waitedUntil <= now && Math.max(waitedUntil, alert.sinceMs) > givenUpMs;
     },

@@ -1,6 +1,10 @@
 // Who was told of an alert, who has acknowledged it, and who is next.
-import { Index, Show } from 'solid-js';
+import { createSignal, Index, Show } from 'solid-js';
+import type { Json } from '../../../../../src/actors/api/table/json.ts';
+import { request } from '../../../parts/api.ts';
 import { spanText, whenText } from '../../../parts/format.ts';
+import { createLoader } from '../../../parts/loader.ts';
+import { poll } from '../../../parts/poll.ts';
 import { activeAlerts, type Alert } from '../../../store/alerts.ts';
 import { receiversIn } from '../alert-facts.ts';
 import type { AlertsData } from '../alerts-data.ts';
@@ -15,16 +19,27 @@ interface Step {
   readonly outcome?: keyof typeof TONES;
 }
 
-const TONES = { sent: 'ok', refused: 'bad', failing: 'bad', 'not yet': 'warn', next: undefined } as const;
-/** Formats a list as `mail, ops and pager`. */
-const LIST = new Intl.ListFormat('en-GB');
+const TONES = {
+  sent: 'ok',
+  refused: 'bad',
+  failing: 'bad',
+  'not yet': 'warn',
+  next: undefined,
+  'not sent': undefined,
+} as const;
+const EVERY_MS = 3_000;
+
+type Fate = Json<'AlertFate'>['receivers'][number];
+
+const reasonText = (fate: Fate | undefined): string | undefined =>
+  fate?.untilMs === undefined ? fate?.reason : `${fate.reason} Until ${whenText(fate.untilMs)}.`;
 
 function noteText({ acknowledged }: Alert): string | undefined {
   if (acknowledged?.note === undefined) return undefined;
   return acknowledged.noteBy === acknowledged.by ? acknowledged.note : `${acknowledged.noteBy}: ${acknowledged.note}`;
 }
 
-function stepsOf(alert: Alert, data: AlertsData): Step[] {
+function stepsOf(alert: Alert, data: AlertsData, fates: readonly Fate[]): Step[] {
   const { to, notified, refusedBy, notifiedOfEnd, deliveries = [], acknowledged, unacknowledged, nextOnDuty } = alert;
   const receiverOf = (name: string) => data.receivers()?.find((receiver) => receiver.name === name);
   const about = (who: string) => ({ who, what: receiverOf(who) ? `by ${receiverOf(who)?.kind}` : '' });
@@ -45,10 +60,14 @@ function stepsOf(alert: Alert, data: AlertsData): Step[] {
   if (acknowledged)
     past.push({ atMs: acknowledged.atMs, who: acknowledged.by, what: 'acknowledged', detail: noteText(alert) });
   const owed = nextOnDuty ? [] : to.filter((name) => !notified.includes(name) && !notifiedOfEnd.includes(name));
-  return [
+  const steps = [
     ...past.sort((a, b) => (a.atMs ?? 0) - (b.atMs ?? 0)),
     ...owed.map(
-      (name): Step => ({ ...about(name), detail: failureOf(name), outcome: failureOf(name) ? 'failing' : 'not yet' }),
+      (name): Step => ({
+        ...about(name),
+        detail: failureOf(name) ?? reasonText(fates.find((fate) => fate.name === name)),
+        outcome: failureOf(name) ? 'failing' : 'not yet',
+      }),
     ),
     ...receiversIn(notifiedOfEnd).map((who): Step => ({ who, what: 'was told of the end' })),
     ...(nextOnDuty?.receivers ?? []).map(
@@ -71,20 +90,26 @@ function stepsOf(alert: Alert, data: AlertsData): Step[] {
         }),
       ),
   ];
-}
-
-/** Says why some or all receivers get no message; '' if nothing keeps them from it. */
-function hindranceOf({ state, ruleNow, heldBy, replacedBy = [] }: Alert): string {
-  if (state === 'silenced') return 'It is silenced.';
-  if (heldBy !== '') return 'Its likely cause holds it back. The messages about that alert name it.';
-  if (state === 'pending') return `It is sent when it has lasted for ${spanText(ruleNow?.for ?? '')}.`;
-  return replacedBy.length > 0 ? `The receivers of ${LIST.format(replacedBy)} get that alert instead.` : '';
+  const others = fates.filter(({ name, told }) => !told && !steps.some(({ who, outcome }) => who === name && outcome));
+  return [
+    ...steps,
+    ...others.map((fate): Step => ({ ...about(fate.name), detail: reasonText(fate), outcome: 'not sent' })),
+  ];
 }
 
 export function Told(props: { alert: Alert; data: AlertsData }) {
-  const steps = () => stepsOf(props.alert, props.data);
+  const [fate, setFate] = createSignal<Json<'AlertFate'>>();
+  const loader = createLoader(() => request('GET /api/v1/alerts/explain', { query: { id: props.alert.id } }), setFate);
+  poll(() => EVERY_MS, loader.load);
+  const steps = () => stepsOf(props.alert, props.data, fate()?.id === props.alert.id ? (fate()?.receivers ?? []) : []);
   const isUnheard = () => props.alert.notified.length + props.alert.notifiedOfEnd.length + props.alert.to.length === 0;
-  const remark = () => [isUnheard() ? 'Nobody was told.' : '', hindranceOf(props.alert)].join(' ').trim();
+  const remark = () =>
+    [
+      isUnheard() && props.alert.heldBy === '' ? 'Nobody was told.' : '',
+      loader.error() === null ? '' : 'The reasons cannot be loaded.',
+    ]
+      .join(' ')
+      .trim();
   return (
     <Part title="Who was told" more={['Receivers', '/alerts?tab=receivers']}>
       <Show when={remark()}>

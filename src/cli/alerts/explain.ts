@@ -1,0 +1,39 @@
+// `vedette alerts explain`: says for each receiver what was sent of an alert, or why not.
+import { linkMark } from '../../core/alerts/link-mark.ts';
+import { invalidArgument } from '../../core/errors.ts';
+import { findBrokers } from '../common/ask-brokers.ts';
+import type { Values } from '../common/flags.ts';
+import { jsonLine, printable } from '../common/printable.ts';
+import { hint } from '../common/process.ts';
+import { cell, table } from '../common/table.ts';
+import { print, timeText } from './output.ts';
+
+export async function explain(values: Values, [word, extra]: readonly string[]): Promise<number> {
+  if (word === undefined || extra !== undefined)
+    throw invalidArgument(
+      'words',
+      'vedette alerts explain takes the id of one alert, or RULE/HOST; vedette alerts list shows the ids',
+    );
+  const ask = await findBrokers(values);
+  const { alerts, past } = await ask('GET /api/v1/alerts');
+  const named = [...alerts, ...past].filter(
+    ({ id, rule, hostId }) => word === `${rule}/${hostId}` || word === linkMark(id),
+  );
+  const answer = await ask('GET /api/v1/alerts/explain', { query: { id: named[0]?.id ?? word } });
+  if (named.length > 1) hint(printable(`${named.length} alerts fit ${word}; this is ${answer.id}`));
+  if (answer.incompleteReason !== undefined) hint(`warning: ${answer.incompleteReason}`);
+  if (values.switch('json')) {
+    print(jsonLine(answer));
+    return 0;
+  }
+  const rows = answer.receivers.map(({ name, told, reason, atMs, untilMs }) => [
+    cell(name),
+    told ? cell(atMs === undefined ? 'yes' : timeText(atMs), 'green') : cell('no', 'yellow'),
+    cell(untilMs === undefined ? reason : `${reason} Until ${timeText(untilMs)}.`),
+  ]);
+  print(`${printable(answer.text)}\n\n`);
+  print(
+    rows.length === 0 ? 'Nobody is told, because there are no receivers.\n' : table(['receiver', 'told', 'why'], rows),
+  );
+  return 0;
+}

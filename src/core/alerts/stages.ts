@@ -1,0 +1,122 @@
+// The stages through which an alert passes on its way to one receiver. Each lets it pass, or has a reason. Messages, the drill and
+// `vedette alerts explain` all follow from this list.
+//
+// The law: unless a person has silenced, inhibited or routed away a critical alert, it is sent, or named in a message about its outage.
+// Only three stages act without a person, and each is bounded:
+//
+//   replacement   a user's alert tells the same. If that has reached nobody, for 15 minutes at most (inhibitions/audience.ts)
+//   inhibition    a message about the cause has named it
+//   cause         such a message is on its way, or a cause may be about to fire. That takes 5 minutes at most
+import type { Millis } from '../ids.ts';
+import { durationText } from '../units.ts';
+import { type AgreedAlert, alertId } from './alert-log.ts';
+import type { Dispatch } from './dispatch.ts';
+import { putOffUntil, type Told } from './inhibitions/audience.ts';
+import type { Handled } from './on-call/duty.ts';
+import { rostersOf } from './on-call/roster.ts';
+import { routeOf } from './routing.ts';
+import { isSentTo } from './rule.ts';
+import { windowOf } from './silence.ts';
+
+/** An alert need not be recorded yet. */
+export type Routable = Told & Handled & Pick<AgreedAlert, 'state' | 'sinceMs' | 'raisedMs'>;
+
+type Ask<Answer> = (alert: Routable, receiver: string, dispatch: Dispatch) => Answer;
+
+export interface Stage {
+  readonly name: string;
+  readonly stops: Ask<boolean>;
+  /** A clause, such as "it is silenced by disks". */
+  readonly reason: Ask<string>;
+  /** The latest time at which it lets the alert pass, if that is known. */
+  readonly until?: Ask<Millis | undefined>;
+}
+
+/** A cause also goes to the receivers of the alerts that it holds back. */
+const route: Stage = {
+  name: 'route',
+  stops: (alert, name, { duty, audience }) => !duty.chooses(alert, name) && !audience.speaksFor(alert, name),
+  reason(alert, name, { receivers, rules, now }) {
+    const rosters = rostersOf(receivers);
+    const receiver = receivers.get(name);
+    const rule = rules.get(alert.rule);
+    if (rosters.onlyMembers.has(name) && !rule?.to.includes(name)) return 'it has no shift for this alert';
+    if (!routeOf(receiver ?? {}).matches(alert))
+      return receiver?.alertmanager ? 'no route leads the alert to it' : 'its match does not fit';
+    if (rule === undefined) return 'the rule was deleted';
+    if (!isSentTo(rule, name) && !receiver?.fallback) return 'the rule names other receivers';
+    if (!rosters.at(now).ways.has(name)) return 'it is off duty';
+    return receiver?.fallback ? 'it is a fallback, and the alert goes to others' : 'the alert goes to others';
+  },
+  until: (alert, name, { duty }) => duty.nextTurn(alert, name),
+};
+
+export const silence: Stage = {
+  name: 'silence',
+  stops: (alert, _, { isSilenced }) => alert.state === 'silenced' || isSilenced(alert),
+  reason: (alert, _, { silencesOf }) =>
+    `it is silenced by ${[...silencesOf(alert).keys()].join(', ') || 'a silence that has just ended'}`,
+  until: (alert, _, { silencesOf, now }) =>
+    Math.max(now, ...Array.from(silencesOf(alert).values(), (one) => windowOf(one, now)?.until ?? now)),
+};
+
+const condition: Stage = {
+  name: 'condition',
+  stops: ({ state }) => state !== 'firing',
+  reason: ({ state, rule }, _, { rules }) =>
+    state === 'pending'
+      ? `it fires when it has lasted for ${durationText(rules.get(rule)?.forMs ?? 0)}`
+      : 'its problem seems to be over',
+  until: ({ state, rule, sinceMs }, _, { rules }) =>
+    state === 'pending' ? sinceMs + (rules.get(rule)?.forMs ?? 0) : undefined,
+};
+
+const replacement: Stage = {
+  name: 'replacement',
+  stops: (alert, name, { audience }) => audience.replacedAt(alert, name) !== 'no',
+  reason(alert, name, { audience, inhibitor, duty }) {
+    const other = inhibitor.replacing(alert).find((one) => duty.chooses(one, name));
+    if (other === undefined) return 'it waits for a rule that may replace it';
+    if (audience.replacedAt(alert, name) === 'yes') return `it is replaced by ${alertId(other)}`;
+    return `it is put off by ${alertId(other)}, which replaces it but is ${other.state === 'firing' ? 'held back' : other.state}`;
+  },
+  until: (alert, name, { audience }) =>
+    audience.replacedAt(alert, name) === 'for now' ? putOffUntil(alert) : undefined,
+};
+
+const heldText: Ask<string> = (alert, name, { inhibitor, audience }) => {
+  const hold = inhibitor.holdOf(alert);
+  if (hold === undefined) return 'it waits for a sign that what it depends on still works';
+  const held = `it is held back by ${alertId(hold.cause)}`;
+  if (audience.isNamedAt(alert, name)) return `${held}, and was named in the message about ${hold.root.rule}`;
+  return audience.isOwed(alert, name) ? `${held}, and the next message about ${hold.root.rule} names it` : held;
+};
+
+const inhibition: Stage = {
+  name: 'inhibition',
+  stops: (alert, name, { audience }) => audience.heldAt(alert, name) === 'yes',
+  reason: heldText,
+};
+
+/** An acknowledgement does not stop the first message to a receiver without `after`. */
+export const escalation: Stage = {
+  name: 'escalation',
+  stops: (alert, name, { duty, audience }) =>
+    !(duty.chooses(alert, name) && audience.isDue(alert, name)) &&
+    !audience.speaksFor(alert, name, (held) => audience.isDue(held, name)),
+  reason: (alert, name, { duty }) =>
+    alert.acknowledged === null
+      ? `it is sent there only if nobody acknowledges it for ${durationText(duty.timingOf(alert, name).afterMs)}`
+      : `${alert.acknowledged.by} has acknowledged it`,
+  until: (alert, name, { duty }) =>
+    alert.acknowledged === null && alert.raisedMs > 0 ? alert.raisedMs + duty.timingOf(alert, name).afterMs : undefined,
+};
+
+/** This stage only delays. An alert that ends here is still told. */
+export const cause: Stage = {
+  name: 'cause',
+  stops: (alert, name, { audience }) => audience.heldAt(alert, name) === 'for now',
+  reason: heldText,
+};
+
+export const STAGES: readonly Stage[] = [route, silence, condition, replacement, inhibition, escalation, cause];
