@@ -95,7 +95,20 @@ export const TOOLS: readonly Tool[] = [
     view: ({ alerts, past, complete }) => {
       const bySeverity = alerts.toSorted((a, b) => rankOf(a.severity) - rankOf(b.severity));
       const results = [...troubleFirst(bySeverity, 'recovering', 'pending', 'silenced'), ...past].map((alert) => ({
-        ...pick(alert, 'id', 'state', 'severity', 'rule', 'host', 'text', 'textNow', 'value', 'labels', 'annotations'),
+        ...pick(
+          alert,
+          'id',
+          'state',
+          'severity',
+          'rule',
+          'host',
+          'text',
+          'textNow',
+          'unknown',
+          'value',
+          'labels',
+          'annotations',
+        ),
         began: timeText(alert.beganMs),
         ended: alert.state === 'ended' ? timeText(alert.sinceMs) : '',
         acknowledgedBy: alert.acknowledged?.by,

@@ -75,6 +75,8 @@ export async function list(values: Values): Promise<number> {
   for (const { rule, hostId, acknowledged } of values.switch('json') ? [] : alerts)
     if (acknowledged?.note)
       print(`${printable(`${rule}/${hostId}: note by ${acknowledged.noteBy}: ${acknowledged.note}`)}\n`);
+  for (const { rule, hostId, unknown } of values.switch('json') ? [] : alerts)
+    if (unknown) print(`${printable(`${rule}/${hostId}: it waits for samples, because ${unknown}`)}\n`);
   for (const alert of values.switch('json') ? [] : alerts) printLogLines(alert);
   await warnOfFailingRules(ask);
   if (!answer.complete)

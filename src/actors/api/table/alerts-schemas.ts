@@ -106,6 +106,7 @@ const Alert = z.object({
   firedMs: time.describe('The time at which the alert fired; 0 if it has not.'),
   value,
   text,
+  unknown: text.exactOptional().describe('The reason why nobody knows whether its problem lasts.'),
   textNow: text.exactOptional().describe('The text with the current reason, if `text` has an earlier one.'),
   checkHost: text.exactOptional().describe('The host that its check belongs to.'),
   labels: labels.describe('The labels of the series. Empty for a rule with `metric` and one alert for each host.'),

@@ -78,6 +78,7 @@ function Head(props: { alert: Alert }) {
         {props.alert.text}
       </h1>
       <Show when={props.alert.firstText}>{(text) => <p class="muted">The messages say: {text()}</p>}</Show>
+      <Show when={props.alert.unknown}>{(why) => <p class="muted">It waits for samples, because {why()}.</p>}</Show>
       <Subject alert={props.alert} />
       <Show when={successor()}>
         {(alert) => (
