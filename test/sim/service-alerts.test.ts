@@ -311,6 +311,15 @@ test('a rule that stays pending or is silenced hides no critical alert after 15 
   assert.equal(await news(2 * MINUTE), ['ops: PostgreSQL on db is down', 'ops: Redis on db is down']);
 });
 
+test('a built-in alert does not wait for a slow rule about another host, or for other receivers', async () => {
+  const db: Page = { pg_up: 0, redis_up: 0 };
+  const { news, load, alerts, ask } = await watched({ db });
+  await ask(alerts().putReceiver('ops', { url: 'https://example.com/ops', match: { severity: ['critical'] } }));
+  await load('Lab', { expr: 'max_over_time(pg_up{instance=~"lab.*"}[9m]) == 0', labels: { severity: 'critical' } });
+  await load('Mild', { expr: 'max_over_time(redis_up[9m]) == 0', labels: { severity: 'info' } });
+  assert.equal(await news(90_000), ['ops: PostgreSQL on db is down', 'ops: Redis on db is down']);
+});
+
 test('a rule that says `replaces` is sent instead, for the server that its labels name', async () => {
   const db: Page = { 'redis_up{port=1}': 0, 'redis_up{port=2}': 0, 'queue_errors{port=1}': 9 };
   const { news, alerts, ask } = await watched({ db });

@@ -1,16 +1,18 @@
 // The rules are evaluated at different times. So a built-in alert waits for a user's alert that may replace it (replacement.ts) to begin,
 // and for its own end after the end of that one.
 import { cached } from '../cached.ts';
+import { VedetteError } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { splitValues } from '../labels.ts';
 import { limits } from '../limits.ts';
 import type { AgreedAlert, Alert } from './alert-log.ts';
 import { HOST_OFFLINE_METRIC, isBuiltInMetric, MACHINE_OFFLINE_METRIC } from './built-in.ts';
-import type { DispatchState } from './dispatch.ts';
+import { conditionsOf } from './conditions.ts';
+import type { AudienceState } from './inhibitions/audience.ts';
 import { replacementOf } from './replacement.ts';
-import { isSentTo, type Rule } from './rule.ts';
+import type { Rule } from './rule.ts';
 import { defaultIntervalMs } from './schedule.ts';
-import type { Selectable } from './selection.ts';
+import { type Selectable, selectAlerts } from './selection.ts';
 
 export { rangeOf } from './parsed-query.ts';
 export { isAboutScrape } from './replacement.ts';
@@ -44,11 +46,34 @@ export const sentJobsOf = ({ seriesLabels }: Pick<Alert, 'seriesLabels'>): strin
 /** A user's rule whose alert may replace a built-in one, and how much later it may begin. */
 interface Awaited {
   readonly rule: Rule;
-  readonly job: string | undefined;
+  readonly watches: (alert: Timed) => boolean;
   readonly waitMs: Millis;
 }
 
 const awaitedRules = new WeakMap<ReadonlyMap<string, Rule>, ReadonlyMap<string, readonly Awaited[]>>();
+
+/** A guess from the rule's selectors. If it wrongly says no, somebody gets two messages. */
+function watchedBy(rule: Rule, job: string | undefined): Awaited['watches'] {
+  const [first] = rule.promql === '' ? [] : conditionsOf(rule);
+  const matchers = (first?.matchers ?? []).flatMap(({ label, op, value }) =>
+    label === 'instance' || label === 'port' ? `${label}${op}${JSON.stringify(value)}` : [],
+  );
+  try {
+    return selectAlerts(rule.hosts, job === undefined ? {} : { job }, matchers, 'some');
+  } catch (error) {
+    if (error instanceof VedetteError) return () => false;
+    throw error;
+  }
+}
+
+/** The alert that the rule would raise about the same. */
+function asAlertOf({ name, severity, prometheus }: Rule, alert: Timed): Selectable {
+  const labels: Alert['labels'] = {
+    ...alert.labels,
+    ...(prometheus && { alertname: prometheus.name, ...prometheus.labels }),
+  };
+  return { ...alert, rule: name, severity: labels['severity'] ?? severity, labels };
+}
 
 /** By the name of the built-in rule. */
 function awaitedOf(rules: ReadonlyMap<string, Rule>): Map<string, Awaited[]> {
@@ -64,7 +89,11 @@ function awaitedOf(rules: ReadonlyMap<string, Rule>): Map<string, Awaited[]> {
       : windowMs / limits.alerts.perWindow;
     const lagMs = isBuiltInMetric(rule.metric) ? OFFLINE_MS : Math.min(ruleWaitMaxMs, replacement.rangeMs + everyMs);
     for (const name of replacement.rules.filter((one) => rules.get(one)?.isBuiltIn))
-      cached(awaited, name, () => []).push({ rule, job: replacement.job, waitMs: lagMs + ROUNDS_MS });
+      cached(awaited, name, () => []).push({
+        rule,
+        watches: watchedBy(rule, replacement.job),
+        waitMs: lagMs + ROUNDS_MS,
+      });
   }
   return awaited;
 }
@@ -80,11 +109,11 @@ export function awaitsReplacement(
   alert: Timed,
   receiver: string,
   isReplaced: boolean,
-  { rules, now }: DispatchState,
+  { rules, duty, now }: AudienceState,
 ): boolean {
   const { waitsUntilMs = 0, beganMs } = alert;
   const isEnding = waitsUntilMs === WHILE_COVERED || (now < waitsUntilMs && waitsUntilMs - now <= standInMs);
-  const mayBegin = ({ rule, job, waitMs }: Awaited): boolean =>
-    Math.abs(now - beganMs) < waitMs && (job === undefined || jobsOf(alert).includes(job)) && isSentTo(rule, receiver);
+  const mayBegin = ({ rule, watches, waitMs }: Awaited): boolean =>
+    Math.abs(now - beganMs) < waitMs && watches(alert) && duty.chooses(asAlertOf(rule, alert), receiver);
   return (isEnding && !isReplaced) || cached(awaitedRules, rules, awaitedOf).get(alert.rule)?.some(mayBegin) === true;
 }
