@@ -168,6 +168,7 @@ async function runAgent(values: Values): Promise<number> {
         ),
         journalctl: journal?.journalctl,
         hasPrograms,
+        unitsFile: counterFileAt(`${directory}/unit-problems`, { mayWrite }),
         counterFile: counterFileAt(`${directory}/counters`, { mayWrite, warn }),
       }),
       startScraper: (broker) =>

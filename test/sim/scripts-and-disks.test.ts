@@ -15,7 +15,7 @@ import type { AgentId, HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
 import { parseScripts } from '../../src/core/scripts/script-file.ts';
 import { createRandom } from '../../src/streams/random.ts';
-import { fakeDisks, withPending } from '../support/fake-disks.ts';
+import { ataDisk, fakeDisks, withPending } from '../support/fake-disks.ts';
 import { allReady, answerOf, startAgent } from '../support/scenes.ts';
 
 const test = suite('scripts and disks');
@@ -82,13 +82,13 @@ async function scene() {
 }
 
 /** Each run takes the next exit code of its script; the last one stays. Its words are never the same. */
-async function withScripts(codes: Record<string, number[]>, every = '1m') {
+async function withScripts(codes: Record<string, number[]>, every = '1m', retries = 1) {
   const { clock, restart, toldWithin } = await scene();
   let saved = '';
   let runs = 0;
   const start = () =>
     startScripts(
-      parseScripts(Object.fromEntries(Object.keys(codes).map((name) => [name, { command: [name], every }]))),
+      parseScripts(Object.fromEntries(Object.keys(codes).map((name) => [name, { command: [name], every, retries }]))),
       {
         clock,
         warn,
@@ -114,7 +114,7 @@ async function withScripts(codes: Record<string, number[]>, every = '1m') {
 }
 
 test('an outage has one message and one end, through changing words, unknown results and a restart', async () => {
-  const codes = { mail: [2, 2, 0, 2, 3], blip: [2, 0, 3, 0, 1, 0] };
+  const codes = { mail: [2, 2, 0, 2, 3], blip: [2, 0, 3, 0, 0, 0, 0, 1, 0] };
   const { restart, toldWithin } = await withScripts(codes);
   assert.equal(await toldWithin(4 * MINUTE), ['firing: Script mail on web-1 fails: mail says 2']);
   restart();
@@ -146,6 +146,15 @@ test('a script that runs once a day is told soon, and switching scripts off only
   assert.equal(await toldWithin(8 * MINUTE), [
     'ended: Script backup on web-1 fails: backup says 2 (it is no longer watched)',
   ]);
+});
+
+test('without retries, each single failure of a frequent script is told', async () => {
+  const codes = { log: [0, 2, 0] };
+  const { toldWithin } = await withScripts(codes, '2s', 0);
+  const told = ['ended: Script log on web-1 fails: log says 2', 'firing: Script log on web-1 fails: log says 2'];
+  assert.equal(await toldWithin(1.5 * MINUTE), told);
+  codes.log = [2, 0];
+  assert.ok((await toldWithin(MINUTE)).includes('firing: Script log on web-1 fails: log says 2'));
 });
 
 async function* somePage() {
@@ -193,16 +202,18 @@ test('the alert of a failing --scrape outlasts a restart, and ends with its flag
   assert.equal(await toldWithin(7 * MINUTE), []);
 });
 
+const pageOf = (host: { read(): Promise<string> }) => ({
+  url: 'disks.prom',
+  intervalMs: limits.disks.pageEveryMs,
+  async *read() {
+    yield await host.read();
+  },
+});
+
 test('a dying disk has one message, while its errors grow and its name changes', async () => {
   const { clock, restart, toldWithin } = await scene();
   const host = fakeDisks(clock);
-  const start = () => ({
-    url: 'disks.prom',
-    intervalMs: limits.disks.pageEveryMs,
-    async *read() {
-      yield await host.read();
-    },
-  });
+  const start = () => pageOf(host);
   host.disks = { sda: withPending('OLD', 40), sdb: withPending('NEW', 0) };
   restart(start);
   assert.equal(await toldWithin(MINUTE), []);
@@ -212,6 +223,26 @@ test('a dying disk has one message, while its errors grow and its name changes',
   ]);
   host.disks = { sda: withPending('NEW', 24), sdb: withPending('OLD', 40) };
   assert.equal(await toldWithin(2 * MINUTE), []);
+});
+
+test('the alerts of a disk and a pool outlast a restart and their own absence, until they are repaired', async () => {
+  const { clock, restart, toldWithin } = await scene();
+  const host = fakeDisks(clock);
+  const start = () => pageOf(host);
+  const poolWith = (used: number) => `vg-pool: 0 2048 thin-pool 7 1/100 ${used}/100 - rw`;
+  const newsWithin = async (ms: number) => (await toldWithin(ms)).map((text) => text.split(' ', 2).join(' '));
+  host.disks = { sda: ataDisk('BAD', [], { smart_status: { passed: false } }) };
+  host.pools = poolWith(95);
+  restart(start);
+  assert.equal(await newsWithin(1.5 * MINUTE), ['firing: Disk', 'firing: Thin']);
+  restart(start);
+  assert.equal(await newsWithin(MINUTE), []);
+  host.disks = {};
+  host.pools = '';
+  assert.equal(await newsWithin(7 * MINUTE), []);
+  host.disks = { sda: withPending('NEW', 0) };
+  host.pools = poolWith(50);
+  assert.equal(await newsWithin(2 * MINUTE), ['ended: Disk', 'ended: Thin']);
 });
 
 test.run();

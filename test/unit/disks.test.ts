@@ -133,6 +133,28 @@ test('a disk that stops answering is not shown as healthy, and a failing one sta
   ]);
 });
 
+test('a failing disk that leaves the bus counts as well only once a new disk has its name', async () => {
+  const clock = createVirtualClock();
+  const host = fakeDisks(clock);
+  async function problemOfA(disks: typeof host.disks): Promise<string | undefined> {
+    host.disks = disks;
+    return /^smartctl_device_problem\{.*"A"\} (.)/m.exec(await host.read())?.[1];
+  }
+  const other = withPending('B', 0);
+  assert.is(await problemOfA({ sda: withPending('A', 0), sdb: other }), '0');
+  assert.is(await problemOfA({ sda: withPending('A', 8), sdb: other }), '1');
+  assert.is(await problemOfA({ sdb: other }), undefined);
+  assert.is(await problemOfA({ sda: withPending('A', 8), sdb: other }), '1', 'it returns with its errors');
+  clock.advance(limits.disks.growthMs);
+  assert.is(await problemOfA({ sda: smartctlError('INQUIRY failed'), sdb: other }), '1', 'silence is no recovery');
+  assert.is(await problemOfA({ sda: other, sdc: withPending('USB', 0) }), undefined);
+  const repaired = { sda: withPending('NEW', 0), sdb: other };
+  assert.is(await problemOfA(repaired), '0');
+  assert.is(await problemOfA(repaired), '0');
+  clock.advance(limits.disks.replacedMs);
+  assert.is(await problemOfA(repaired), undefined);
+});
+
 test('thin pools have the names of LVM, and a broken one is told', async () => {
   const host = fakeDisks(createVirtualClock());
   host.pools = 'No devices found\n';

@@ -86,7 +86,13 @@ test('thresholds and ranges become series', () => {
 test('arguments stay as they were typed, and a wrong file says what would be right', () => {
   const parse = (text: string) => parseScripts(readYaml(text));
   assert.equal(parse('a:\n  command: [x, 010, 1.50, true, 80%, "", "5,4"]'), [
-    { name: 'a', command: ['x', '010', '1.50', 'true', '80%', '', '5,4'], everyMs: 60_000, timeoutMs: 10_000 },
+    {
+      name: 'a',
+      command: ['x', '010', '1.50', 'true', '80%', '', '5,4'],
+      everyMs: 60_000,
+      timeoutMs: 10_000,
+      retries: 1,
+    },
   ]);
   for (const [text, message] of [
     ['a: {command: x --password secret}', /"a": command must be a list(?!.*secret)/],
@@ -94,6 +100,7 @@ test('arguments stay as they were typed, and a wrong file says what would be rig
     ['a: {command: [x], evry: 1m}', /"evry" is not one of .*every/],
     ['a: {command: [x], every: 60}', /"a": every "60" is not a duration: it has no unit/],
     ['a: {command: [x], every: 0s}', /every must be between 1s and 7d, not 0s/],
+    ['a: {command: [x], retries: -1}', /"a": retries is "-1"; it must be a whole number from 0 to 10/],
     ['a: [x]', /write its fields below its name/],
     ['- x', /write an entry for each script/],
   ] as const)
@@ -219,6 +226,69 @@ test('a process that cannot be killed is not started again, and labels that keep
   assert.ok(page.lastIndexOf('script_problem') < page.indexOf('script_value'), 'figures cannot crowd out a verdict');
   assert.match(page, 'reason="its result is unknown: its last run was killed, but still hangs"');
   assert.equal(page.match(/^script_value\{.*/gm), ['script_value{script="pids",label="p0"} 2']);
+});
+
+/** Each run takes the next digit of `codes`; the last one stays. Resolves to each change of the problem, with its second. */
+async function problemsOf(codes: string, fields: object, seconds: number, restartAt = -1): Promise<string[]> {
+  const clock = createVirtualClock();
+  let saved = '';
+  let runs = 0;
+  const start = () =>
+    startScripts(parseScripts({ one: { command: ['one'], ...fields } }), {
+      clock,
+      warn() {},
+      file: { load: () => saved, save: (_, text) => (saved = text) },
+      async run() {
+        const code = Number(codes[runs++] ?? codes.at(-1));
+        return { code, stdout: `says ${code}`, stderr: '', isCut: false };
+      },
+    });
+  let scripts = start();
+  let last = 'fine';
+  const changes: string[] = [];
+  for (let second = 0; second < seconds; second++) {
+    if (second === restartAt) {
+      scripts.stop();
+      scripts = start();
+    }
+    clock.advance(0);
+    await new Promise(setImmediate);
+    const problem = /reason="(.*)"/.exec(await textOf(scripts))?.[1] ?? 'fine';
+    if (problem !== last) changes.push(`${second} ${problem}`);
+    last = problem;
+    clock.advance(1_000);
+  }
+  scripts.stop();
+  return changes;
+}
+
+test('a script fails when all its retries have failed, and they do not wait for its interval', async () => {
+  assert.equal(await problemsOf('2220', { retries: 3, every: '1h' }, 100), []);
+  assert.equal(await problemsOf('2', { retries: 3, every: '1h' }, 100), ['60 says 2']);
+});
+
+test('without retries, one failed run is a problem for long enough, and so is the next one', async () => {
+  const codes = `2${'0'.repeat(28)}20`;
+  assert.equal(await problemsOf('020', { retries: 0, every: '1s' }, 70), ['1 says 2', '31 fine']);
+  assert.equal(await problemsOf(codes, { retries: 0, every: '1s' }, 70), ['0 says 2', '59 fine']);
+});
+
+test('check_log has no retries unless it is given some', async () => {
+  const command = ['/usr/lib/nagios/plugins/check_log'];
+  assert.equal(await problemsOf('020', { command }, 200), ['60 says 2', '140 fine']);
+  assert.equal(await problemsOf('020', { command, retries: 1 }, 200), []);
+});
+
+test('a script that fails every other run has one problem, also through a restart of the agent', async () => {
+  assert.equal(await problemsOf('20'.repeat(8), { every: '5m' }, 5_000, 700), [
+    '660 says 2, again and again',
+    '4920 fine',
+  ]);
+});
+
+test('after a restart, neither one good run nor an unknown result ends the problem of an hourly script', async () => {
+  for (const codes of ['2202', '223']) assert.equal(await problemsOf(codes, { every: '1h' }, 300, 100), ['20 says 2']);
+  assert.equal(await problemsOf('220', { every: '1h' }, 300, 100), ['20 says 2', '140 fine']);
 });
 
 test.run();

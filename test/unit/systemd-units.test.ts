@@ -84,7 +84,7 @@ async function watch(lives: Record<string, Life>, seconds: number, { errorsAt, f
   }
   const watcher: Watcher =
     errorsAt === undefined
-      ? watchUnits(root, systemctl, journal === undefined ? undefined : async () => journal)
+      ? watchUnits(root, systemctl, journal === undefined ? undefined : async () => journal, file)
       : watchErrors({
           root,
           file: file ?? counterFileAt(`${root}/errors`),
@@ -276,6 +276,35 @@ test('a service stays blocked after its dependency is repaired, unless somebody 
     'state failed data.mount=0',
     'problem data.mount app.service blocked=0',
   ]);
+});
+
+test('a new agent goes on with the problems of which systemd keeps no mark, until they are over', async () => {
+  const enabled = { ...STOPPED, UnitFileState: 'enabled' };
+  const times = {
+    ActiveEnterTimestampMonotonic: 1,
+    ExecMainExitTimestampMonotonic: 9e7,
+    ActiveExitTimestampMonotonic: 9e7 + 300,
+  };
+  const killed = { ...enabled, ...times, Type: 'simple', Restart: 'no', ExecMainCode: 2, ExecMainStatus: 15 };
+  const lives: Record<string, Life> = {
+    'data.mount': (second) => (second < 100 ? { ...FAILED, RequiredBy: 'app.service' } : RUNS),
+    'app.service': () => enabled,
+    'daemon.service': (second) => (second < 90 ? RUNS : killed),
+    'job.service': (second) => ({ ...(second < 100 ? FAILED : STARTS), Type: 'oneshot' }),
+    'slow.service': loop(180, 0, { Restart: 'on-failure' }),
+  };
+  let saved = '';
+  const file: CounterFile = { load: () => saved, save: (_, text) => (saved = text) };
+  await watch(lives, 600, { file });
+  const later = Object.entries(lives).map(([name, life]) => [name, (second: number) => life(600 + second)] as const);
+  assert.equal((await watch(Object.fromEntries(later), 600, { file })).changes.sort(), [
+    'problem daemon.service exited=1',
+    'problem data.mount app.service blocked=1',
+    'problem job.service retried=1',
+    'problem slow.service restarting=1',
+    'state failed job.service=1',
+  ]);
+  assert.equal((await watch({}, 60, { file })).changes, []);
 });
 
 test('systemd is asked twice a minute on a calm host, and seldom even if units change all the time', async () => {

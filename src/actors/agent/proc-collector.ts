@@ -52,6 +52,7 @@ export interface ProcCollectorPorts extends HealthPorts {
   /** Kubernetes adds one of them to the names of static pods. */
   readonly hostNames?: readonly string[];
   readonly systemctl?: Systemctl;
+  readonly unitsFile?: CounterFile;
   readonly journalctl?: Journalctl | undefined;
   /** Given with --connections. */
   readonly listSockets?: ConnectionPorts['listSockets'] | undefined;
@@ -102,7 +103,7 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
   const programs = ports.hasPrograms === false ? null : watchPrograms({ root, names, counters, warn });
   const addKernelActivity = watchKernelActivity(root, counters, builder);
   const addHealth = watchHealth(root, ports, builder);
-  const units = ports.systemctl && watchUnits(root, ports.systemctl, ports.journalctl);
+  const units = ports.systemctl && watchUnits(root, ports.systemctl, ports.journalctl, ports.unitsFile);
   const connections =
     listSockets &&
     watchConnections({ listSockets, root, names, report: createProblemLog('listing connections', ports) });

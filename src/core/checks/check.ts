@@ -15,6 +15,7 @@ import { isJob, JOB_FIELDS, type JobCheck, jobJson, parseJob } from './job.ts';
 import { parseRelations, RELATION_FIELDS, type Relations, relationsOf } from './owner.ts';
 import { requestOf } from './request.ts';
 import { parseTarget, TLS_PROTOCOLS } from './target.ts';
+import { retriesOf } from './tries.ts';
 import { parseTitle } from './title.ts';
 
 type Texts = Readonly<Record<string, string>>;
@@ -58,7 +59,7 @@ const SERVICE_FIELDS = [
   'ca',
   'insecure',
 ];
-const { everyMaxMs, timeoutMaxMs, lengthMax, retriesDefault, retriesMax } = limits.checks;
+const { everyMaxMs, timeoutMaxMs, lengthMax, retriesDefault } = limits.checks;
 
 /** @throws VedetteError INVALID_ARGUMENT naming the field. */
 export function parseCheck(written: unknown): Check {
@@ -114,16 +115,6 @@ function parseService(json: Fields): ServiceCheck {
     retries: retriesOf(json['retries'] ?? retriesDefault),
     from: fromOf(json['from'] ?? {}),
   };
-}
-
-/** Files and flags give the number as a text. */
-function retriesOf(written: unknown): number {
-  const isWhole = ['number', 'string'].includes(typeof written) && /^\d+$/.test(String(written));
-  if (isWhole && Number(written) <= retriesMax) return Number(written);
-  throw invalidArgument(
-    'retries',
-    `retries is ${JSON.stringify(written)}; it must be a whole number from 0 to ${retriesMax}`,
-  );
 }
 
 function fromOf(written: unknown): Texts {

@@ -3,6 +3,7 @@
 // Invariants
 //   1. Counts are compared only with those of the same model and serial number, because a reboot may give a disk another name.
 //   2. A disk that cannot be read shows no figures, but keeps its problem. An old page also keeps only its problems.
+//   3. A failing disk that is gone has no series, so its alert stays, and somebody can end it. Once it is replaced, its problem is 0.
 import type { Millis } from '../ids.ts';
 import type { Labels } from '../labels.ts';
 import { limits } from '../limits.ts';
@@ -31,6 +32,8 @@ export interface KnownDisk {
   readonly counts: Readonly<Record<string, Count>>;
   /** True if the last question has failed. */
   readonly isSilent: boolean;
+  /** Present if the kernel no longer lists it: the time at which a new disk took its name, or 0. */
+  readonly gone?: { readonly replacedMs: Millis };
 }
 
 const { growthMs } = limits.disks;
@@ -51,6 +54,7 @@ export const savedDisks = (saved: unknown): KnownDisk[] =>
       }),
     ),
     isSilent: disk['isSilent'] === true,
+    ...('gone' in disk && { gone: { replacedMs: numberOf(objectOf(disk['gone'])['replacedMs']) } }),
   }));
 
 /** The labels of its alert. Only a disk without a serial number goes by its name. */
@@ -59,8 +63,10 @@ function alertLabels({ answer, device }: Pick<KnownDisk, 'answer' | 'device'>): 
   return identity.serial_number === '' ? { ...identity, serial_number: 'unknown', device } : identity;
 }
 
+const keyOf = (disk: Pick<KnownDisk, 'answer' | 'device'>): string => JSON.stringify(alertLabels(disk));
+
 export function withCounts(disk: Omit<KnownDisk, 'counts'>, known: readonly KnownDisk[]): KnownDisk {
-  const same = known.filter((other) => JSON.stringify(alertLabels(other)) === JSON.stringify(alertLabels(disk)));
+  const same = known.filter((other) => keyOf(other) === keyOf(disk));
   // Cheap enclosures give all their disks one serial number.
   const counts = { ...(same.find(({ device }) => device === disk.device) ?? same[0])?.counts };
   for (const [kind, now] of Object.entries(errorCounts(disk.answer))) {
@@ -71,15 +77,28 @@ export function withCounts(disk: Omit<KnownDisk, 'counts'>, known: readonly Know
   return { ...disk, counts };
 }
 
-function problemOf({ answer, counts, device }: KnownDisk, now: Millis): string {
+function problemOf({ answer, counts, device, isSilent, readMs }: KnownDisk, now: Millis): string {
   const growing = Object.entries(ERROR_KINDS).flatMap(([kind, words]) => {
     const count = counts[kind];
-    return count !== undefined && isGrowing(count, now)
+    return count !== undefined && isGrowing(count, isSilent ? readMs : now)
       ? `has had new ${words} (${count.before} before, ${count.now} now)`
       : [];
   });
   const all = [...failuresOf(answer), ...growing];
   return all.length === 0 ? '' : `${device} ${all.join(', and ')}`;
+}
+
+/** Returns the failing disks of earlier rounds that this one has not found. */
+export function goneDisks(found: readonly KnownDisk[], known: readonly KnownDisk[], now: Millis): KnownDisk[] {
+  const foundKeys = new Set(found.map(keyOf));
+  const knownKeys = new Set(known.map(keyOf));
+  const missing = known.filter((disk) => !foundKeys.has(keyOf(disk)) && problemOf(disk, disk.readMs) !== '');
+  return missing.slice(0, limits.disks.max).flatMap((disk) => {
+    const isReplaced = found.some((other) => other.device === disk.device && !knownKeys.has(keyOf(other)));
+    const replacedMs = disk.gone?.replacedMs || (isReplaced ? now : 0);
+    const isOver = replacedMs > 0 && Math.abs(now - replacedMs) >= limits.disks.replacedMs;
+    return isOver ? [] : { ...disk, gone: { replacedMs } };
+  });
 }
 
 function addProblem(page: Page, name: string, labels: Labels, problem: string, now: Millis): void {
@@ -94,7 +113,9 @@ export function addDisks(page: Page, disks: readonly KnownDisk[], unread: readon
   const problems = new Map<string, readonly [Labels, string]>();
   for (const disk of disks) {
     const labels = alertLabels(disk);
-    const key = JSON.stringify(labels);
+    const key = keyOf(disk);
+    if (disk.gone?.replacedMs) problems.set(key, [labels, '']);
+    if (disk.gone) continue;
     const problem = problems.get(key)?.[1] || problemOf(disk, now);
     if (problem !== '' || !disk.isSilent) problems.set(key, [labels, problem]);
     if (disk.isSilent) continue;

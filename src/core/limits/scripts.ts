@@ -12,6 +12,8 @@ export const scripts = {
   startGapMs: 200,
   /** A changed result is checked again after this time, unless `every` is shorter. */
   confirmMs: 20_000,
+  /** A problem stays for this time after its last failed run, which is longer than the `for` of its rule. */
+  shownMs: 30_000,
   /** The output of a run. The rest is left out, with a line in the log. */
   outputBytesMax: 64 * KIB,
   /** The characters of the first line, or of a disk's problem, that an alert shows. */
@@ -31,6 +33,8 @@ export const disks = {
   idleEveryMs: 6 * 60 * 60_000,
   /** A count of errors that has grown is a problem for this time. */
   growthMs: 3 * 24 * 60 * 60_000,
+  /** A failing disk that was replaced is reported as well for this time, which ends its alert. */
+  replacedMs: 24 * 60 * 60_000,
   /** An SSD is worn out at this percentage of its life. Many SATA disks never count to 100. */
   wornPercent: 99,
   /** The disks of a host, and those that are asked at once. Further ones raise `disks-not-read`. */

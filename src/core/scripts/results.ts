@@ -1,9 +1,11 @@
 // Judges the runs of a script, and writes its series.
 //
 // Invariants
-//   1. Only two runs in a row change the level. An unknown result counts as a warning, but never lowers the level.
+//   1. The level rises as a check goes down (../checks/tries.ts). An unknown result counts as a warning, but never lowers the level.
 //   2. A warning that has become critical stays, so that nobody hears of a recovery while things get worse.
 //   3. The reason changes only with the level. So an output with a time or a count in it makes no new series.
+//   4. The level falls after two better runs in a row, and only once the rules have had the time to see the last failure.
+import { Tries } from '../checks/tries.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { plainText } from '../log-lines/lines.ts';
@@ -36,6 +38,8 @@ export interface Verdict {
   readonly warns: boolean;
   readonly reason: string;
   readonly sinceMs: Millis;
+  /** The level that it reaches again and again, or OK. */
+  readonly unsteady: number;
 }
 
 const shortened = (text: string): string => plainText(text, limits.scripts.reasonMax);
@@ -59,24 +63,57 @@ export function resultOf({ code, stdout, stderr, isCut }: Exit): Result {
   return { ...output, status: UNKNOWN, firstLine: unknownResult(why).firstLine };
 }
 
-/** The level that this result alone would give. */
-export const levelFor = ({ level }: Verdict, status: number): number =>
-  status === UNKNOWN ? Math.max(level, WARNING) : status;
+export class Judge {
+  verdict: Verdict;
+  readonly #tries: ReadonlyMap<number, Tries>;
+  /** The level that counted in the run before. */
+  #before: number;
+  /** The monotonic time of the last run that showed the verdict's level. */
+  #seenAt: Millis;
 
-/** @param before the status of the run before; undefined after the agent's start. Then one run can end a problem, which may be old. */
-export function judge(verdict: Verdict, before: number | undefined, result: Result, now: Millis): Verdict {
-  const levels = [levelFor(verdict, before ?? OK), levelFor(verdict, result.status)];
-  const level = Math.min(Math.max(verdict.level, Math.min(...levels)), Math.max(...levels));
-  if (level === verdict.level) return verdict;
-  const warns = level === WARNING || (level === CRITICAL && verdict.warns);
-  return { level, warns, reason: level === OK ? '' : result.firstLine, sinceMs: now };
+  constructor(retries: number, saved: Verdict, at: Millis) {
+    this.verdict = saved;
+    this.#tries = new Map([WARNING, CRITICAL].map((level) => [level, new Tries(retries, saved.unsteady >= level)]));
+    this.#before = saved.level;
+    this.#seenAt = at;
+  }
+
+  /** Returns true if further runs may change the verdict. @param at the monotonic time. */
+  take({ status, firstLine }: Result, now: Millis, at: Millis): boolean {
+    const old = this.verdict;
+    const shown = status === UNKNOWN ? Math.max(old.level, WARNING) : status;
+    let counted = Math.min(shown, old.level);
+    let reason = firstLine;
+    let unsteady = OK;
+    for (const [level, tries] of this.#tries) {
+      const run = tries.judge({ up: shown < level, reason: firstLine });
+      if (tries.isUnsteady()) unsteady = level;
+      if (run === null || run.up) continue;
+      counted = Math.max(counted, level);
+      reason = run.reason;
+    }
+    if (counted >= old.level) this.#seenAt = at;
+    const level = Math.max(counted, at - this.#seenAt < limits.scripts.shownMs ? old.level : this.#before);
+    this.#before = counted;
+    const warns = level === WARNING || (level === CRITICAL && old.warns);
+    if (level !== old.level)
+      this.verdict = { level, warns, reason: level === OK ? '' : reason, sinceMs: now, unsteady };
+    else if (unsteady !== old.unsteady) this.verdict = { ...old, unsteady };
+    return shown > level || counted < level;
+  }
 }
 
 /** Reads a verdict that the agent has saved. Anything else is a good one. */
 export function savedVerdict(saved: unknown): Verdict {
-  const { level, warns, reason, sinceMs } = objectOf(saved);
-  if (level !== WARNING && level !== CRITICAL) return { level: OK, warns: false, reason: '', sinceMs: 0 };
-  return { level, warns: warns === true, reason: shortened(textOf(reason)), sinceMs: Number(textOf(sinceMs)) };
+  const { level, warns, reason, sinceMs, unsteady } = objectOf(saved);
+  if (level !== WARNING && level !== CRITICAL) return { level: OK, warns: false, reason: '', sinceMs: 0, unsteady: OK };
+  return {
+    level,
+    warns: warns === true,
+    reason: shortened(textOf(reason)),
+    sinceMs: Number(textOf(sinceMs)),
+    unsteady: Math.min(level, Number(textOf(unsteady)) || OK),
+  };
 }
 
 export function addVerdict(page: Page, script: string, { level, warns, reason, sinceMs }: Verdict): void {

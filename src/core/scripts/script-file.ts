@@ -1,4 +1,5 @@
 // The file of `vedette agent --scripts`: the commands that the agent runs.
+import { retriesOf } from '../checks/tries.ts';
 import { didYouMean } from '../did-you-mean.ts';
 import { describeError, invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
@@ -12,10 +13,13 @@ export interface Script {
   readonly command: readonly string[];
   readonly everyMs: Millis;
   readonly timeoutMs: Millis;
+  readonly retries: number;
 }
 
 const FLAG = 'scripts';
-const FIELDS = ['command', 'every', 'timeout'];
+const FIELDS = ['command', 'every', 'timeout', 'retries'];
+/** These plugins report each line once, so a retry would always succeed. */
+const READS_LOG = /(?:^|\/)check_log(?:files)?$/;
 const EXAMPLE = 'command: [/usr/lib/nagios/plugins/check_users, -w, 5, -c, 10]';
 const { max, everyMinMs, timeoutMinMs, durationMaxMs } = limits.scripts;
 
@@ -43,11 +47,14 @@ function parseScript(name: string, written: unknown): Script {
   const unknown = Object.keys(written).find((field) => !FIELDS.includes(field));
   if (unknown !== undefined)
     throw new Error(`${JSON.stringify(unknown)} is not one of ${FIELDS.join(', ')}${didYouMean(unknown, FIELDS, '')}`);
+  const command = commandOf(written['command']);
+  const usualRetries = command.some((word) => READS_LOG.test(word)) ? 0 : limits.checks.retriesDefault;
   return {
     name,
-    command: commandOf(written['command']),
+    command,
     everyMs: durationIn(written['every'] ?? '1m', 'every', everyMinMs),
     timeoutMs: durationIn(written['timeout'] ?? '10s', 'timeout', timeoutMinMs),
+    retries: retriesOf(written['retries'] ?? usualRetries),
   };
 }
 

@@ -46,6 +46,19 @@ export class UnitHistory {
   /** Since the first look. */
   restarts = 0;
 
+  /** Continues a loop that an earlier agent has found. */
+  static ofLoop(gapMs: Millis, now: Millis): UnitHistory {
+    const history = new UnitHistory();
+    history.#isLooping = true;
+    history.#ends = [now - gapMs, now];
+    return history;
+  }
+
+  /** The longest time between its latest ends. */
+  get gapMs(): Millis {
+    return Math.max(0, ...this.#ends.map((at, index) => at - (this.#ends[index - 1] ?? at)));
+  }
+
   get problem(): 'restarting' | 'crashed' | 'stuck' | null {
     if (this.#isLooping) return 'restarting';
     return this.#isCrashed ? 'crashed' : this.#isStuck ? 'stuck' : null;
@@ -102,8 +115,7 @@ export class UnitHistory {
 
   #followLoop(unit: UnitState, now: Millis, isPlanned: boolean): void {
     this.#ends = this.#ends.slice(-2 * loopEnds);
-    const gaps = this.#ends.map((at, index) => at - (this.#ends[index - 1] ?? at));
-    const neededMs = Math.min(loopWithinMs, Math.max(calmMs, 2 * Math.max(...gaps)));
+    const neededMs = Math.min(loopWithinMs, Math.max(calmMs, 2 * this.gapMs));
     const calmSince = isPlanned ? (this.#ends.at(-1) ?? now) : unit.state === 'active' ? this.#since : now;
     const runsWell = now - calmSince >= neededMs;
     if (!runsWell && (unit.state !== 'inactive' || unit.hasJob)) return;

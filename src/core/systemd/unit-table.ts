@@ -1,6 +1,7 @@
 // What is wrong with the units of a host, from what `systemctl` says at each look.
 import { cached } from '../cached.ts';
 import type { Millis } from '../ids.ts';
+import { objectsOf, textOf } from '../loose-json.ts';
 import { UnitHistory } from './unit-history.ts';
 import type { ListedUnit, UnitState } from './unit-state.ts';
 
@@ -40,6 +41,28 @@ export class UnitTable {
       ...this.#exited.map((name) => ({ name, problem: 'exited' as const })),
       ...Array.from(this.#blocked, ([name, dependency]) => ({ name, problem: 'blocked' as const, dependency })),
     ];
+  }
+
+  /** The problems, for the next agent. systemd keeps no mark of most of them. */
+  get saved(): object[] {
+    const failed = this.failed.filter((name) => !this.terminated.includes(name));
+    return [
+      ...this.problems.map((one) => ({ ...one, gapMs: this.#histories.get(one.name)?.gapMs })),
+      ...failed.map((name) => ({ name, problem: 'failed' })),
+    ];
+  }
+
+  /** Takes `saved`. The next look ends the problems that are over. */
+  static from(saved: unknown, now: Millis): UnitTable {
+    const table = new UnitTable();
+    for (const { name: written, problem, dependency, gapMs } of objectsOf(saved)) {
+      const name = textOf(written);
+      if (problem === 'restarting') table.#histories.set(name, UnitHistory.ofLoop(Number(textOf(gapMs)) || 0, now));
+      if (problem === 'blocked') table.#blocked.set(name, textOf(dependency));
+      if (problem === 'exited') table.#exited = [...table.#exited, name];
+      if (problem === 'failed') table.failed = [...table.failed, name];
+    }
+    return table;
   }
 
   get restarts(): (readonly [name: string, restarts: number])[] {

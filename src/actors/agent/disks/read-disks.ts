@@ -1,5 +1,5 @@
 // One round of `vedette read-disks`: asks smartctl about each disk, and dmsetup about thin pools.
-import { addDisks, type KnownDisk, withCounts } from '../../../core/disks/known-disks.ts';
+import { addDisks, goneDisks, type KnownDisk, withCounts } from '../../../core/disks/known-disks.ts';
 import { hasHealth, isHardDisk, messagesOf } from '../../../core/disks/smart.ts';
 import { addThinPools } from '../../../core/disks/thin-pools.ts';
 import { describeError, unavailable } from '../../../core/errors.ts';
@@ -68,7 +68,7 @@ async function readDisk(ports: DiskPorts, found: Device, known: readonly KnownDi
       .filter((_, at) => at === 0 || at === 4)
       .join();
   const wwid = sys('device/wwid');
-  const same = known.filter((disk) => disk.wwid === wwid && (wwid !== '' || disk.device === device));
+  const same = known.filter((disk) => !disk.gone && disk.wwid === wwid && (wwid !== '' || disk.device === device));
   const before = same.find((disk) => disk.device === device) ?? same[0];
   const last = before && { ...before, device };
   const isIdle = last !== undefined && !last.isSilent && last.io !== '' && last.io === ioNow();
@@ -129,7 +129,8 @@ async function addPools(ports: DiskPorts, page: Page): Promise<string[]> {
 export async function readDisks(ports: DiskPorts, known: readonly KnownDisk[]) {
   const page = new Page();
   const [ofPools, outcomes] = await Promise.all([addPools(ports, page), readAll(ports, known)]);
-  const disks = outcomes.flatMap(({ disk }) => disk ?? []);
+  const found = outcomes.flatMap(({ disk }) => disk ?? []);
+  const disks = [...found, ...goneDisks(found, known, ports.clock.now())];
   const problems = [...ofPools, ...outcomes.flatMap(({ problem }) => problem ?? [])];
   const isEmpty = page.text === '' && disks.length + problems.length === 0;
   addDisks(page, disks, problems, ports.clock.now());

@@ -4,7 +4,7 @@ import { existsSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { readText } from './files.ts';
 
 export interface CounterFile {
-  /** Returns '' if nothing was saved since this boot. */
+  /** Returns '' if nothing was saved since this boot, and otherwise JSON. */
   load(boot: string): string;
   save(boot: string, text: string): void;
 }
@@ -28,7 +28,7 @@ export function counterFileAt(path: string, { mayWrite, warn }: CounterFilePorts
       const [savedBoot, text = ''] = readText(path).split('\n');
       isDamaged = !isJson(text) && existsSync(path) && statSync(path).size > 0;
       if (isDamaged) warn?.(`${path} is damaged, and is set aside. Counters start at the values of the kernel`);
-      return boot !== '' && savedBoot === boot ? text : '';
+      return boot !== '' && savedBoot === boot && !isDamaged ? text : '';
     },
     save(boot, text) {
       if (mayWrite?.() === false) return;

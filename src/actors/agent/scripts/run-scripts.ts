@@ -9,8 +9,7 @@ import {
   addFigure,
   addVerdict,
   type Exit,
-  judge,
-  levelFor,
+  Judge,
   OK,
   type Result,
   resultOf,
@@ -38,7 +37,7 @@ export interface ScriptPorts {
 const { startGapMs, confirmMs, outputBytesMax, labelsMax, pageEveryMs } = limits.scripts;
 
 class RunningScript {
-  verdict: Verdict;
+  readonly judge: Judge;
   readonly script: Script;
   readonly #ports: ScriptPorts;
   readonly #report: (problem: string) => void;
@@ -48,27 +47,26 @@ class RunningScript {
   #hasProcess = false;
 
   constructor(script: Script, verdict: Verdict, ports: ScriptPorts) {
-    this.verdict = verdict;
+    this.judge = new Judge(script.retries, verdict, ports.clock.monotonic());
     this.script = script;
     this.#ports = ports;
     this.#report = createProblemLog(`reading the output of the script ${script.name}`, ports);
   }
 
-  /** Resolves to true if the result differs from the verdict, which a second run may then change. */
+  /** Resolves to true if the result differs from the verdict, which further runs may then change. */
   async runOnce(signal: AbortSignal): Promise<boolean> {
     const { clock } = this.#ports;
     const beganAt = clock.monotonic();
     const result = await this.#run(signal).catch((error: unknown) => unknownResult(describeError(error)));
     if (signal.aborted) return false;
     this.#durationMs = clock.monotonic() - beganAt;
-    this.verdict = judge(this.verdict, this.#result?.status, result, Math.round(clock.now()));
     this.#result = result;
-    return levelFor(this.verdict, result.status) !== this.verdict.level;
+    return this.judge.take(result, Math.round(clock.now()), clock.monotonic());
   }
 
   addStateTo(page: Page): void {
     const script = this.script.name;
-    addVerdict(page, script, this.verdict);
+    addVerdict(page, script, this.judge.verdict);
     if (this.#result === null) return;
     page.add('script_status', this.#result.status, { script });
     page.add('script_duration_seconds', Math.round(this.#durationMs) / 1000, { script });
@@ -104,27 +102,29 @@ class RunningScript {
 
 export function startScripts(scripts: readonly Script[], ports: ScriptPorts) {
   const { clock, file } = ports;
-  const saved = new Map(Object.entries(objectOf(parsed(file.load(ANY_BOOT)))));
+  const saved = new Map(Object.entries(objectOf(JSON.parse(file.load(ANY_BOOT) || '{}'))));
   const all = scripts.map((script) => new RunningScript(script, savedVerdict(saved.get(script.name)), ports));
   const stops = new Map<RunningScript, () => void>();
 
   function save(): void {
-    const problems = all.filter(({ verdict }) => verdict.level !== OK);
-    file.save(ANY_BOOT, JSON.stringify(Object.fromEntries(problems.map((one) => [one.script.name, one.verdict]))));
+    const problems = all.filter(({ judge }) => judge.verdict.level !== OK);
+    file.save(
+      ANY_BOOT,
+      JSON.stringify(Object.fromEntries(problems.map((one) => [one.script.name, one.judge.verdict]))),
+    );
   }
 
-  /** @param isExtra true for a run before its time. It gets no further one, so a script that flaps does not run all the time. */
-  function runAfter(ms: Millis, one: RunningScript, isExtra: boolean): void {
+  function runAfter(ms: Millis, one: RunningScript): void {
     const stopping = new AbortController();
     const timer = clock.after(ms, async () => {
-      const { verdict, script } = one;
+      const { judge, script } = one;
+      const { verdict } = judge;
       const beganAt = clock.monotonic();
       const isInDoubt = await one.runOnce(stopping.signal);
       if (stopping.signal.aborted) return;
-      if (one.verdict !== verdict) save();
-      const confirms = isInDoubt && !isExtra;
-      const gapMs = confirms ? Math.min(confirmMs, script.everyMs) : script.everyMs;
-      runAfter(Math.max(startGapMs, beganAt + gapMs - clock.monotonic()), one, confirms);
+      if (judge.verdict !== verdict) save();
+      const gapMs = isInDoubt ? Math.min(confirmMs, script.everyMs) : script.everyMs;
+      runAfter(Math.max(startGapMs, beganAt + gapMs - clock.monotonic()), one);
     });
     stops.set(one, () => {
       timer.cancel();
@@ -132,7 +132,7 @@ export function startScripts(scripts: readonly Script[], ports: ScriptPorts) {
     });
   }
 
-  for (const [at, one] of all.entries()) runAfter((at * startGapMs) % one.script.everyMs, one, false);
+  for (const [at, one] of all.entries()) runAfter((at * startGapMs) % one.script.everyMs, one);
   return {
     url: '--scripts',
     intervalMs: Math.min(pageEveryMs, ...scripts.map(({ everyMs }) => everyMs)),
@@ -151,12 +151,4 @@ export function startScripts(scripts: readonly Script[], ports: ScriptPorts) {
       for (const stop of stops.values()) stop();
     },
   };
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
 }

@@ -6,6 +6,8 @@ import { limits } from '../../../core/limits.ts';
 import { lastingUnit } from '../../../core/programs/units.ts';
 import { type ListedUnit, parseUnitList, parseUnitStates, PROPERTIES } from '../../../core/systemd/unit-state.ts';
 import { type UnitProblem, UnitTable } from '../../../core/systemd/unit-table.ts';
+import { bootIdOf } from '../changes/finder.ts';
+import type { CounterFile } from '../host/counter-file.ts';
 import { KEPT_MS } from '../host/less-often.ts';
 import { type Figure, notableSeries } from '../notable-series.ts';
 import { labelSets, NO_LABELS } from '../sample-builder.ts';
@@ -75,15 +77,17 @@ async function failuresIn(journalctl: Journalctl, withinMs: Millis): Promise<str
   return Array.from(output.matchAll(/"UNIT" *: *"([^"]+)"/g), ([, name = '']) => name.replaceAll('\\\\', '\\'));
 }
 
-/** @param journalctl is there with --journal. */
-export function watchUnits(root: string, systemctl: Systemctl, journalctl?: Journalctl): Watcher {
-  const table = new UnitTable();
+/** @param journalctl is there with --journal. @param file keeps the problems, so that a restart of the agent ends no alert. */
+export function watchUnits(root: string, systemctl: Systemctl, journalctl?: Journalctl, file?: CounterFile): Watcher {
+  let table = new UnitTable();
   const isDue = paceLooks(root);
   const changedRuns = followRuns(root);
   const failed = notableSeries('systemd.unit.state', 1);
   const terminated = notableSeries('systemd.unit.terminated', 1);
   const problems = notableSeries('systemd.unit.problem', 1);
   let answeredAt = Number.NEGATIVE_INFINITY;
+  const boot = bootIdOf(root);
+  let saved = file?.load(boot) || '[]';
   let isLooking = false;
   let restarts: UnitTable['restarts'] = [];
 
@@ -105,6 +109,7 @@ export function watchUnits(root: string, systemctl: Systemctl, journalctl?: Jour
   }
 
   async function look(now: Millis): Promise<void> {
+    if (answeredAt === Number.NEGATIVE_INFINITY) table = UnitTable.from(JSON.parse(saved), now);
     const output = await systemctl(LIST);
     if (output === null) return;
     const listed = parseUnitList(output);
@@ -125,6 +130,9 @@ export function watchUnits(root: string, systemctl: Systemctl, journalctl?: Jour
     problems.update(now, table.problems.map(figureOf));
     restarts = table.restarts.filter(([, count]) => count > 0);
     answeredAt = now;
+    const text = JSON.stringify(table.saved);
+    if (text !== saved) file?.save(boot, text);
+    saved = text;
   }
 
   return {
