@@ -7,6 +7,7 @@ const ships = [
   'src/actors/inspector/drawing-worker.ts',
   'src/actors/history/engine/main.ts',
   'src/actors/transports/grpc/pulse-thread.ts',
+  'src/actors/transports/notifications/alarm-thread.ts',
   'bench/*.ts',
   'bench/machines/podman.ts',
   'bench/support/*-process.ts',

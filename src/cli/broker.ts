@@ -27,6 +27,7 @@ import { createGrpcPeers } from '../actors/transports/grpc/grpc-peers.ts';
 import { createGrpcSnapshots } from '../actors/transports/grpc/grpc-snapshots.ts';
 import { sendPulses } from '../actors/transports/grpc/pulses.ts';
 import { sendMessage } from '../actors/transports/notifications/send-message.ts';
+import { watchMainThread } from '../actors/transports/notifications/watch-main-thread.ts';
 import { reduce } from '../core/compute/reduce.ts';
 import { invalidArgument, VedetteError } from '../core/errors.ts';
 import type { ClusterId } from '../core/ids.ts';
@@ -198,7 +199,6 @@ async function runBroker(values: Values): Promise<number> {
     faultRoutes: faults?.routes ?? [],
   });
   const figures = watchProcess(realClock, certificateExpiresMs, () => disk.free(directory), peers.pulses);
-  const ownDisk = createWaitingDisk({ ...waiting, waitsFor: isSystemError });
   const ownRows = reportOwnRows({
     self: id,
     broker,
@@ -207,11 +207,12 @@ async function runBroker(values: Values): Promise<number> {
     random: random.fork('own rows'),
     version: programVersion(),
     metrics: () => brokerMetrics(broker, figures()),
-    ...openOwnQueue(ownDisk, `${directory}/own-rows`, clock),
+    ...openOwnQueue(createWaitingDisk({ ...waiting, waitsFor: isSystemError }), `${directory}/own-rows`, clock),
   });
   // Injected faults of links cannot block pulses, so --allow-faults turns them off.
   const members = () => (faults === null ? identity.identity.memberList.members : {});
   const pulses = sendPulses({ self: id, members, certificates, everyMs: 2 * raft.heartbeatMs, clock, warn });
+  watchMainThread({ self: id, broker, identity, log, clock, warn });
   if (isInstalledAs('broker', values)) feedWatchdog();
   let announced = false;
   broker.ready.subscribe((ready) => {

@@ -1,65 +1,19 @@
 // level: full
 // Alerts by e-mail, to an SMTP server on a socket.
 import { once } from 'node:events';
-import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import { hostname } from 'node:os';
-import { TLSSocket } from 'node:tls';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createSender } from '../../src/actors/alerts/sender.ts';
 import { sendMessage } from '../../src/actors/transports/notifications/send-message.ts';
-import { createAuthority, createSelfSigned, type Signed } from '../../src/actors/transports/sign-certificates.ts';
+import { createAuthority, createSelfSigned } from '../../src/actors/transports/sign-certificates.ts';
 import { parseReceiver } from '../../src/core/alerts/receiver.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { startMailServer } from '../support/mail-server.ts';
 import { notifiedAlert } from '../support/notified-alert.ts';
 
 const test = suite('alerts by e-mail');
-
-/** Answers commands; those that are not in `refusals` succeed. A refusal is used once. With a certificate, it offers STARTTLS. */
-async function startMailServer(refusals: Map<string, string>, signed?: Signed) {
-  const mails: { to: string[]; text: string; isSecure: boolean }[] = [];
-  const greetings: string[] = [];
-  function serve(socket: Socket): void {
-    const isSecure = socket instanceof TLSSocket;
-    let to: string[] = [];
-    let text: string | null = null;
-    const answer = (line: string) => void socket.write(`${line}\r\n`);
-    function command(line: string): void {
-      const [verb = ''] = line.split(' ');
-      const refusal = refusals.get(verb);
-      refusals.delete(verb);
-      if (refusal !== undefined) return answer(refusal);
-      if (verb === 'EHLO') greetings.push(line);
-      if (verb === 'RCPT') to.push(line.slice('RCPT TO:<'.length, -1));
-      if (verb === 'DATA') text = '';
-      const extensions = `250-mail.example.com\r\n${signed && !isSecure ? '250-STARTTLS\r\n' : ''}250 AUTH PLAIN`;
-      answer({ EHLO: extensions, AUTH: '235 welcome', DATA: '354 go on', STARTTLS: '220 go on' }[verb] ?? '250 fine');
-      if (verb !== 'STARTTLS') return;
-      socket.removeAllListeners('data');
-      serve(new TLSSocket(socket, { isServer: true, cert: signed?.certificate, key: signed?.key }));
-    }
-    socket.on('error', () => {});
-    socket.on('data', (chunk) => {
-      if (text === null) return String(chunk).split('\r\n').filter(Boolean).forEach(command);
-      text += String(chunk);
-      if (!text.endsWith('\r\n.\r\n')) return;
-      mails.push({ to, text, isSecure });
-      [to, text] = [[], null];
-      answer('250 taken');
-    });
-    if (!isSecure) answer('220 mail.example.com');
-  }
-  const server = createServer(serve).unref();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as AddressInfo;
-  return {
-    address: `127.0.0.1:${port}/?from=vedette@example.com`,
-    port,
-    mails,
-    greetings,
-    close: () => server.close(),
-  };
-}
 
 function senderTo(written: object, text = 'CPU of web-3 is above 90 %') {
   const [send, receiver] = [createSender(sendMessage, createVirtualClock()), parseReceiver(written)];

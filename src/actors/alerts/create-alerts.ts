@@ -39,7 +39,12 @@ import { createSender } from './sender.ts';
 import { createSilences } from './silences.ts';
 import { createTestMessage } from './test-message.ts';
 import { createSurroundings, type SurroundingsPorts } from './surroundings.ts';
-import { createUnrecordedAlarm, type UnrecordedAlarmPorts, type UnrecordedProblem } from './unrecorded-alarm.ts';
+import {
+  createUnrecordedAlarm,
+  NO_WRITES,
+  type UnrecordedAlarmPorts,
+  type UnrecordedProblem,
+} from './unrecorded-alarm.ts';
 import { createWaits } from './waits.ts';
 
 /** Within this time, a healthy broker always acknowledges some batch. */
@@ -92,22 +97,22 @@ function createOutageAlarms(
   isOverloadToBlame: () => boolean,
 ) {
   const hasLeader = () => ports.control.raft.status.leader !== null;
+  // Only its disk can keep the only voter from leading.
+  const isAlone = () => ports.control.raft.status.configuration.configuration.voters.join() === ports.self;
   const noQuorum: UnrecordedProblem = {
     rule: 'no-quorum',
     text: 'The cluster has no quorum',
     why: 'Too few brokers answer each other. Hosts keep their rows until the quorum is back.',
-    isSeen: () => !hasLeader(),
+    isSeen: () => !hasLeader() && !isAlone(),
     // If only the link to the leader is broken, there is a quorum.
     isConfirmed: async (hasFired) => (hasFired || !isOverloadToBlame()) && !(await ports.reachesLeader()),
   };
   const noWrites: UnrecordedProblem = {
-    rule: 'no-writes',
-    text: 'The brokers cannot store anything',
-    why: 'They have a quorum, but their disks are full or do not respond. Hosts keep their rows until there is room again.',
-    isSeen: () => hasLeader() && ports.unackedForMs() > UNACKED_MS,
+    ...NO_WRITES,
+    isSeen: () => (hasLeader() ? ports.unackedForMs() > UNACKED_MS : isAlone()),
     // If an empty change can be recorded, only some shards are affected, and the rules report the cause.
     isConfirmed: async (hasFired) =>
-      (hasFired || !isOverloadToBlame()) && !(await record({ alertsChanged: { alerts: [] } })),
+      (hasFired || !isOverloadToBlame()) && !(hasLeader() && (await record({ alertsChanged: { alerts: [] } }))),
   };
   return [noQuorum, noWrites].map((problem) => createUnrecordedAlarm(problem, alarmPorts));
 }

@@ -5,6 +5,7 @@ import { ABOUT_CLUSTER, lateText, type NotifiedAlert } from '../../core/alerts/n
 import { createDuty } from '../../core/alerts/on-call/duty.ts';
 import { membersOf } from '../../core/alerts/on-call/rotation.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
+import { kindOf } from '../../core/alerts/receivers/all.ts';
 import { routeOf } from '../../core/alerts/routing.ts';
 import { isSentTo, type Rule } from '../../core/alerts/rule.ts';
 import { ofCluster, type Selectable } from '../../core/alerts/selection.ts';
@@ -41,6 +42,12 @@ export interface UnrecordedAlarmPorts {
   readonly warn: (message: string) => void;
 }
 
+export const NO_WRITES = {
+  rule: 'no-writes',
+  text: 'The brokers cannot store anything',
+  why: 'Their disks are full or do not respond. Hosts keep their rows until the disks work again.',
+};
+
 const { unrecordedMs, resendMs } = limits.alerts;
 const CHECK_EVERY_MS = 5_000;
 
@@ -66,6 +73,7 @@ function chosen(
 export function createUnrecordedAlarm(
   { rule, text, why, severity = () => 'critical', isSeen, isConfirmed, recordedBeganMs, ruleNow }: UnrecordedProblem,
   ports: UnrecordedAlarmPorts,
+  forMs: Millis = unrecordedMs,
 ): { hasFired(): boolean; stop(): void } {
   const { clock, warn } = ports;
   /** The time at which this broker first saw the problem; null if there is none. */
@@ -122,7 +130,7 @@ export function createUnrecordedAlarm(
       return;
     }
     seenSince ??= clock.monotonic();
-    const lastedMs = clock.monotonic() - seenSince - unrecordedMs;
+    const lastedMs = clock.monotonic() - seenSince - forMs;
     if (lastedMs < 0 || !ports.hasLowestId()) return;
     if (!(await isConfirmed(notified.size > 0))) return end();
     if (!isSeen() || silencer(ports.silences(), clock.now())(ofCluster(rule, severity()))) return;
@@ -130,8 +138,8 @@ export function createUnrecordedAlarm(
     const isResent = clock.monotonic() >= resendAt;
     if (isResent) resendAt = clock.monotonic() + resendMs;
     const routed = ruleNow === undefined ? { to: [] } : ruleNow();
-    for (const [name, { kind }] of chosen(ofCluster(rule, severity()), routed, lastedMs, ports)) {
-      if (!notified.has(name) || (isResent && kind === 'alertmanager')) enqueue(name, null);
+    for (const [name, receiver] of chosen(ofCluster(rule, severity()), routed, lastedMs, ports)) {
+      if (!notified.has(name) || (isResent && kindOf(receiver).managesAlerts)) enqueue(name, null);
       notified.add(name);
     }
   }

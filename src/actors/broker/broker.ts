@@ -104,7 +104,8 @@ export interface Broker {
   /** The figures of the remote write; null if there is none. */
   remoteWrite(): RemoteWriteFigures | null;
   readonly recordingRules: RecordingRules;
-  readonly documents: DocumentPorts;
+  /** `applied` emits whenever they may have changed. */
+  readonly documents: DocumentPorts & { readonly applied: Observable<unknown> };
   figures(): BrokerFigures;
   /** The durations of agents' batches and clients' queries. */
   readonly durations: { readonly writes: Histogram; readonly queries: Histogram };

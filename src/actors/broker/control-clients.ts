@@ -143,6 +143,7 @@ export function createControlClients(ports: ControlClientPorts) {
   };
 
   const search: SearchLogs = (...call) => searchLogs({ directory, pool: createLocalPool(parts.service) }, ...call);
-  const members = { alerts, checks, upkeep, access, recordingRules, documents, searchLogs: search };
+  const followed = { ...documents, applied: control.applied };
+  const members = { alerts, checks, upkeep, access, recordingRules, documents: followed, searchLogs: search };
   return { ...members, members, handlers, remoteWrite, targets, tokenHosts };
 }

@@ -11,6 +11,24 @@ import { takeLock } from './node-lock.ts';
 /** The maximum number of buffers in one writev call (IOV_MAX). */
 const CHUNKS_MAX = 1024;
 
+/** One thread of Node.js stays free for name look-ups and for loading code. So messages leave even if the disk hangs. */
+let freeThreads = Math.max(1, (Number(process.env['UV_THREADPOOL_SIZE']) || 4) - 1);
+const waiting: (() => void)[] = [];
+
+/** Every call that waits for the disk in the thread pool must go through this. */
+function inPool<Result extends unknown[]>(
+  call: (done: (...result: Result) => void) => void,
+  done: (...result: Result) => void,
+): void {
+  if (freeThreads === 0) return void waiting.push(() => inPool(call, done));
+  call((...result) => {
+    freeThreads++;
+    waiting.shift()?.();
+    done(...result);
+  });
+  freeThreads--;
+}
+
 /** @param native the combined write and sync of the native addon; null to use only node:fs. */
 export function createNodeDisk(native: NativeWriteDurably | null = nativeWriteDurably): Disk {
   const nodeFile = (descriptor: number, path: string): DiskFile => fileOf(descriptor, path, native);
@@ -30,10 +48,16 @@ export function createNodeDisk(native: NativeWriteDurably | null = nativeWriteDu
     create: (path, contents, done) => createDurably(path, contents, nodeFile, done),
     rename: (from, to) => withAdvice(from, () => fs.renameSync(from, to)),
     publish(from, to, done) {
-      fs.rename(from, to, (error) => (error === null ? syncDirectoryLater(dirname(to), done) : done(error)));
+      inPool(
+        (end) => fs.rename(from, to, end),
+        (error: Error | null) => (error === null ? syncDirectoryLater(dirname(to), done) : done(error)),
+      );
     },
     discard(path, done) {
-      fs.unlink(path, (error) => (error === null ? syncDirectoryLater(dirname(path), done) : done(error)));
+      inPool(
+        (end) => fs.unlink(path, end),
+        (error: Error | null) => (error === null ? syncDirectoryLater(dirname(path), done) : done(error)),
+      );
     },
     remove: (path) => withAdvice(path, () => fs.unlinkSync(path)),
     syncDirectory: (path) => withAdvice(path, () => syncDirectory(path)),
@@ -74,18 +98,24 @@ function syncDirectory(path: string): void {
   }
 }
 
+const open = (path: string, flags: string, done: (error: Error | null, descriptor: number) => void): void =>
+  inPool((end) => fs.open(path, flags, 0o644, end), done);
+
 function createDurably(
   path: string,
   contents: Uint8Array,
   nodeFile: (descriptor: number, path: string) => DiskFile,
   done: (error: Error | null, file: DiskFile | null) => void,
 ): void {
-  fs.open(path, 'wx+', 0o644, (openError, descriptor) => {
+  open(path, 'wx+', (openError, descriptor) => {
     if (openError !== null) return done(openError, null);
     const file = nodeFile(descriptor, path);
     const finish = (error: Error | null): void => {
       if (error === null) return done(null, file);
-      fs.close(descriptor, () => fs.unlink(path, () => done(error, null)));
+      inPool(
+        (end) => fs.close(descriptor, () => fs.unlink(path, end)),
+        () => done(error, null),
+      );
     };
     file.writeDurably([contents], 0, (writeError) =>
       writeError === null ? syncDirectoryLater(dirname(path), finish) : finish(writeError),
@@ -94,9 +124,12 @@ function createDurably(
 }
 
 function syncDirectoryLater(path: string, done: (error: Error | null) => void): void {
-  fs.open(path, 'r', (openError, descriptor) => {
+  open(path, 'r', (openError, descriptor) => {
     if (openError !== null) return done(openError);
-    fs.fsync(descriptor, (error) => fs.close(descriptor, (closeError) => done(error ?? closeError ?? null)));
+    inPool(
+      (end) => fs.fsync(descriptor, (error) => fs.close(descriptor, (other) => end(error ?? other ?? null))),
+      done,
+    );
   });
 }
 
@@ -134,24 +167,30 @@ function fileOf(descriptor: number, path: string, native: NativeWriteDurably | n
     });
   }
   return {
-    write: writeAll,
+    write: (chunks, position, done) => inPool((end) => writeAll(chunks, position, end), done),
     writeDurably(chunks, position, done) {
       if (native === null) return writeThenSync(this, chunks, position, done);
-      native(descriptor, chunks, position, (errno, stepNumber) => {
-        const step = stepNumber === 0 ? 'write' : 'sync';
-        if (errno === 0) done(null, step);
-        else done(errno < 0 ? wroteNothing() : systemError(errno, step === 'write' ? 'write' : 'fdatasync'), step);
-      });
+      inPool(
+        (end) => native(descriptor, chunks, position, end),
+        (errno: number, stepNumber: number) => {
+          const step = stepNumber === 0 ? 'write' : 'sync';
+          if (errno === 0) done(null, step);
+          else done(errno < 0 ? wroteNothing() : systemError(errno, step === 'write' ? 'write' : 'fdatasync'), step);
+        },
+      );
     },
-    sync: (done) => fs.fdatasync(descriptor, done),
+    sync: (done) => inPool((end) => fs.fdatasync(descriptor, end), done),
     read(position, length, done) {
       const bytes = new Uint8Array(length);
       const readRest = (filled: number): void => {
-        fs.read(descriptor, bytes, filled, length - filled, position + filled, (error, read) => {
-          if (error !== null) done(error, bytes);
-          else if (read === 0 || filled + read === length) done(null, bytes.subarray(0, filled + read));
-          else readRest(filled + read);
-        });
+        inPool(
+          (end) => fs.read(descriptor, bytes, filled, length - filled, position + filled, end),
+          (error: Error | null, read: number) => {
+            if (error !== null) done(error, bytes);
+            else if (read === 0 || filled + read === length) done(null, bytes.subarray(0, filled + read));
+            else readRest(filled + read);
+          },
+        );
       };
       readRest(0);
     },

@@ -22,6 +22,8 @@ export const upkeep = {
   outageShownMs: 5 * MINUTE,
   /** systemd restarts an installed process that has not run its timers for this long. */
   hangMs: MINUTE,
+  /** A second thread begins to send `no-writes` when a broker has been blocked for this long. It must be done before that restart. */
+  blockedMs: 20_000,
   acme: {
     /** The first and the longest wait after a failed order. Let's Encrypt allows five failed validations an hour. */
     retryLeastMs: 30_000,

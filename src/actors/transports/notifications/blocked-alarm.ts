@@ -1,0 +1,42 @@
+// Sends `no-writes` from alarm-thread.ts, unless another broker answers. That one reports the outage.
+import { once } from 'node:events';
+import { parentPort } from 'node:worker_threads';
+import { cached } from '../../../core/cached.ts';
+import { createDocuments } from '../../../core/control/documents.ts';
+import { unavailable } from '../../../core/errors.ts';
+import { splitAddress } from '../../../core/units.ts';
+import { createRealClock } from '../../../streams/real-clock.ts';
+import { type AlertDocuments, createAlertDocuments, openAlertStores } from '../../alerts/documents.ts';
+import { createSender } from '../../alerts/sender.ts';
+import { createUnrecordedAlarm, NO_WRITES } from '../../alerts/unrecorded-alarm.ts';
+import { openTcp } from '../outgoing/open-socket.ts';
+import { sendMessage } from './send-message.ts';
+import type { SignOfLife } from './watch-main-thread.ts';
+
+const ANSWER_MS = 3_000;
+
+/** The kernel accepts a connection for a blocked broker, too. Only one that runs sends something, or closes its side. */
+async function reach(address: string): Promise<true> {
+  const signal = AbortSignal.timeout(ANSWER_MS);
+  const socket = await openTcp(splitAddress(address), {}, signal);
+  await once(socket.end(), 'readable', { signal }).finally(() => socket.destroy());
+  return true;
+}
+
+export function startAlarm(known: Required<SignOfLife>, isSeen: () => boolean): void {
+  const clock = createRealClock();
+  const warn = (message: string) => parentPort?.postMessage(message);
+  const refuse = () => Promise.reject(unavailable('this thread only reads'));
+  const parsed = new WeakMap<object, AlertDocuments>();
+  const documents = (): AlertDocuments =>
+    cached(parsed, known.documents, () => {
+      const state = { documents: createDocuments(known.documents), features: new Set<never>() };
+      const stores = openAlertStores({ state, change: refuse, caughtUp: refuse, slackMs: () => 0, clock, warn });
+      return createAlertDocuments(stores, () => true);
+    });
+  const isConfirmed = async () => !(await Promise.any(known.others.map(reach)).catch(() => false));
+  const silences = () => [...documents().silences().values()];
+  const receivers = () => documents().receivers();
+  const ports = { hasLowestId: () => true, silences, receivers, send: createSender(sendMessage, clock), clock, warn };
+  createUnrecordedAlarm({ ...NO_WRITES, isSeen, isConfirmed }, ports, 0);
+}
