@@ -32,8 +32,21 @@ async function watched(values: Record<string, number>, services: readonly HostSe
     });
     return { timestamp, series, values: Float64Array.from(Object.values(all)) };
   }
-  startAgent(cluster, 'db', 0, 5_000, { collector: { collect }, services: { list: () => [...services], stop() {} } });
+  const { agent } = startAgent(cluster, 'db', 0, 5_000, {
+    collector: { collect },
+    services: { list: () => [...services], stop() {} },
+  });
+  const { alerts, control } = cluster.broker(id);
+  const active = () => [...control.state.alerts.active.values()];
   return {
+    agent,
+    put: (name: string, rule: object) => answerOf(cluster, 'a rule', alerts.putRule(name, rule, undefined)),
+    reasons: () => active().flatMap(({ rule, unknown }) => (unknown ? `${rule}: ${unknown}` : [])),
+    /** The number of alerts that the test of a stored rule finds in the last ten minutes. */
+    async tested(name: string) {
+      const rule = alerts.rules().find((one) => one.name === name)?.rule;
+      return (await answerOf(cluster, 'a test', alerts.test(rule, cluster.clock.now() - 600_000))).fired.length;
+    },
     restartAgent: () => (startedMs = cluster.clock.now()),
     async news(seconds: number) {
       await cluster.advance(1_000 * seconds);
@@ -77,6 +90,71 @@ test('a new agent knows at once that an upstream is back', async () => {
   assert.equal(await news(20), []);
   values[DOWN] = Number.NaN;
   assert.match((await news(120)).join(), /^over: nginx on db/);
+});
+
+test("a new agent does not end the alerts of users' rules either, unless it has measured a recovery", async () => {
+  const WAIT = 'pg_lock_wait_seconds{job=postgresql}';
+  const values: Record<string, number> = { 'script_status{script=backup}': 2, [WAIT]: 20, load: 9 };
+  const { news, put, reasons, restartAgent } = await watched(values);
+  await put('script', { metric: 'script_status', fn: 'last', window: '15s', threshold: 1 });
+  await put('locks', { promql: 'pg_lock_wait_seconds > 10' });
+  await put('load', { promql: 'load > 5', message: 'busy' });
+  assert.is((await news(30)).length, 3);
+  restartAgent();
+  delete values['script_status{script=backup}'];
+  values[WAIT] = 1;
+  values['load'] = 1;
+  assert.equal(await news(100), ['over: busy']);
+  assert.equal(reasons().sort(), [
+    'locks: the agent of db has just started',
+    'script: the agent of db has just started',
+  ]);
+  values[WAIT] = 20;
+  assert.equal(await news(15), []);
+  assert.equal(reasons(), ['script: the agent of db has just started']);
+});
+
+const ofDisk = (metric: string, path: string) => `system.filesystem.${metric}{system.filesystem.mountpoint=${path}}`;
+
+test('a broken disk that vanishes keeps its alert, and a full disk that is unmounted does not', async () => {
+  const BROKEN = ofDisk('forced_readonly', '/data');
+  const FULL = ofDisk('utilization', '/usb');
+  const values: Record<string, number> = { [BROKEN]: 1, [FULL]: 1 };
+  const { news, reasons } = await watched(values);
+  assert.is((await news(45)).length, 2);
+  delete values[BROKEN];
+  delete values[FULL];
+  assert.match((await news(180)).join('|'), /^over: Disk \/usb [^|]*$/);
+  assert.equal(reasons(), ['disk-read-only: its device has vanished; end the alert if that is on purpose']);
+  values[BROKEN] = 0;
+  assert.equal(await news(45), ['over: Disk /data of db has become read-only']);
+});
+
+test('an alert says that it lasts because its host is offline, but not after a short wait', async () => {
+  const { agent, news, put, reasons } = await watched({ load: 9 });
+  await put('load', { metric: 'load', window: '10s', threshold: 5 });
+  await news(15);
+  agent.stop();
+  await news(30);
+  assert.equal(reasons(), []);
+  await news(30);
+  assert.equal(reasons(), ['load: db is offline']);
+});
+
+test('the test of a rule finds the alerts that the rule has sent, and no others', async () => {
+  const values = {
+    'systemd.unit.memory.utilization{systemd.unit.name=a.service}': 1,
+    [ofDisk('utilization', '/data')]: 0.97,
+    [ofDisk('utilization', '/image')]: 1,
+    [ofDisk('readonly', '/image')]: 1,
+    'mysql_up{port=3306}': 1,
+    'mysql_up{port=3307}': 0,
+  };
+  const { news, tested } = await watched(values);
+  await news(15);
+  values['mysql_up{port=3306}'] = 0;
+  assert.is((await news(80)).length, 3);
+  for (const rule of ['unit-memory-full', 'disk-full', 'mysql-down']) assert.is(await tested(rule), 1, rule);
 });
 
 test.run();

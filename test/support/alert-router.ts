@@ -19,4 +19,4 @@ export function routerWithoutReceivers(clock: Clock, silences: readonly Silence[
 }
 
 /** For an evaluator whose readings do not come from stored samples. */
-export const NO_SAMPLES: Evidence = { appliesTo: () => false, ofEnds: async () => [], ofFiring: async () => [] };
+export const NO_SAMPLES: Evidence = { appliesTo: () => false, async *confirm() {} };

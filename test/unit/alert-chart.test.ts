@@ -10,12 +10,12 @@ const test = suite('the chart of an alert');
 function run(story: string, forSeconds: number, from: Partial<AlertInput> = {}): string {
   const stepper = createStepper(alertMachine, { state: 'inactive', heldMs: 0, at: 0, ...from });
   let { snapshot } = stepper.initial();
-  const states = [snapshot.value];
+  const states = [snapshot.value.phase];
   for (const word of story.split(' ').filter(Boolean)) {
     const [type, seconds] = word.split('@');
     const event = { type, at: Number(seconds) * 1000, forMs: forSeconds * 1000, ms: 5_000 } as AlertEvent;
     ({ snapshot } = stepper.step(snapshot, event));
-    states.push(snapshot.value);
+    states.push(snapshot.value.phase);
   }
   return states.join(' ');
 }
@@ -129,6 +129,34 @@ test('another broker takes over the state of an alert, and the time spent in tha
 test('an alert that was taken over and then ends does not begin again by itself', () => {
   for (const state of ['pending', 'firing', 'recovering', 'silenced'] as const)
     assert.is(run('gone@101', 10, { state, heldMs: 0, at: 100_000 }), `${state} inactive`);
+});
+
+test('an alert remembers since when it waits for evidence, and since when its problem seems to be over', () => {
+  const stepper = createStepper(alertMachine, { state: 'firing', heldMs: 0, at: 0 });
+  let { snapshot } = stepper.initial();
+  // One verdict in each millisecond. `value` and `rows` are what an unknown one awaits.
+  const story = [
+    ['rows', 'firing unconfirmed 1 1'],
+    ['rows', 'firing unconfirmed 1 1'],
+    ['value', 'firing unobserved 3 1'],
+    ['value', 'firing unobserved 3 1'],
+    ['rows', 'firing unconfirmed 5 5'],
+    ['normal', 'recovering normal 5 5'],
+    ['rows', 'recovering unconfirmed 7 5'],
+    ['near', 'firing failing 7 5'],
+    ['normal', 'recovering normal 7 9'],
+    ['value', 'recovering unobserved 10 9'],
+    ['normal', 'recovering normal 10 11'],
+    ['breached', 'firing failing 10 11'],
+    ['value', 'firing unobserved 13 13'],
+    ['breached', 'firing failing 13 14'],
+  ];
+  for (const [step, [word, expected]] of story.entries()) {
+    const type = word === 'value' || word === 'rows' ? 'unknown' : word;
+    ({ snapshot } = stepper.step(snapshot, { type, awaits: word, at: step + 1, forMs: 100 } as AlertEvent));
+    const { value, context } = snapshot;
+    assert.is(`${value.phase} ${value.evidence} ${context.waitsSince} ${context.overSince}`, expected);
+  }
 });
 
 test.run();

@@ -1,7 +1,7 @@
 // A new leader must judge the end of an alert whose samples from the time of firing have expired.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createEvidence, type EvidencePorts, newDoubt } from '../../src/actors/alerts/evidence.ts';
+import { createEvidence, type EvidencePorts, newSearch } from '../../src/actors/alerts/evidence.ts';
 import type { HostAnswer } from '../../src/actors/queries/fetch-hosts.ts';
 import { parseRule } from '../../src/core/alerts/rule.ts';
 import type { HostJob } from '../../src/core/host-jobs.ts';
@@ -30,11 +30,11 @@ function expiredAlert(host: object | null, labels: Record<string, string> = {}) 
   const evidence = createEvidence({ clock, list, promql, recordingRules, warn() {} } as unknown as EvidencePorts);
   const rule = parseRule('queue', { promql: 'queue > 100' });
   const alert = { host: 'api', labels, beganMs: 1_000, firedMs: 1_000 };
-  const claim = { alert, doubt: newDoubt(null), overMs: clock.now(), forMs: 0 };
+  const claim = { alert, search: newSearch(null), isGone: false, overMs: clock.now(), forMs: 0 };
 
   async function ends(): Promise<boolean> {
     for (let minute = 0; minute < 30; minute++) {
-      if ((await evidence.ofEnds(rule, [claim])).length > 0) return true;
+      for await (const confirmed of evidence.confirm(rule, [claim])) if (confirmed.length > 0) return true;
       clock.advance(MINUTE);
     }
     return false;

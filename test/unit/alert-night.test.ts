@@ -109,9 +109,9 @@ test('the sources of an alert are sought at the time of its last query, however 
   const evidence: Evidence = {
     ...NO_SAMPLES,
     appliesTo: () => true,
-    async ofEnds(_, claims) {
-      for (const { doubt } of claims) asked.add(doubt.seenMs);
-      return [];
+    async *confirm(_, claims) {
+      for (const { search } of claims) asked.add(search.seenMs);
+      yield* [];
     },
   };
   function valueAt(minute: number): number {

@@ -1,20 +1,18 @@
-// Sends the values of a rule to the statecharts of its alerts. An event that would fire an alert after its `for`, or lead to its end, is
-// only claimed. It is sent when evidence.ts has confirmed it.
+// Evaluates a rule once: collects what core/alerts/verdict.ts needs to know, and sends the verdicts to the statecharts of the alerts.
 import { alertKey, hostOrSubject } from '../../core/alerts/alert-log.ts';
-import { builtInRules } from '../../core/alerts/built-in.ts';
 import { type Finding, findingsOf } from '../../core/alerts/findings.ts';
 import { levelOf } from '../../core/alerts/level.ts';
-import { recoveryMs, type Rule } from '../../core/alerts/rule.ts';
-import { isUsedUp, USED_UP_MS } from '../../core/alerts/used-up.ts';
+import type { Rule } from '../../core/alerts/rule.ts';
+import { verdictOf } from '../../core/alerts/verdict.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { Work } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { runWork } from '../../streams/run-work.ts';
-import { type EndClaim, type Evidence, newDoubt } from './evidence.ts';
+import { type Claim, type Evidence, newSearch } from './evidence.ts';
 import type { Excuses } from './excuses.ts';
 import type { Reading, Readings } from './readings.ts';
-import { hasFired, heldMs, noteObserved, phaseOfAlert, updateAlert, type WatchedAlert } from './watched-alert.ts';
+import { sendVerdict, standingOf, updateAlert, type WatchedAlert } from './watched-alert.ts';
 
 export interface ApplyPorts {
   readonly readings: Pick<Readings, 'read'>;
@@ -31,151 +29,83 @@ export interface ApplyPorts {
   readonly intervalOf: (rule: Rule) => Millis;
 }
 
-interface Claims {
-  readonly ends: (EndClaim & { readonly watched: WatchedAlert })[];
-  readonly firing: { readonly alert: WatchedAlert['facts']; readonly watched: WatchedAlert }[];
-  /** The number of alerts for which there is no room. */
-  refused: number;
-}
-
-const { everyMs, rowsLateMs } = limits.alerts;
-/** Queries take varying times. Without this, `for: 1m` with an interval of 1m would often take two minutes. */
-const JITTER_MS: Millis = 500;
 /** The units of work (core/work.ts) for the text of an alert and a step of its statechart. */
 export const ALERT_UNITS = 3_000;
 
-/** When evidence.ts was last asked whether an alert may fire. One that it keeps back must not cost queries in every round. */
-const askedAt = new WeakMap<WatchedAlert, Millis>();
-
-const pendingMs = ({ prometheus, forMs }: Rule): Millis =>
-  prometheus !== null && forMs > everyMs ? forMs - JITTER_MS : forMs;
-
-/** One moment, by the wall clock and by the monotonic one. */
-interface Moment {
-  readonly now: Millis;
-  readonly at: Millis;
-}
-
-/** The time since which the problem seems to be over, by the wall clock as it is now. That may have jumped in either direction. */
-const seemsOverMs = ({ seemsOverAt }: WatchedAlert, { now, at }: Moment): Millis =>
-  now - Math.round(at - (seemsOverAt ?? at));
-
-/** Call this when the problem seems to be over. Returns true once all rows up to the first such moment have arrived. */
-function confirmOver(alert: WatchedAlert, { arrivedUntil }: Reading, moment: Moment): boolean {
-  if (arrivedUntil === undefined) return true;
-  const arrived = arrivedUntil(hostOrSubject(alert.facts), alert.facts.firedMs);
-  alert.seemsOverAt = arrived === null ? null : (alert.seemsOverAt ?? moment.at);
-  return arrived !== null && arrived >= seemsOverMs(alert, moment);
-}
-
-/** @param readMs the time at which the query began. @param confirmed the alerts that may end. */
+/** Returns the claims of the alerts that wait for their sources. @param readMs the time at which the query began. */
 function* apply(
   ports: ApplyPorts,
   rule: Rule,
   reading: Reading,
   readMs: Millis,
-  confirmed: ReadonlySet<WatchedAlert>,
-): Work<Claims> {
-  const { values, series, isGone } = reading;
-  const isPartial = reading.isPartial === true;
+  confirmed: ReadonlySet<Claim['search']>,
+): Work<{ readonly claims: Claim[]; readonly problem: string | undefined }> {
+  const { values, series, isPartial = false } = reading;
   const isExcused = ports.excuses.isExcused(rule, isPartial);
-  const at = ports.clock.monotonic();
-  const now = ports.clock.now();
+  const mayLackRows = rule.prometheus !== null && ports.excuses.mayLackRows(rule, isPartial);
+  const moment = { at: ports.clock.monotonic(), now: ports.clock.now(), intervalMs: ports.intervalOf(rule) };
   const alertOf = (subject: string) => ports.alertOf(alertKey({ rule: rule.name, subject }));
-  const claims: Claims = { ends: [], firing: [], refused: 0 };
-  const found = new Set<string>();
-  const observe = (alert: WatchedAlert) => noteObserved(alert, at, ports.intervalOf(rule));
+  const outcome = { claims: [] as Claim[], problem: reading.problem };
+  const withoutValue = new Set(ports.alertsOf(rule));
 
-  function sendOver(watched: WatchedAlert, type: 'normal' | 'gone', finding?: Finding): void {
-    observe(watched);
-    const isRecovering = type === 'normal' && phaseOfAlert(watched) === 'recovering';
-    const forMs = isRecovering ? recoveryMs(rule) : 0;
-    const isStep = hasFired(watched) && (!isRecovering || heldMs(watched, at) >= forMs);
-    if (isStep && !confirmed.has(watched) && ports.evidence.appliesTo(rule)) {
-      const overMs = Math.min(now, seemsOverMs(watched, { now, at }) + forMs);
-      claims.ends.push({ watched, alert: watched.facts, doubt: watched.doubt, overMs, forMs });
-      return;
-    }
-    if (finding !== undefined) updateAlert(watched, rule, finding, reading, at);
-    watched.machine.send(type === 'gone' ? { type, at } : { type, at, forMs: recoveryMs(rule) });
+  function judge(alert: WatchedAlert, finding?: Finding): void {
+    withoutValue.delete(alert);
+    const isFailing = finding !== undefined && levelOf(rule, finding.value) !== 'normal';
+    if (isFailing) updateAlert(alert, rule, finding, reading, moment.at);
+    const { facts, search } = alert;
+    const owner = hostOrSubject(facts);
+    const seen = {
+      value: finding?.value,
+      // If the host has a value, only this series of it is gone.
+      isGone: finding === undefined && (reading.isGone(owner) || (rule.promql === '' && values.has(owner))),
+      isExcused: finding === undefined ? mayLackRows : isExcused,
+      arrivedUntil: isFailing ? undefined : reading.arrivedUntil?.(owner, facts.firedMs),
+      unconfirmed: confirmed.has(search) || !ports.evidence.appliesTo(rule) ? undefined : search.reason,
+    };
+    const standing = standingOf(alert, moment);
+    const verdict = verdictOf(rule, seen, standing);
+    if (verdict.type === 'normal' && finding !== undefined) updateAlert(alert, rule, finding, reading, moment.at);
+    if (verdict.type === 'breached' || verdict.type === 'near') alert.search = newSearch(readMs);
+    sendVerdict(alert, verdict, moment);
+    if (verdict.type !== 'unknown' || verdict.awaits !== 'sources') return;
+    const overMs = Math.min(moment.now, standing.overMs + verdict.forMs);
+    outcome.claims.push({ alert: facts, search, overMs, forMs: verdict.forMs, isGone: seen.isGone });
   }
-
-  function sendProblem(watched: WatchedAlert, type: 'breached' | 'near', finding: Finding): void {
-    updateAlert(watched, rule, finding, reading, at);
-    observe(watched);
-    watched.seemsOverAt = null;
-    watched.doubt = newDoubt(readMs);
-    const forMs = isUsedUp(rule, builtInRules.get(rule.name), finding.value) ? USED_UP_MS : pendingMs(rule);
-    const isFiring = type === 'breached' && phaseOfAlert(watched) === 'pending' && heldMs(watched, at) >= forMs;
-    if (!isFiring || forMs <= rowsLateMs || !ports.evidence.appliesTo(rule)) watched.machine.send({ type, at, forMs });
-    else if (at - (askedAt.get(watched) ?? Number.NEGATIVE_INFINITY) >= rowsLateMs) {
-      askedAt.set(watched, at);
-      claims.firing.push({ watched, alert: watched.facts });
-    }
-  }
-
-  /** The recovery of a pending alert needs no confirmation. Otherwise short recoveries would be missed, and the alert would fire. */
-  const isRecovery = (alert: WatchedAlert) => !hasFired(alert) || confirmOver(alert, reading, { now, at });
 
   for (const finding of findingsOf(rule, values, series, (subject) => alertOf(subject)?.failing.marks())) {
-    const { subject, owner } = finding;
-    found.add(subject);
-    const level = levelOf(rule, finding.value);
-    yield level === 'normal' ? 100 : ALERT_UNITS;
-    if (!ports.isActive()) return claims;
-    const known = alertOf(subject);
-    if (known === undefined && level !== 'breached') continue;
-    if (isExcused && level === 'breached' && !hasFired(known)) {
-      if (known !== undefined) observe(known);
-      continue;
-    }
-    const alert = known ?? ports.begin(rule, subject, owner);
-    if (alert === undefined) claims.refused++;
-    if (alert === undefined || (level === 'normal' && !isRecovery(alert))) continue;
-    if (level === 'normal') sendOver(alert, level, finding);
-    else sendProblem(alert, level, finding);
+    const { subject, owner, value } = finding;
+    const { type } = verdictOf(rule, { value, isGone: false, isExcused });
+    yield type === 'normal' ? 100 : ALERT_UNITS;
+    if (!ports.isActive()) return outcome;
+    const alert = alertOf(subject) ?? (type === 'breached' ? ports.begin(rule, subject, owner) : undefined);
+    if (alert !== undefined) judge(alert, finding);
+    else if (type === 'breached') outcome.problem = 'some of its alerts are not started, because too many are active';
   }
-  const mayLackRows = rule.prometheus !== null && ports.excuses.mayLackRows(rule, isPartial);
-  for (const alert of ports.alertsOf(rule)) {
-    const owner = hostOrSubject(alert.facts);
-    if (!mayLackRows && !found.has(alert.facts.subject)) {
-      // If the host has a value, only this series of it is gone.
-      const isSeriesGone = isGone(owner) || (rule.promql === '' && values.has(owner));
-      if (isSeriesGone && confirmOver(alert, reading, { now, at })) sendOver(alert, 'gone');
-      // A query leaves out the series that do not meet its condition.
-      if (!isSeriesGone && rule.promql !== '' && isRecovery(alert)) sendOver(alert, 'normal');
-    }
-    alert.isMissed = alert.observedAt < at;
+  for (const alert of withoutValue) {
+    if (ports.isActive()) judge(alert);
+    yield ALERT_UNITS;
   }
-  return claims;
+  return outcome;
 }
 
-/** Evaluates a rule once. Returns the reason why it fails, although its values count. @throws VedetteError */
+/** Returns the reason why the rule fails, although its values count. @throws VedetteError */
 export async function applyRule(ports: ApplyPorts, rule: Rule): Promise<string | undefined> {
   const { evidence, clock } = ports;
   const leadMs = clock.now() - clock.monotonic();
   // After a jump of the clock, an answer is about another time. An alert would get a time at which evidence.ts finds none of its sources.
-  const isActive = () => ports.isActive() && Math.abs(clock.now() - clock.monotonic() - leadMs) < rowsLateMs;
+  const isActive = () =>
+    ports.isActive() && Math.abs(clock.now() - clock.monotonic() - leadMs) < limits.alerts.rowsLateMs;
 
-  async function read(confirmed: readonly WatchedAlert[]) {
+  async function read(confirmed: readonly Claim[]) {
     const alerted = Array.from(ports.alertsOf(rule), ({ facts }) => hostOrSubject(facts));
     const readMs = clock.now();
     const reading = await ports.readings.read(rule, new Set(alerted));
-    const work = apply({ ...ports, isActive }, rule, reading, readMs, new Set(confirmed));
-    const claims = isActive() ? await runWork(work, clock) : null;
-    const isFull = claims !== null && claims.refused > 0;
-    return {
-      ends: claims?.ends ?? [],
-      firing: claims?.firing ?? [],
-      problem: isFull ? 'some of its alerts are not started, because too many are active' : reading.problem,
-    };
+    const searches = new Set(confirmed.map(({ search }) => search));
+    return runWork(apply({ ...ports, isActive }, rule, reading, readMs, searches), clock);
   }
 
-  const { ends, firing, problem } = await read([]);
-  const forMs = pendingMs(rule);
-  for (const { watched } of firing.length === 0 ? [] : await evidence.ofFiring(rule, firing, forMs))
-    if (isActive()) watched.machine.send({ type: 'breached', at: clock.monotonic(), forMs });
-  const confirmed = ends.length === 0 ? [] : await evidence.ofEnds(rule, ends);
-  if (confirmed.length > 0) await read(confirmed.map(({ watched }) => watched));
+  const { claims, problem } = await read([]);
+  // Samples may arrive during the search, so the rule is read again.
+  if (claims.length > 0) for await (const confirmed of evidence.confirm(rule, claims)) await read(confirmed);
   return problem;
 }

@@ -182,6 +182,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     excuses: createExcuses({ ...ports, rules: documents.rules }),
     router,
     evidence: createEvidence({ ...ports, list: readings.list }),
+    recordsUnknown: () => control.features.has('release-0.5'),
     recordedMs: () => state.alerts.changedMs,
     inspector,
   });

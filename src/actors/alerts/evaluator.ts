@@ -9,56 +9,47 @@
 // Invariants
 //   1. The recorded state decides. Notifications follow from it (notifier.ts), never from a statechart.
 //   2. A new leader continues every alert where it was recorded.
-//   3. Rows that are late or missing never end an alert that has fired (evidence.ts). They begin one only if the brokers are not the
-//      reason (excuses.ts).
+//   3. Each evaluation gives each alert of its rule one verdict (core/alerts/verdict.ts).
 //   4. While an alert waits for its `for`, every round is recorded. So a new leader knows until when it was observed.
 
 import type { ControlChange } from '../../core/control/control-state.ts';
 import { type Alert, alertKey, type AgreedAlert, isFromPrometheus } from '../../core/alerts/alert-log.ts';
-import { OVERLOAD_RULE } from '../../core/alerts/broker-rules.ts';
-import { OVERLOAD_METRIC, RULE_FAILING_METRIC } from '../../core/alerts/built-in.ts';
+import { RULE_FAILING_METRIC } from '../../core/alerts/built-in.ts';
 import { hostOf } from '../../core/alerts/findings.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { createSchedule } from '../../core/alerts/schedule.ts';
 import { cached } from '../../core/cached.ts';
 import { VedetteError } from '../../core/errors.ts';
-import type { BrokerId, Millis } from '../../core/ids.ts';
+import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { sameLabels } from '../../core/names.ts';
 import { createSpareRoom, type TokenHosts, withSpare } from '../../core/spare-room.ts';
 import { each } from '../../core/work.ts';
 import type { AlertPhase } from '../../machines/alert.ts';
 import { during } from '../../streams/activity.ts';
-import type { Clock } from '../../streams/clock.ts';
 import { forEachConcurrently } from '../../streams/concurrency.ts';
-import type { Inspector } from '../../streams/inspector.ts';
 import { repeat } from '../../streams/repeat.ts';
 import { runWork } from '../../streams/run-work.ts';
 import { createRuleRunner, type RuleRuns } from '../promql/rule-runs.ts';
 import { ALERT_UNITS, type ApplyPorts, applyRule } from './apply-reading.ts';
-import type { Evidence } from './evidence.ts';
-import type { Excuses } from './excuses.ts';
+import { tellsOfOverload } from './excuses.ts';
 import type { Readings } from './readings.ts';
 import { isRoutedAlike, type Router } from './routing-fields.ts';
-import { isWaiting, notesOfEnd, phaseOfAlert, settleTimes, type WatchedAlert, watchAlert } from './watched-alert.ts';
+import type { WatchedAlert, WatchPorts } from './watched-alert.ts';
+import { isWaiting, notesOfEnd, phaseOfAlert, settleTimes, watchAlert } from './watched-alert.ts';
 
-export interface EvaluatorPorts {
-  readonly self: BrokerId;
+export interface EvaluatorPorts extends WatchPorts, Pick<ApplyPorts, 'excuses' | 'evidence'> {
   readonly isLeading: () => boolean;
   readonly readings: Pick<Readings, 'read' | 'refresh'>;
-  readonly excuses: Excuses;
-  readonly evidence: Evidence;
   readonly rules: () => ReadonlyMap<string, Rule>;
   readonly router: () => Router;
   readonly tokenHosts: TokenHosts;
   /** The alerts in the state of the control group. */
   readonly recorded: () => ReadonlyMap<string, AgreedAlert>;
-  /** The time at which alerts were last recorded, by any leader. */
-  readonly recordedMs: () => Millis;
+  /** True with the format `release-0.5`. */
+  readonly recordsUnknown?: () => boolean;
   /** Resolves to false if the change was not made, or may not have been. */
   readonly record: (change: ControlChange) => Promise<boolean>;
-  readonly clock: Clock;
-  readonly inspector: Inspector;
   readonly warn: (message: string) => void;
 }
 
@@ -74,7 +65,8 @@ const differs = (before: Alert, now: Alert): boolean =>
   (now.firedMs > 0 && before.series?.join() !== now.series?.join());
 
 function isOutdated(before: Alert, now: Alert, ageMs: Millis): boolean {
-  if (ageMs >= reasonEveryMs && (before.textNow ?? '') !== (now.textNow ?? '')) return true;
+  const hasNewReason = (before.textNow ?? '') !== (now.textNow ?? '') || before.unknown !== now.unknown;
+  if (hasNewReason && ageMs >= reasonEveryMs) return true;
   if (ageMs < prometheus.refreshMs || !isFromPrometheus(now)) return false;
   return !(Object.is(before.value, now.value) && sameLabels(before.annotations, now.annotations));
 }
@@ -93,7 +85,8 @@ function isEndedByPerson(alert: WatchedAlert, record: AgreedAlert | undefined): 
 
 /** Splits changes into log entries. An alert that is too large for one comes last, so that it holds up no other. */
 function entriesOf(changes: readonly Alert[]): Alert[][] {
-  const [entries, large]: [Alert[][], Alert[][]] = [[], []];
+  const entries: Alert[][] = [];
+  const large: Alert[][] = [];
   let room = 0;
   for (const change of changes) {
     const { length } = JSON.stringify(change);
@@ -185,10 +178,10 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
   async function evaluate(): Promise<void> {
     const rules = ports.rules();
     // This rule needs no query. It is recorded first, because an overloaded leader may not last until the queries are answered.
-    const overloadRule = rules.get(OVERLOAD_RULE);
-    if (overloadRule?.metric === OVERLOAD_METRIC && isDue(overloadRule)) {
+    const overloadRule = [...rules.values()].find(tellsOfOverload);
+    if (overloadRule !== undefined && isDue(overloadRule)) {
       await evaluateRule(overloadRule);
-      if (isLeading()) await finishRound(rules, ({ facts }) => facts.rule === OVERLOAD_RULE);
+      if (isLeading()) await finishRound(rules, ({ facts }) => facts.rule === overloadRule.name);
     }
     readPrometheusRules(rules);
     await readings.refresh();
@@ -225,6 +218,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
       const change: Alert = {
         ...facts,
         ...router.fieldsOf(facts, state, before),
+        ...(alert.unknown !== '' && ports.recordsUnknown?.() && { unknown: alert.unknown }),
         state,
         series: alert.failing.marks(),
       };

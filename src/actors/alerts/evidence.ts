@@ -10,6 +10,7 @@
 //   1. No alert ends while one of its sources is silent, or its `up` is 0.
 //   2. A source that keeps having gaps puts off the end only for a limited time.
 //   3. The answers follow from stored samples, so a new leader gives the same ones. If these are gone, it asks the list of hosts.
+//   4. A new agent has not yet found all problems that last. Only a value that it measures at once ends an earlier alert.
 import type { Alert } from '../../core/alerts/alert-log.ts';
 import {
   type Coverage,
@@ -22,25 +23,26 @@ import {
   unwitnessedMs,
   witnessOf,
 } from '../../core/alerts/coverage.ts';
-import { firesOnMissingRows } from '../../core/alerts/missing-rows.ts';
+import { callsTime, exactValue, exprOf, firesOnMissingRows } from '../../core/alerts/parsed-query.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { inputsOf, lagOf, recordersAmong, type RuleInput } from '../../core/alerts/rule-inputs.ts';
-import { cached } from '../../core/cached.ts';
+import { cached, remembered } from '../../core/cached.ts';
 import { describeError, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
-import { instanceName } from '../../core/instances.ts';
+import { hostIdFrom, instanceName } from '../../core/instances.ts';
 import { limits } from '../../core/limits.ts';
 import { LOOKBACK_MS } from '../../core/promql/evaluate.ts';
 import type { RecordingRule } from '../../core/promql/recording-rule.ts';
 import { labelKey, type Labels } from '../../core/promql/samples.ts';
 import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
 import type { RuleRuns } from '../promql/rule-runs.ts';
+import { needsWatching, newAgentsOf } from './new-agents.ts';
 import type { HostList } from './host-list.ts';
 import { createSourceStates, guessSources, type SourceStates } from './source-states.ts';
 import { type Grouped, type Scope, type Source, sourcesOf, type TrackPorts, tracksOf } from './source-tracks.ts';
 
-/** What is known about the end of one alert. It is replaced whenever the rule sees the problem. */
-export interface Doubt {
+/** What has been found out about the sources of one alert. It is replaced whenever the rule sees the problem. */
+export interface SourceSearch {
   /** The time of the last query that showed the problem; null if that was under another leader. */
   readonly seenMs: Millis | null;
   /** For each input of this rule, the sources that are not gone. */
@@ -50,28 +52,27 @@ export interface Doubt {
   askedAt: Millis | null;
   /** The metrics of which the alert's series were missing at that look. */
   lost: Set<string>;
+  /** The reason why that look has not confirmed the claim. */
+  reason: string;
 }
 
 type Subject = Pick<Alert, 'host' | 'labels' | 'beganMs' | 'firedMs'>;
 
-export interface EndClaim {
+/** The claim that a pending alert may fire, or that another one may take a step toward its end. */
+export interface Claim {
   readonly alert: Subject;
-  readonly doubt: Doubt;
+  readonly search: SourceSearch;
   readonly overMs: Millis;
-  /** The time for which the value must have been normal. */
+  /** The time for which the value must have lasted. */
   readonly forMs: Millis;
+  readonly isGone: boolean;
 }
 
 export interface Evidence {
   /** False if the rule reads no samples. */
   appliesTo(rule: Rule): boolean;
-  /** Returns the claims that hold. Read the rule again afterwards: samples may have arrived meanwhile. @throws VedetteError */
-  ofEnds<T extends EndClaim>(rule: Rule, claims: readonly T[]): Promise<T[]>;
-  /**
-   * Returns the pending alerts that may fire. It keeps back only those that rest on the old samples of a silent source. A missed alert is worse
-   * than an early one, so it keeps none back for an error, or for an event whose source need not report again.
-   */
-  ofFiring<T extends { readonly alert: Subject }>(rule: Rule, claims: readonly T[], forMs: Millis): Promise<T[]>;
+  /** Yields the claims that hold. Those of pending alerts come first, so that no error keeps them from firing. @throws VedetteError */
+  confirm(rule: Rule, claims: readonly Claim[]): AsyncIterable<readonly Claim[]>;
 }
 
 export interface EvidencePorts extends TrackPorts {
@@ -81,9 +82,9 @@ export interface EvidencePorts extends TrackPorts {
 }
 
 /** Claims whose alerts are tied to an input by the same labels. */
-interface Batch<T> extends Grouped {
+interface Batch extends Grouped {
   readonly input: RuleInput;
-  readonly claims: T[];
+  readonly claims: Claim[];
   /** The place of the input in its rule. */
   readonly place: number;
 }
@@ -93,12 +94,13 @@ const { perRange, stepMinMs, valuesMax, coarseSteps, instancesMax } = limits.ale
 const { rangesMax, lookupsMax, eagerMs, pendingMaxMs, rhythmMs } = limits.alerts.evidence;
 const NEVER = Number.POSITIVE_INFINITY;
 
-export const newDoubt = (seenMs: Millis | null): Doubt => ({
+export const newSearch = (seenMs: Millis | null): SourceSearch => ({
   seenMs,
   known: null,
   waitedMs: 0,
   askedAt: null,
   lost: new Set(),
+  reason: 'its samples cannot all be read',
 });
 
 /** The labels of an alert for a whole host are those of just one of its series. */
@@ -109,8 +111,8 @@ function labelsOf(rule: Rule, { host, labels }: Subject): Labels {
   return { ...Object.fromEntries(Object.entries(labels).filter(isOfSource)), ...instance };
 }
 
-function batchesOf<T extends Pick<EndClaim, 'alert'>>(rule: Rule, inputs: readonly RuleInput[], claims: readonly T[]) {
-  const batches = new Map<string, Batch<T>>();
+function batchesOf(rule: Rule, inputs: readonly RuleInput[], claims: readonly Claim[]): Batch[] {
+  const batches = new Map<string, Batch>();
   for (const claim of claims) {
     const names = Object.keys(labelsOf(rule, claim.alert)).sort();
     for (const [place, input] of inputs.entries()) {
@@ -126,7 +128,7 @@ function batchesOf<T extends Pick<EndClaim, 'alert'>>(rule: Rule, inputs: readon
   });
 }
 
-const instancesOf = ({ by, claims }: Batch<Pick<EndClaim, 'alert'>>): string[] | null =>
+const instancesOf = ({ by, claims }: Batch): string[] | null =>
   by.includes('instance') ? [...new Set(claims.map(({ alert }) => instanceName(alert.host)))] : null;
 
 /** Returns a function that gives the items that belong to an alert. */
@@ -138,13 +140,13 @@ function tieTo<T>({ rule, by }: Grouped, items: readonly T[], labelsOfItem: (ite
 }
 
 /** Finds the sources of the claims that have none yet. Those of further times are left to the next evaluations. */
-async function findSources(ports: EvidencePorts, batch: Batch<EndClaim>): Promise<void> {
+async function findSources(ports: EvidencePorts, batch: Batch): Promise<void> {
   const { rule, input, place } = batch;
-  const byTime = new Map<Millis, EndClaim[]>();
+  const byTime = new Map<Millis, Claim[]>();
   for (const claim of batch.claims) {
-    const { doubt, alert } = claim;
-    if (doubt.known?.rule !== rule) doubt.known = { rule, sources: [] };
-    if (doubt.known.sources[place] === undefined) cached(byTime, doubt.seenMs ?? alert.firedMs, () => []).push(claim);
+    const { search, alert } = claim;
+    if (search.known?.rule !== rule) search.known = { rule, sources: [] };
+    if (search.known.sources[place] === undefined) cached(byTime, search.seenMs ?? alert.firedMs, () => []).push(claim);
   }
   for (const [seenMs, claims] of [...byTime].slice(0, lookupsMax)) {
     const scope = {
@@ -156,18 +158,20 @@ async function findSources(ports: EvidencePorts, batch: Batch<EndClaim>): Promis
     const { sources, complete } = await sourcesOf(ports, batch, scope);
     const found = tieTo(batch, sources, ({ labels }) => labels);
     // A shard comes back, but the history of the time at which an alert fired may be lost for good.
-    const isFinal = ({ seenMs: ms }: Doubt) => complete || (ms === null && ports.list.isComplete());
-    for (const { doubt, alert } of claims) {
-      if (doubt.known === null || !isFinal(doubt)) continue;
+    const isFinal = ({ seenMs: ms }: SourceSearch) => complete || (ms === null && ports.list.isComplete());
+    for (const { search, alert } of claims) {
+      if (search.known === null || !isFinal(search)) continue;
       const own = found(alert);
-      const mayBeLost = own.length === 0 && doubt.seenMs === null && batch.by.includes('instance');
-      doubt.known.sources[place] = mayBeLost ? guessSources(ports.list, alert) : own;
+      const mayBeLost = own.length === 0 && search.seenMs === null && batch.by.includes('instance');
+      search.known.sources[place] = mayBeLost ? guessSources(ports.list, alert) : own;
     }
   }
 }
 
-const metricOf = ({ matchers }: RuleInput): string =>
-  matchers?.find(({ label }) => label === '__name__')?.value ?? 'its metric';
+const metricOf = ({ matchers }: RuleInput): string => exactValue(matchers ?? [], '__name__') ?? 'its metric';
+
+const reasonOf = (input: RuleInput, { instance = 'its source' }: Labels, coverage: Coverage): string =>
+  `${instance} ${coverage === 'silent' ? 'does not report' : 'has had a gap in'} ${metricOf(input)}`;
 
 /** The time for which an alert waits, at most, for a source with this coverage. */
 const patienceFor = (coverage: Coverage, { rangeMs }: Demand): Millis =>
@@ -199,15 +203,15 @@ async function patienceWithout(
 /** Raises the patience of each claim to what this input needs. */
 async function judge(
   ports: EvidencePorts,
-  batch: Batch<EndClaim>,
-  patience: Map<EndClaim, Millis>,
+  batch: Batch,
+  patience: Map<Claim, Millis>,
   isCoarse: boolean,
 ): Promise<void> {
   const { input, place, claims } = batch;
   const { offsetMs } = input;
   const nowMs = Math.floor(ports.clock.now() - offsetMs);
   await findSources(ports, batch);
-  const all = claims.flatMap(({ doubt }) => doubt.known?.sources[place] ?? []);
+  const all = claims.flatMap(({ search }) => search.known?.sources[place] ?? []);
   const rangeMs = input.rangeMs + claims.reduce((ms, { forMs }) => Math.max(ms, forMs), 0);
   const states = createSourceStates(ports, all, (instances, leadMs) => {
     const spanMs = rangeMs + leadMs;
@@ -218,14 +222,14 @@ async function judge(
   const tracks = await tracksOf(ports, batch, { ...states.scope, instances: instancesOf(batch) });
   const tracksOfAlert = tieTo(batch, tracks, ({ labels }) => labels);
   for (const claim of claims) {
-    const { alert, doubt, overMs, forMs } = claim;
+    const { alert, search, overMs, forMs } = claim;
     const own = new Map(tracksOfAlert(alert).map((track): [string, Track] => [labelKey(track.labels), track]));
-    const known = doubt.known?.sources[place];
+    const known = search.known?.sources[place];
     const sources = new Map(known?.map((source) => [labelKey(source.labels), source]));
     const isGuessOver = own.size > 0 && known?.[0]?.isGuessed === true;
     if (isGuessOver) sources.clear();
     // A new leader knows only the sources with which the alert fired.
-    if (isGuessOver || (doubt.seenMs === null && doubt.askedAt === null))
+    if (isGuessOver || (search.seenMs === null && search.askedAt === null))
       for (const [key, { labels }] of own) cached(sources, key, () => ({ labels, intervalMaxMs: NEVER }));
     let most = known === undefined ? NEVER : 0;
     let isHeard = false;
@@ -246,10 +250,11 @@ async function judge(
       const needed = coverage === 'full' ? 0 : await patienceWithout(ports, states, input, source, demand, track);
       if (needed === null) sources.delete(key);
       else most = Math.max(most, Math.min(needed, patienceFor(coverage, demand)));
+      if (needed) search.reason = reasonOf(input, source.labels, coverage);
     }
-    if (isHeard) doubt.lost.delete(metricOf(input));
-    else if (known?.length) doubt.lost.add(metricOf(input));
-    if (known !== undefined && doubt.known !== null) doubt.known.sources[place] = [...sources.values()];
+    if (isHeard) search.lost.delete(metricOf(input));
+    else if (known?.length) search.lost.add(metricOf(input));
+    if (known !== undefined && search.known !== null) search.known.sources[place] = [...sources.values()];
     patience.set(claim, Math.max(most, patience.get(claim) ?? 0));
   }
 }
@@ -257,9 +262,9 @@ async function judge(
 /** Lowers the unobserved time of each claim to that in which the sources of this input were silent. */
 async function findSilence(
   ports: EvidencePorts,
-  batch: Batch<Pick<EndClaim, 'alert'>>,
+  batch: Batch,
   now: Millis,
-  unheard: Map<unknown, Millis>,
+  unheard: Map<Claim, Millis>,
 ): Promise<void> {
   const { offsetMs, findsEvents, rangeMs, lookbackMs } = batch.input;
   const sinceMs = batch.claims.reduce((ms, { alert }) => Math.min(ms, alert.beganMs), now);
@@ -281,14 +286,30 @@ async function findSilence(
       if (ms > 0 && findsEvents && (witnesses === 'gone' || !(await states.mustReport(track.labels)))) ms = 0;
       for (const witness of witnesses === 'gone' ? [] : witnesses)
         ms = Math.min(ms, unwitnessedMs(witness, fromMs, scope.endMs));
+      claim.search.reason = reasonOf(batch.input, track.labels, 'filling');
       unheard.set(claim, Math.min(ms, unheard.get(claim) ?? ms));
     }
 }
 
 /** A rule that looks for missing or old samples observes just that. */
 function watchesSilence(rule: Rule, inputs: readonly RuleInput[]): boolean {
-  const promql = [rule, ...inputs.flatMap(({ recordedBy }) => recordedBy)].map((each) => each.promql).join(' ');
-  return firesOnMissingRows({ ...rule, promql }) || /\btime\s*\(/.test(promql);
+  const queries = [rule, ...inputs.flatMap(({ recordedBy }) => recordedBy)].map(exprOf);
+  return queries.some((expr) => firesOnMissingRows(rule, expr) || callsTime(expr));
+}
+
+/** Keeps invariant 4. Call it after the rule was read, so that it knows each agent whose rows were. */
+async function withoutNewAgents(ports: EvidencePorts, rule: Rule, claims: readonly Claim[]): Promise<Claim[]> {
+  function hostsOf({ alert, search, isGone }: Claim): string[] {
+    if (!needsWatching(rule, isGone || search.lost.size > 0)) return [];
+    const sources = search.known?.sources.flat() ?? [];
+    return [alert.host, ...sources.flatMap((source) => source?.labels['instance'] ?? []).map(hostIdFrom)];
+  }
+  const startedMs = await newAgentsOf(ports, claims.flatMap(hostsOf));
+  return claims.filter((claim) => {
+    const host = hostsOf(claim).find((id) => (startedMs.get(id) ?? 0) > claim.alert.firedMs);
+    if (host !== undefined) claim.search.reason = `the agent of ${host} has just started`;
+    return host === undefined;
+  });
 }
 
 const ifTooLarge =
@@ -302,48 +323,58 @@ export function createEvidence(ports: EvidencePorts): Evidence {
   const { clock } = ports;
   const report = createProblemLog('looking for gaps in the samples of a rule', ports, LASTING_MS);
 
-  const inputsOfRule = (rule: Rule): RuleInput[] =>
-    inputsOf(rule, recordersAmong(rule.promql === '' ? [] : ports.recordingRules.all()));
+  async function mayEnd(rule: Rule, inputs: readonly RuleInput[], claims: readonly Claim[]): Promise<Claim[]> {
+    const at = clock.monotonic();
+    const patience = new Map<Claim, Millis>();
+    for (const batch of batchesOf(rule, inputs, claims))
+      await judge(ports, batch, patience, false)
+        .catch(ifTooLarge(() => judge(ports, batch, patience, true)))
+        // Such a query will always be too large. It must not keep an alert for ever.
+        .catch(ifTooLarge((error) => report(`${rule.name}: ${error.message}`)));
+    const heard = claims.filter((claim) => {
+      const { search } = claim;
+      const neededMs = patience.get(claim) ?? 0;
+      const sinceMs = at - (search.askedAt ?? at);
+      // After a longer pause, such as a suspend, nothing was observed meanwhile.
+      if (neededMs < NEVER && sinceMs < Math.max(2 * LOOKBACK_MS, 2 * (rule.prometheus?.intervalMs ?? 0)))
+        search.waitedMs += Math.min(sinceMs, LOOKBACK_MS);
+      search.askedAt = at;
+      return search.waitedMs >= neededMs;
+    });
+    return withoutNewAgents(ports, rule, heard);
+  }
+
+  /** A missed alert is worse than an early one. So none is kept back for an error, or for an event whose source need not report again. */
+  async function mayFire(rule: Rule, inputs: readonly RuleInput[], claims: Claim[]): Promise<Claim[]> {
+    if (watchesSilence(rule, inputs)) return claims;
+    for (const { search } of claims) search.askedAt = clock.monotonic();
+    const now = clock.now();
+    const unheard = new Map<Claim, Millis>();
+    const reported = inputs.filter(({ recordedBy }) => recordedBy.length === 0);
+    try {
+      for (const batch of batchesOf(rule, reported, claims)) await findSilence(ports, batch, now, unheard);
+    } catch (error) {
+      report(`${rule.name}: ${describeError(error)}`);
+      return claims;
+    }
+    return claims.filter((one) => !unheard.get(one) || now - one.alert.beganMs - (unheard.get(one) ?? 0) >= one.forMs);
+  }
+
+  /** An alert that keeps waiting must not cost queries in every round. */
+  const isDue = ({ alert, search, overMs }: Claim): boolean =>
+    (alert.firedMs > 0 && clock.now() - overMs < eagerMs) ||
+    clock.monotonic() - (search.askedAt ?? -NEVER) >= rowsLateMs;
 
   return {
-    appliesTo: (rule) => inputsOf(rule, () => []).length > 0,
-    async ofEnds(rule, claims) {
-      const at = clock.monotonic();
-      const isDue = ({ doubt, overMs }: EndClaim) =>
-        clock.now() - overMs < eagerMs || at - (doubt.askedAt ?? -NEVER) >= rowsLateMs;
-      const due = claims.filter(isDue);
-      const patience = new Map<EndClaim, Millis>();
-      for (const batch of batchesOf(rule, inputsOfRule(rule), due))
-        await judge(ports, batch, patience, false)
-          .catch(ifTooLarge(() => judge(ports, batch, patience, true)))
-          // Such a query will always be too large. It must not keep an alert for ever.
-          .catch(ifTooLarge((error) => report(`${rule.name}: ${error.message}`)));
-      return due.filter((claim) => {
-        const { doubt } = claim;
-        const neededMs = patience.get(claim) ?? 0;
-        const sinceMs = at - (doubt.askedAt ?? at);
-        // After a longer pause, such as a suspend, nothing was observed meanwhile.
-        if (neededMs < NEVER && sinceMs < Math.max(2 * LOOKBACK_MS, 2 * (rule.prometheus?.intervalMs ?? 0)))
-          doubt.waitedMs += Math.min(sinceMs, LOOKBACK_MS);
-        doubt.askedAt = at;
-        return doubt.waitedMs >= neededMs;
-      });
-    },
-    async ofFiring(rule, claims, forMs) {
-      const inputs = inputsOfRule(rule);
-      if (watchesSilence(rule, inputs)) return [...claims];
-      const now = clock.now();
-      const unheard = new Map<unknown, Millis>();
-      const reported = inputs.filter(({ recordedBy }) => recordedBy.length === 0);
-      try {
-        for (const batch of batchesOf(rule, reported, claims)) await findSilence(ports, batch, now, unheard);
-      } catch (error) {
-        report(`${rule.name}: ${describeError(error)}`);
-        return [...claims];
-      }
-      return claims.filter(
-        (claim) => !unheard.get(claim) || now - claim.alert.beganMs - (unheard.get(claim) ?? 0) >= forMs,
-      );
+    appliesTo: remembered((rule) => inputsOf(rule, () => []).length > 0),
+    async *confirm(rule, claims) {
+      const inputs = inputsOf(rule, recordersAmong(rule.promql === '' ? [] : ports.recordingRules.all()));
+      const pending = claims.filter((claim) => claim.alert.firedMs === 0 && isDue(claim));
+      const fired = claims.filter((claim) => claim.alert.firedMs > 0 && isDue(claim));
+      const firing = await mayFire(rule, inputs, pending);
+      if (firing.length > 0) yield firing;
+      const ending = await mayEnd(rule, inputs, fired);
+      if (ending.length > 0) yield ending;
     },
   };
 }

@@ -4,8 +4,8 @@
 //   1. An overload is one alert. The built-in rules for its symptoms wait until it has left their windows.
 //   2. A rule that fires on missing rows waits until the rows that the brokers delayed have arrived. If the trouble lasts, it stops waiting
 //      after a while, unless most brokers are so overloaded that they lose their agents.
-import { OVERLOAD_RULE, SYMPTOMS_OF_OVERLOAD } from '../../core/alerts/broker-rules.ts';
-import { firesOnMissingRows } from '../../core/alerts/missing-rows.ts';
+import { OVERLOAD_METRIC } from '../../core/alerts/built-in.ts';
+import { firesOnMissingRows } from '../../core/alerts/parsed-query.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { remembered } from '../../core/cached.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
@@ -47,7 +47,10 @@ export interface ExcusesPorts {
 }
 
 const { rowsLateMs, excusedMaxMs } = limits.alerts;
-const needsAllRows = remembered(firesOnMissingRows);
+const needsAllRows = remembered((rule: Rule) => firesOnMissingRows(rule));
+
+export const tellsOfOverload = ({ metric, isBuiltIn, off }: Rule): boolean =>
+  metric === OVERLOAD_METRIC && isBuiltIn && !off;
 
 export function createExcuses({ trouble, leaderlessShards, rules, clock }: ExcusesPorts): Excuses {
   /** For each rule, the time since which it has been in doubt without interruption. */
@@ -80,11 +83,10 @@ export function createExcuses({ trouble, leaderlessShards, rules, clock }: Excus
       for (const name of doubtedSince.keys()) if (!rules().has(name)) doubtedSince.delete(name);
     },
     isExcused(rule, isPartial) {
-      const lingersMs = SYMPTOMS_OF_OVERLOAD.get(rule.name);
-      if (lingersMs !== undefined && rules().get(OVERLOAD_RULE)?.off === false) {
+      if (rule.afterOverloadMs > 0 && [...rules().values()].some(tellsOfOverload)) {
         const at = clock.monotonic();
         const { isLagging, overloadedAt } = trouble();
-        return isWithinLimit(rule.name, isLagging, at) || at - overloadedAt < lingersMs;
+        return isWithinLimit(rule.name, isLagging, at) || at - overloadedAt < rule.afterOverloadMs;
       }
       // Agents of version 0.1.0 do not help to tell the error of their clocks from waiting (ingest/report-session.ts).
       if (rule.metric !== 'vedette.host.clock_skew' && !needsAllRows(rule)) return false;

@@ -1,50 +1,24 @@
 // Finds out which services and problems the cluster has, so that the built-in rules about the others need no queries.
-import { builtInRules } from '../../core/alerts/built-in.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
-import { asServiceRule, SERVICE_RULES } from '../../core/alerts/service-rules.ts';
-import { THING_RULES } from '../../core/alerts/things/all.ts';
+import { remembered } from '../../core/cached.ts';
 import type { Millis } from '../../core/ids.ts';
 import { parseSelector, splitSelectors } from '../../core/names.ts';
+import { LOOKBACK_MS } from '../../core/promql/evaluate.ts';
 import { vedette } from '../../core/proto.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
 
-interface Question {
-  readonly metrics: readonly string[];
-  readonly withinMs: Millis;
-}
+const namesOf = remembered(({ upMetric, metric }: Rule): string[] =>
+  upMetric === '' ? splitSelectors(metric).map((text) => parseSelector(text).name) : [upMetric],
+);
 
-const namesOf = ({ metric }: Rule): string[] => splitSelectors(metric).map((text) => parseSelector(text).name);
-const THINGS = [...THING_RULES.keys()].flatMap((name) => builtInRules.get(name) ?? []);
-
-/** It reaches as far as PromQL looks back. */
-const OF_SERVICES: Question = {
-  metrics: Array.from(SERVICE_RULES.values(), ({ up }) => up),
-  withinMs: 5 * 60_000,
-};
-const OF_THINGS: Question = {
-  metrics: THINGS.flatMap(namesOf),
-  withinMs: Math.max(...THINGS.map(({ windowMs }) => windowMs)),
-};
-
-const SERVICES_EVERY_MS: Millis = 30_000;
-
-type Found = readonly (string | undefined)[];
-
-export interface MetricPresence {
-  /** Call this at the start of each round, because most metrics of things appear with their problem. */
-  refresh(): void;
-  /** True for a built-in rule whose metrics no host has. It never rejects. */
-  lacks(rule: Rule): Promise<boolean>;
-}
-
-export function createMetricPresence(pool: QueryPool, clock: Clock): MetricPresence {
-  let services = Promise.resolve<Found>([]);
-  let things = Promise.resolve<Found>([]);
+/** Looks for the metrics of some rules. @param withinMs the age of the oldest sample that counts. */
+function createLook(pool: QueryPool, clock: Clock, everyMs: Millis, withinMs: Millis, isFor: (rule: Rule) => boolean) {
+  let present = Promise.resolve<readonly unknown[]>([]);
   let askedAt = Number.NEGATIVE_INFINITY;
 
-  async function ask({ metrics, withinMs }: Question, before: Found): Promise<Found> {
+  async function ask(metrics: readonly string[], before: readonly unknown[]): Promise<readonly unknown[]> {
     const request = {
       metric: [...new Set(metrics)].join(),
       function: 'count',
@@ -59,19 +33,21 @@ export function createMetricPresence(pool: QueryPool, clock: Clock): MetricPrese
   }
 
   return {
-    refresh() {
-      things = things.then((before) => ask(OF_THINGS, before));
-      if (clock.monotonic() - askedAt < SERVICES_EVERY_MS) return;
-      services = services.then((before) => ask(OF_SERVICES, before));
+    isFor,
+    /** Call this at the start of each round. */
+    refresh(rules: Iterable<Rule>): void {
+      if (clock.monotonic() - askedAt < everyMs) return;
       askedAt = clock.monotonic();
+      const metrics = [...rules].filter((rule) => !rule.off && isFor(rule)).flatMap(namesOf);
+      if (metrics.length > 0) present = present.then((before) => ask(metrics, before));
     },
-    async lacks(rule) {
-      const up = asServiceRule(rule)?.up;
-      if (up !== undefined) return !(await services).includes(up);
-      const usual = THING_RULES.has(rule.name) ? builtInRules.get(rule.name) : undefined;
-      if (usual?.metric !== rule.metric || rule.promql !== '' || rule.windowMs > OF_THINGS.withinMs) return false;
-      const present = await things;
-      return !namesOf(rule).some((name) => present.includes(name));
-    },
+    /** True if no host has a metric of the rule. It never rejects. */
+    lacks: (rule: Rule) => present.then((found) => !namesOf(rule).some((name) => found.includes(name))),
   };
 }
+
+/** Most sparse metrics appear with their problem, so each round looks for them. */
+export const createMetricLooks = (pool: QueryPool, clock: Clock) => [
+  createLook(pool, clock, 30_000, LOOKBACK_MS, ({ upMetric }) => upMetric !== ''),
+  createLook(pool, clock, 0, 60_000, ({ isSparse, promql, windowMs }) => isSparse && !promql && windowMs <= 60_000),
+];

@@ -6,6 +6,7 @@ import { type SeriesValue, shortKey } from '../../core/alerts/findings.ts';
 import type { PrometheusFields } from '../../core/alerts/prometheus-fields.ts';
 import { fillIn, isSetByRule, usesExternalLabels } from '../../core/alerts/prometheus-templates.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
+import { SHARD_MISSING } from '../../core/alerts/verdict.ts';
 import { cached } from '../../core/cached.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
@@ -78,11 +79,10 @@ export function createPrometheusReading(
   return async (rule, fields) => {
     const nowMs = clock.now() - fields.queryOffsetMs;
     const { samples, complete } = await samplesOf(rule.promql, nowMs);
-    const [values, series] = [new Map<string, number>(), new Map<string, SeriesValue[]>()];
-    const reading: Reading = {
-      ...{ values, series, isPartial: !complete, isGone: () => false },
-      arrivedUntil: () => (complete ? Number.POSITIVE_INFINITY : null),
-    };
+    const values = new Map<string, number>();
+    const series = new Map<string, SeriesValue[]>();
+    const arrivedUntil = () => (complete ? undefined : SHARD_MISSING);
+    const reading: Reading = { values, series, isPartial: !complete, isGone: () => false, arrivedUntil };
     if (fields.limit > 0 && samples.length > fields.limit)
       return { ...reading, problem: `exceeded limit of ${fields.limit} with ${samples.length} alerts` };
     if (samples.length > activePerRuleMax)

@@ -1,28 +1,28 @@
 // The input of alert rules: samples of the hosts, results of queries, and metrics that the brokers compute (built-in-reading.ts). A reading
 // also says whether a missing value means that a problem is over, or only that rows are late.
 import { isBuiltInMetric } from '../../core/alerts/built-in.ts';
+import type { SeriesValue } from '../../core/alerts/findings.ts';
 import { levelOf, worseOf } from '../../core/alerts/level.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { TREND_STEPS, valueAhead } from '../../core/alerts/trend.ts';
+import { type Observation, SHARD_MISSING } from '../../core/alerts/verdict.ts';
 import type { Check } from '../../core/checks/check.ts';
 import type { Millis } from '../../core/ids.ts';
 import { findLabel, type Labels, labelsOfHost, matchValues } from '../../core/labels.ts';
 import { limits } from '../../core/limits.ts';
 import { isOwnHost, matchHosts, ownHostOf, shownName } from '../../core/own-hosts.ts';
 import type { vedette } from '../../core/proto.ts';
-import { each, type Work } from '../../core/work.ts';
+import { each } from '../../core/work.ts';
 import { runWork } from '../../streams/run-work.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
-import { needsWatching, withNewAgents, withReasons, withReportedReasons } from './agent-knowledge.ts';
 import { type BuiltInPorts, createBuiltInReading } from './built-in-reading.ts';
 import { createHostList, type HostList } from './host-list.ts';
 import type { ExternalLabels } from './external-labels.ts';
 import { createPrometheusReading } from './prometheus-reading.ts';
 import { promqlValues, type RuleQueries } from './promql-values.ts';
-import { createDetailLog, isReadBySeries, screenedSamples, seriesSamples, subjectSeries } from './rule-samples.ts';
-import { lastPoint, type SeriesByHost, seriesByHost, withoutExempt, withRelated } from './series-values.ts';
-import { createMetricPresence } from './metric-presence.ts';
-import { createNeverUpFilter } from './never-up.ts';
+import { isReadBySeries, ownerOf, screenedSamples } from './rule-samples.ts';
+import { createSeriesDetails, lastPoint, seriesByHost } from './series-values.ts';
+import { createMetricLooks } from './metric-presence.ts';
 
 export interface Reading {
   /** The value of each subject. A subject is what an alert is about: a host, a broker, a receiver, a set of labels, or `cluster`. */
@@ -32,7 +32,7 @@ export interface Reading {
   /** Only for subjects that are checks. */
   readonly checkOf?: (subject: string) => Check | undefined;
   /** The series behind the value of a subject. They may be missing if the value is normal. */
-  readonly series?: SeriesByHost;
+  readonly series?: ReadonlyMap<string, readonly SeriesValue[]>;
   /** Further labels of the alerts of a subject, for silences and receivers. */
   readonly labels?: ReadonlyMap<string, Labels>;
   /** True if the rows of some shards are missing from the values. */
@@ -41,11 +41,8 @@ export interface Reading {
   readonly problem?: string;
   /** True if the alert of a subject without a value is over: the host or the series no longer exists. */
   isGone(subject: string): boolean;
-  /**
-   * The time up to which the rows of a subject have arrived; null if some are missing. Late or missing rows look like a recovery, or like a
-   * deleted series. Readings that do not depend on rows leave this out.
-   */
-  readonly arrivedUntil?: (subject: string, firedMs: Millis) => Millis | null;
+  /** Readings that do not depend on rows leave this out. */
+  readonly arrivedUntil?: (subject: string, firedMs: Millis) => Observation['arrivedUntil'];
 }
 
 export interface Readings {
@@ -97,32 +94,33 @@ function matchHostsOf(rule: Rule): (host: HostAnswer) => boolean {
 export function createReadings(ports: ReadingsPorts): Readings {
   const { pool, clock, state } = ports;
   const list = createHostList(ports);
-  const report = createDetailLog(ports);
-  const presence = createMetricPresence(pool, clock);
-  const withoutNeverUp = createNeverUpFilter(pool, clock);
+  const looks = createMetricLooks(pool, clock);
+  const withDetails = createSeriesDetails(ports, list);
   const prometheusReading = createPrometheusReading(ports.promql, clock, ports.externalLabels);
 
   /** @param hasValue false if the rows have no value for the subject. */
-  function arrivedUntil(subject: string, hasValue: boolean): Millis | null {
+  function arrivedUntil(subject: string, hasValue: boolean): Millis | string {
     const surelyArrived = clock.now() - rowsLateMs;
-    if (isOwnHost(subject))
-      return (state.events.observed?.away ?? []).some((id) => ownHostOf(id) === subject) ? null : surelyArrived;
+    const isAway = state.events.observed?.away.some((id) => ownHostOf(id) === subject);
+    if (isOwnHost(subject)) return isAway ? `${shownName(subject)} does not answer` : surelyArrived;
     const host = list.hosts().get(subject);
-    if (host === undefined) return list.isComplete() ? surelyArrived : null;
+    if (host === undefined) return list.isComplete() ? surelyArrived : SHARD_MISSING;
+    if (!host.current) return SHARD_MISSING;
+    if (host.state === 'offline') return `${subject} is offline`;
     // A host that has never sent a heartbeat is `unseen` even while it sends rows.
-    if (!host.current || !['online', 'unseen'].includes(host.state) || host.lastSeen === null) return null;
+    if (!['online', 'unseen'].includes(host.state) || host.lastSeen === null) return `${subject} does not report`;
     // A heartbeat also counts as seen, and may arrive before the rows.
     return hasValue ? host.lastSeen : Math.min(host.lastSeen, surelyArrived);
   }
 
   /** Like `arrivedUntil`, for all hosts of a rule that have reported since its alert fired. */
-  function allArrivedUntil(rule: Rule, firedMs: Millis): Millis | null {
+  function allArrivedUntil(rule: Rule, firedMs: Millis): Millis | string {
     const isOfRule = matchHostsOf(rule);
     let until = clock.now() - rowsLateMs;
     for (const host of list.hosts().values()) {
       if (!isOfRule(host) || (host.lastSeen ?? 0) < firedMs) continue;
       const arrived = arrivedUntil(host.hostId, true);
-      if (arrived === null) return null;
+      if (typeof arrived === 'string') return arrived;
       until = Math.min(until, arrived);
     }
     return until;
@@ -141,26 +139,25 @@ export function createReadings(ports: ReadingsPorts): Readings {
       isPartial: !complete,
       // Only a host can be gone. The other subjects are `cluster`, and sets of labels.
       isGone: (subject) => subject !== 'cluster' && !subject.includes('=') && isDeleted(subject),
-      arrivedUntil: (subject) => (complete ? arrivedUntil(subject, values.has(subject)) : null),
+      arrivedUntil: (subject) => (complete ? arrivedUntil(subject, values.has(subject)) : SHARD_MISSING),
     };
   }
 
   async function sampleReading(rule: Rule, alerted: ReadonlySet<string>): Promise<Reading> {
-    const now = clock.now();
-    const range = rangeUntil(rule, now);
+    const range = rangeUntil(rule, clock.now());
     const values = new Map<string, number>();
     const withSamples = new Set<string>();
     const valueOf = valuesFor(rule);
     const isSuspect = (entry: vedette.v1.IAggregateSeries): boolean =>
-      alerted.has(subjectSeries(rule, entry).subject) || levelOf(rule, valueOf(entry) ?? rule.recover) !== 'normal';
+      alerted.has(ownerOf(rule, entry)) || levelOf(rule, valueOf(entry) ?? rule.recover) !== 'normal';
     const { series, complete } = await screenedSamples(pool, rule, range, isSuspect);
     const add = (entry: vedette.v1.IAggregateSeries) => {
-      const [{ subject }, value] = [subjectSeries(rule, entry), valueOf(entry)];
+      const subject = ownerOf(rule, entry);
+      const value = valueOf(entry);
       if (value !== null) values.set(subject, worseOf(rule, value, values.get(subject)));
       withSamples.add(subject);
     };
-    const run = <T>(work: Work<T>): Promise<T> => runWork(work, clock);
-    await run(each(series, 300, add));
+    await runWork(each(series, 300, add), clock);
     if (rule.together) {
       // The leader reports its own rows. So if no broker has the series, it no longer exists. For example, Redis is no longer used.
       const isSeriesGone = complete && series.length === 0 && rule.hosts.some(isOwnHost);
@@ -168,29 +165,18 @@ export function createReadings(ports: ReadingsPorts): Readings {
         values,
         isPartial: !complete,
         isGone: (subject) => subject !== 'cluster' || isSeriesGone,
-        arrivedUntil: (_, firedMs) => (complete ? allArrivedUntil(rule, firedMs) : null),
+        arrivedUntil: (_, firedMs) => (complete ? allArrivedUntil(rule, firedMs) : SHARD_MISSING),
       };
     }
-    const failing = [...values].flatMap(([host, value]) => (levelOf(rule, value) === 'normal' ? [] : [host]));
-    const detailed = isReadBySeries(rule)
-      ? series
-      : failing.length === 0
-        ? []
-        : await seriesSamples({ pool, report }, rule, failing, range);
     const isNamed = matchHosts(rule.hosts);
-    const byHost = await withRelated(
-      { pool, report, run },
-      rule,
-      await run(seriesByHost(detailed, valueOf)),
-      failing,
-      now,
-    );
+    const byHost = isReadBySeries(rule) ? await runWork(seriesByHost(series, valueOf), clock) : new Map();
     return {
-      ...withoutExempt(rule, failing, values, byHost),
+      values,
+      series: await withDetails(rule, values, byHost, alerted),
       isGone: (subject) => !withSamples.has(subject),
       arrivedUntil(subject) {
-        if (isDeleted(subject) || !isNamed(subject)) return Number.POSITIVE_INFINITY;
-        return complete || values.has(subject) ? arrivedUntil(subject, values.has(subject)) : null;
+        if (isDeleted(subject) || !isNamed(subject)) return undefined;
+        return complete || values.has(subject) ? arrivedUntil(subject, values.has(subject)) : SHARD_MISSING;
       },
     };
   }
@@ -199,17 +185,15 @@ export function createReadings(ports: ReadingsPorts): Readings {
     list,
     hosts: list.hosts,
     refresh() {
-      presence.refresh();
+      for (const look of looks) look.refresh(ports.rules().values());
       return list.refresh();
     },
     async read(rule, alerted = new Set()) {
       if (isBuiltInMetric(rule.metric)) return builtInReading(rule.metric, rule, alerted);
       if (rule.prometheus !== null) return prometheusReading(rule, rule.prometheus);
-      if (alerted.size === 0 && (await presence.lacks(rule))) return { values: new Map(), isGone: () => false };
-      const all = await (rule.promql === '' ? sampleReading(rule, alerted) : queryReading(rule));
-      const reading = await withReportedReasons(await withoutNeverUp(all, rule, alerted), rule, ports, report);
-      if (alerted.size === 0 || !needsWatching(rule)) return withReasons(reading, rule, list.hosts());
-      return withNewAgents(reading, rule, [...alerted], pool, clock.now());
+      const look = alerted.size === 0 ? looks.find(({ isFor }) => isFor(rule)) : undefined;
+      if (look !== undefined && (await look.lacks(rule))) return { values: new Map(), isGone: () => false };
+      return rule.promql === '' ? sampleReading(rule, alerted) : queryReading(rule);
     },
   };
 }

@@ -7,11 +7,11 @@ import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { matchSeries, splitSelectors } from '../../core/names.ts';
 import { vedette } from '../../core/proto.ts';
-import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
+import type { Clock } from '../../streams/clock.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
 
-interface Range {
+export interface Range {
   readonly startMs: Millis;
   readonly endMs: Millis;
   readonly stepMs: Millis;
@@ -26,6 +26,16 @@ interface Samples {
 
 /** `host` comes last, so that a label with this name does not replace it. */
 const BY_SERIES = ['series', 'host'];
+
+/** One step that ends now. */
+export function lastRange(clock: Clock, spanMs: Millis): Range {
+  const endMs = clock.now();
+  return { startMs: Math.max(0, endMs - spanMs), endMs, stepMs: 0 };
+}
+
+/** The rule for just these hosts, unless they are too many to name. */
+export const narrowed = (rule: Rule, hosts: readonly string[]): Rule =>
+  hosts.length <= limits.queries.patternsMax ? { ...rule, hosts } : rule;
 
 async function aggregate(pool: QueryPool, rule: Rule, range: Range, groupBy: string[], signal?: AbortSignal) {
   const named = groupBy === BY_SERIES && rule.each === 'series' ? NAMED_BY.get(rule.metric) : undefined;
@@ -109,45 +119,6 @@ export async function screenedSamples(
   return { series: parts.flatMap(({ series }) => series), complete: parts.every(({ complete }) => complete) };
 }
 
-export interface DetailPorts {
-  readonly pool: QueryPool;
-  /** Takes the problem of each attempt, or ''. */
-  readonly report: (rule: Rule, problem: string) => void;
-}
-
-/** Logs for each rule and metric by itself, so that a read that works does not hide one that fails. */
-export function createDetailLog(ports: Parameters<typeof createProblemLog>[1]): DetailPorts['report'] {
-  const logs = new Map<string, (problem: string) => void>();
-  return ({ name, metric }, problem) => {
-    const subject = `reading ${metric} for the texts of the rule ${name}`;
-    if (problem !== '' && !logs.has(subject)) logs.set(subject, createProblemLog(subject, ports, LASTING_MS));
-    logs.get(subject)?.(problem);
-    if (problem === '') logs.delete(subject);
-  };
-}
-
-/** Reads each series of some of the rule's hosts. They only add details to an alert, so a failure gives none. */
-export async function seriesSamples(
-  { pool, report }: DetailPorts,
-  rule: Rule,
-  hosts: readonly string[],
-  range: Range,
-): Promise<readonly vedette.v1.IAggregateSeries[]> {
-  const narrowed = hosts.length <= limits.queries.patternsMax ? { ...rule, hosts } : rule;
-  try {
-    const { series } = await aggregate(pool, narrowed, range, BY_SERIES);
-    report(rule, '');
-    return series;
-  } catch (error) {
-    if (!(error instanceof VedetteError)) throw error;
-    report(rule, error.message);
-    return [];
-  }
-}
-
-/** Returns the points of a series from `ruleSamples`, and its subject: a host, or `cluster`. */
-export const subjectSeries = ({ together }: Rule, { group, timestampsMs, values }: vedette.v1.IAggregateSeries) => ({
-  subject: together ? 'cluster' : (group?.['host'] ?? ''),
-  times: timestampsMs ?? [],
-  points: values ?? [],
-});
+/** The subject of a series from `ruleSamples`: a host, or `cluster`. */
+export const ownerOf = ({ together }: Rule, { group }: Entry): string =>
+  together ? 'cluster' : (group?.['host'] ?? '');

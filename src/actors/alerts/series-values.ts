@@ -1,21 +1,32 @@
-// The series behind the values of a rule with `metric`: which disk it is, and how much is free on it.
+// The series behind the values of a rule with `metric`: which disk it is, how much is free on it, and whether it is exempt.
 import { keyOf, type SeriesValue } from '../../core/alerts/findings.ts';
-import { worseOf } from '../../core/alerts/level.ts';
+import { serviceOf } from '../../core/alerts/inhibitions/ties.ts';
+import { levelOf, worseOf } from '../../core/alerts/level.ts';
+import { isServiceDown } from '../../core/alerts/meaning.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { cached } from '../../core/cached.ts';
-import type { Millis } from '../../core/ids.ts';
+import { VedetteError } from '../../core/errors.ts';
+import type { Labels } from '../../core/labels.ts';
+import { limits } from '../../core/limits.ts';
 import { labelOf } from '../../core/names.ts';
 import type { vedette } from '../../core/proto.ts';
+import type { HostService } from '../../core/services/host-service.ts';
 import { each, type Work } from '../../core/work.ts';
-import { type DetailPorts, seriesSamples } from './rule-samples.ts';
+import { runWork } from '../../streams/run-work.ts';
+import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
+import type { HostList } from './host-list.ts';
+import { isReadBySeries, lastRange, narrowed, samplesBySeries } from './rule-samples.ts';
+import type { TrackPorts } from './source-tracks.ts';
 
-export type SeriesByHost = ReadonlyMap<string, readonly SeriesValue[]>;
+export type SeriesByHost = Map<string, readonly SeriesValue[]>;
+type Entry = vedette.v1.IAggregateSeries;
+
+const { recentMs, lookBackMs } = limits.alerts.wasUp;
+
+export const lastPoint = ({ values }: Entry): number | null => values?.at(-1) ?? null;
 
 /** @param valueOf returns null for a series that has no value yet. */
-export function* seriesByHost(
-  series: readonly vedette.v1.IAggregateSeries[],
-  valueOf: (series: vedette.v1.IAggregateSeries) => number | null,
-): Work<SeriesByHost> {
+export function* seriesByHost(series: readonly Entry[], valueOf = lastPoint): Work<SeriesByHost> {
   const byHost = new Map<string, SeriesValue[]>();
   yield* each(series, 600, (entry) => {
     const { host = '', metric: _, ...labels } = entry.group ?? {};
@@ -25,52 +36,97 @@ export function* seriesByHost(
   return byHost;
 }
 
-export const lastPoint = ({ values }: vedette.v1.IAggregateSeries): number | null => values?.at(-1) ?? null;
+/** Finds the series of another metric that is about the same thing: the labels that both have are equal. */
+export const relatedTo = <T extends { readonly labels: Labels }>(own: Labels, others: readonly T[] = []) =>
+  others.find(({ labels }) => Object.entries(labels).every(([name, text]) => (labelOf(own, name) ?? text) === text));
 
-/** Adds the rule's related values to the series of these hosts. A value that cannot be read is left out: the alert matters more. */
-export async function withRelated(
-  { run, ...ports }: DetailPorts & { readonly run: <T>(work: Work<T>) => Promise<T> },
-  rule: Rule,
-  byHost: SeriesByHost,
-  hosts: readonly string[],
-  now: Millis,
-): Promise<SeriesByHost> {
-  const result = new Map(byHost);
-  for (const [name, metric] of hosts.length === 0 ? [] : Object.entries(rule.related)) {
-    const range = { startMs: now - rule.windowMs, endMs: now, stepMs: 0 };
-    const found = await seriesSamples(ports, { ...rule, metric, fn: 'last', labels: {} }, hosts, range);
-    for (const [host, others] of await run(seriesByHost(found, lastPoint))) {
-      const add = (one: SeriesValue): SeriesValue => {
-        const match = others.find(({ labels }) =>
-          Object.entries(labels).every(([label, text]) => (labelOf(one.labels, label) ?? text) === text),
-        );
-        return match === undefined ? one : { ...one, related: { ...one.related, [name]: match.value } };
-      };
-      result.set(host, (result.get(host) ?? []).map(add));
-    }
-  }
-  return result;
+/** Adds why a server is down. The text follows the name of the service in its message. */
+function withCondition(one: SeriesValue, rule: Rule, services: readonly HostService[] = []): SeriesValue {
+  const service = serviceOf(one, rule, services);
+  // The series of an exporter may be 0 for another reason.
+  if (service?.reason === undefined || service.name !== one.labels['job']) return one;
+  const state = service.state === 'refused' ? 'runs, but the agent cannot read it' : 'is down';
+  return { ...one, reason: `${state}. ${service.reason.replace(/\.$/, '')}` };
 }
 
-/** A series whose related value `unless` is not 0 counts as recovered. So does a host, if that holds for all its failing series. */
-export function withoutExempt(
-  rule: Rule,
-  hosts: readonly string[],
-  values: ReadonlyMap<string, number>,
-  byHost: SeriesByHost,
-): { readonly values: ReadonlyMap<string, number>; readonly series: SeriesByHost } {
-  const isExempt = ({ related }: SeriesValue): boolean => (related?.['unless'] ?? 0) !== 0;
-  const changed = hosts.filter((host) => byHost.get(host)?.some(isExempt));
-  if (changed.length === 0) return { values, series: byHost };
-  const result = { values: new Map(values), series: new Map(byHost) };
-  const recovered = rule.when === 'above' ? Math.min(0, rule.recover) : rule.recover;
-  for (const host of changed) {
-    const kept = (byHost.get(host) ?? []).filter((one) => !isExempt(one));
-    result.series.set(host, kept);
-    result.values.set(
-      host,
-      kept.reduce((worst, { value }) => worseOf(rule, value, worst), recovered),
-    );
+/** Adds a text that the agent reports in series of its own. Their values are times, so the highest is the newest. */
+function withReason(one: SeriesValue, reasons: readonly SeriesValue[] = []): SeriesValue {
+  const newestFirst = reasons.toSorted((a, b) => b.value - a.value);
+  return { ...one, reason: relatedTo(one.labels, newestFirst)?.labels['reason'] ?? 'the reason cannot be read' };
+}
+
+export function createSeriesDetails(ports: TrackPorts & { readonly warn: (message: string) => void }, list: HostList) {
+  const { pool, clock } = ports;
+  /** Each rule and metric has its own log, so that a read that works does not hide one that fails. */
+  const logs = new Map<string, (problem: string) => void>();
+  /** Whether each series that is 0 has ever been more. The history is costly, so it is asked only once for each. */
+  const seenUp = new WeakMap<Rule, ReadonlyMap<string, boolean>>();
+
+  /** A failure gives no series: the alert matters more than its details. */
+  async function lookUp(rule: Rule, hosts: readonly string[], spanMs = rule.windowMs) {
+    const subject = `reading ${rule.metric} for the texts of the rule ${rule.name}`;
+    try {
+      const { series, complete } = await samplesBySeries(pool, narrowed(rule, hosts), lastRange(clock, spanMs));
+      logs.get(subject)?.('');
+      logs.delete(subject);
+      return { byHost: await runWork(seriesByHost(series), clock), complete };
+    } catch (error) {
+      if (!(error instanceof VedetteError)) throw error;
+      cached(logs, subject, () => createProblemLog(subject, ports, LASTING_MS))(error.message);
+      return { byHost: new Map() as SeriesByHost, complete: false };
+    }
   }
-  return result;
+
+  /** Returns the series that have always been 0. Some exporters could never log in, and a new rule about them must page nobody. */
+  async function neverUp(rule: Rule, series: SeriesByHost, alerted: ReadonlySet<string>): Promise<Set<SeriesValue>> {
+    const down = [...series].flatMap(([host, all]) =>
+      all.flatMap((one) => (one.value === 0 ? { host, one, id: host + one.key } : [])),
+    );
+    const before = seenUp.get(rule);
+    const wasUp = new Map<string, boolean>();
+    // An alert may be older than this leader, and than the history.
+    for (const { id, host } of down) if (before?.has(id) || alerted.has(host)) wasUp.set(id, before?.get(id) ?? true);
+    for (const spanMs of [recentMs, lookBackMs]) {
+      const open = down.filter(({ id }) => (spanMs === recentMs ? !wasUp.get(id) : !wasUp.has(id)));
+      if (open.length === 0) break;
+      const hosts = [...new Set(open.map(({ host }) => host))];
+      const { byHost, complete } = await lookUp({ ...rule, fn: 'max' }, hosts, spanMs);
+      if (spanMs === lookBackMs && complete) for (const { id } of open) wasUp.set(id, false);
+      for (const [host, all] of byHost) for (const { key, value } of all) if (value > 0) wasUp.set(host + key, true);
+    }
+    seenUp.set(rule, wasUp);
+    return new Set(down.flatMap(({ id, one }) => (wasUp.get(id) ? [] : one)));
+  }
+
+  /** Completes the series of the failing hosts. An exempt series is left out, and no longer counts in `values`. */
+  return async (rule: Rule, values: Map<string, number>, read: SeriesByHost, alerted: ReadonlySet<string>) => {
+    const hosts = [...values].flatMap(([host, value]) => (levelOf(rule, value) === 'normal' ? [] : host));
+    const series = isReadBySeries(rule) || hosts.length === 0 ? read : (await lookUp(rule, hosts)).byHost;
+    const change = (changed: (one: SeriesValue, host: string) => SeriesValue): void => {
+      for (const host of hosts) series.set(host, series.get(host)?.map((one) => changed(one, host)) ?? []);
+    };
+    const lastOf = async (metric: string) =>
+      hosts.length === 0 ? undefined : (await lookUp({ ...rule, metric, fn: 'last', labels: {} }, hosts)).byHost;
+    for (const [name, metric] of Object.entries(rule.related)) {
+      const others = await lastOf(metric);
+      change((one, host) => {
+        const other = relatedTo(one.labels, others?.get(host));
+        return other === undefined ? one : { ...one, related: { ...one.related, [name]: other.value } };
+      });
+    }
+    const reasons = rule.reasons === '' ? undefined : await lastOf(rule.reasons);
+    if (reasons !== undefined) change((one, host) => withReason(one, reasons.get(host)));
+    if (isServiceDown(rule)) change((one, host) => withCondition(one, rule, list.hosts().get(host)?.services));
+    const quiet = rule.needsSeenUp ? await neverUp(rule, series, alerted) : undefined;
+    const recovered = rule.when === 'above' ? Math.min(0, rule.recover) : rule.recover;
+    for (const host of hosts) {
+      const all = series.get(host) ?? [];
+      const kept = all.filter((one) => !one.related?.['unless'] && !quiet?.has(one));
+      if (kept.length === all.length) continue;
+      const worst = kept.reduce((other, { value }) => worseOf(rule, value, other), recovered);
+      series.set(host, kept);
+      values.set(host, worst);
+    }
+    return series;
+  };
 }

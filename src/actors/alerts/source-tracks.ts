@@ -1,8 +1,8 @@
 // Asks when the sources of a rule have reported (core/alerts/coverage.ts). A source is a job of an instance, or one of its servers.
+import { builtInRules } from '../../core/alerts/built-in.ts';
 import type { Track } from '../../core/alerts/coverage.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import type { RuleInput } from '../../core/alerts/rule-inputs.ts';
-import { SERVICE_RULES } from '../../core/alerts/service-rules.ts';
 import { cached } from '../../core/cached.ts';
 import type { Millis } from '../../core/ids.ts';
 import { hostIdFrom, instanceName, NO_HOST } from '../../core/instances.ts';
@@ -58,7 +58,7 @@ const SOURCE_LABELS = ['instance', 'job', 'port'];
 const { instancesMax } = limits.alerts.evidence;
 const NEVER = Number.POSITIVE_INFINITY;
 /** An exporter whose server is down has a working scrape, but lacks the server's series. */
-const UPS = ['up', ...new Set(Array.from(SERVICE_RULES.values(), ({ up }) => up))].join('|');
+const UPS = [...new Set(Array.from(builtInRules.values(), ({ upMetric }) => upMetric || 'up'))].join('|');
 /** The brokers compute these, also while a source is silent. */
 const COMPUTED = 'up|target_info|ALERTS.*|.*:.*';
 

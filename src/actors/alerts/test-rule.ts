@@ -1,46 +1,57 @@
-// Tests a rule: runs its statechart over the samples of the past, and returns when it would have fired.
+// Tests a rule: gives the samples of the past the verdicts and the statechart of a running rule, and returns when it would have fired.
+// It does not search for evidence (evidence.ts), so a gap in the samples of a query counts as a recovery.
 import { keyOf } from '../../core/alerts/findings.ts';
-import { levelOf, worseOf } from '../../core/alerts/level.ts';
-import { recoveryMs, type Rule } from '../../core/alerts/rule.ts';
+import { worseOf } from '../../core/alerts/level.ts';
+import type { Rule } from '../../core/alerts/rule.ts';
 import { TREND_STEPS, valueAhead } from '../../core/alerts/trend.ts';
+import { pendingMs, verdictOf } from '../../core/alerts/verdict.ts';
 import { cached } from '../../core/cached.ts';
 import { VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { QueryValue } from '../../core/promql/evaluate.ts';
-import { labelUnits, presentSteps } from '../../core/promql/samples.ts';
+import { type Labels, labelUnits, presentSteps } from '../../core/promql/samples.ts';
 import { isMissingData } from '../../core/promql/warnings.ts';
 import type { vedette } from '../../core/proto.ts';
 import { durationText } from '../../core/units.ts';
 import { sorted, type Work } from '../../core/work.ts';
-import { alertMachine } from '../../machines/alert.ts';
-import type { Clock } from '../../streams/clock.ts';
+import { alertMachine, phaseOf } from '../../machines/alert.ts';
 import { createQueryQueue } from '../../streams/concurrency.ts';
 import { runWork, withDeadline } from '../../streams/run-work.ts';
 import { createStepper } from '../../streams/stepper.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import type { PromqlRange } from '../promql/promql.ts';
 import type { RuleTest } from './alerts.ts';
-import { placeOf, resultSeries, type RuleQueries } from './promql-values.ts';
-import { ruleSamples, subjectSeries } from './rule-samples.ts';
+import { placeOf, resultSeries } from './promql-values.ts';
+import { ownerOf, type Range, ruleSamples } from './rule-samples.ts';
+import { relatedTo } from './series-values.ts';
+import type { TrackPorts } from './source-tracks.ts';
 
 const STEPS_MAX = 1_440;
 
 /** The units of work (core/work.ts) for one step of the statechart. */
 const STEP_UNITS = 500;
 
-interface TesterPorts {
-  readonly pool: QueryPool;
-  readonly promql: RuleQueries;
-  readonly clock: Clock;
+type Outcome = Omit<RuleTest, 'warnings'>;
+
+interface PastSeries {
+  readonly owner: string;
+  readonly key: string;
+  readonly labels: Labels;
+  /** The values that the rule compares, by step, in ascending order. */
+  readonly points: Map<number, number>;
 }
 
-type Outcome = Omit<RuleTest, 'warnings'>;
-/** The values of each possible alert, by its subject. */
-type Subjects = Map<string, { readonly hostId: string; readonly points: Map<Millis, number> }>;
+const lastStepOf = ({ startMs, endMs, stepMs }: Range): number => Math.floor((endMs - startMs) / stepMs);
+
+/** Most functions need a step as long as the window. The others get two steps in the shortest wait of the rule. */
+function wantedStepMs(rule: Rule): Millis {
+  const { aheadMs, windowMs, promql, fn } = rule;
+  if (aheadMs > 0) return Math.ceil(windowMs / TREND_STEPS);
+  const waitMs = promql !== '' || fn === 'last' ? pendingMs(rule, rule.usedUpAt ?? 0) : 0;
+  return waitMs === 0 ? windowMs : Math.min(windowMs, Math.ceil(waitMs / 2));
+}
 
 /** The function throws VedetteError DEADLINE_EXCEEDED if a test takes too long, and RESOURCE_EXHAUSTED if too many are waiting. */
-export function createRuleTester({ pool, promql, clock }: TesterPorts) {
+export function createRuleTester({ pool, promql, clock }: TrackPorts) {
   const { deadlineMs: timeoutMs, ...queue } = limits.alerts.tests;
   const enqueue = createQueryQueue(queue);
   const timedOut = () =>
@@ -52,21 +63,29 @@ export function createRuleTester({ pool, promql, clock }: TesterPorts) {
   async function test(rule: Rule, sinceMs: Millis, signal: AbortSignal): Promise<Outcome> {
     const now = clock.now();
     const startMs = Math.max(sinceMs, now - limits.alerts.testMaxMs);
-    const pointMs = rule.aheadMs === 0 ? rule.windowMs : Math.ceil(rule.windowMs / TREND_STEPS);
-    const stepMs = Math.max(1_000, Math.min(pointMs, now - startMs), Math.ceil((now - startMs) / STEPS_MAX));
+    const stepMs = Math.max(1_000, Math.min(wantedStepMs(rule), now - startMs), Math.ceil((now - startMs) / STEPS_MAX));
     const range = { startMs, endMs: now, stepMs };
     const run = <T>(work: Work<T>): Promise<T> => runWork(work, clock, signal);
-    if (rule.promql === '') {
-      const { series, complete } = await ruleSamples(pool, rule, range, signal);
-      return { ...(await run(replay(rule, await run(worstValues(rule, series)), range, null))), complete };
+    if (rule.promql !== '') {
+      const { value, warnings } = await promql.query(rule.promql, range, { signal });
+      const all = await run(ofQuery(rule, value));
+      return { ...(await run(replay(rule, all, range))), series: all.length, complete: !warnings.some(isMissingData) };
     }
-    const { value, warnings } = await promql.query(rule.promql, range, { signal });
-    const { subjects, series } = await run(queryValues(rule, value, range));
-    const times = Array.from(
-      { length: Math.floor((now - startMs) / stepMs) + 1 },
-      (_, step) => startMs + step * stepMs,
-    );
-    return { ...(await run(replay(rule, subjects, range, times))), series, complete: !warnings.some(isMissingData) };
+    let complete = true;
+    async function read(changes: Partial<Rule>, within: Range = range): Promise<PastSeries[]> {
+      const answer = await ruleSamples(pool, { ...rule, ...changes }, within, signal);
+      complete &&= answer.complete;
+      return run(ofSamples({ ...rule, ...changes }, answer.series, range));
+    }
+    const { unless } = rule.related;
+    const mayBeExempt = !rule.together && (unless !== undefined || rule.needsSeenUp);
+    const all = await read(mayBeExempt ? { each: 'series' } : {});
+    const plain = { each: 'series', aheadMs: 0 } as const;
+    const before = { startMs: Math.max(0, startMs - limits.alerts.wasUp.lookBackMs), endMs: startMs, stepMs: 0 };
+    const flags = unless === undefined ? [] : await read({ ...plain, metric: unless, fn: 'last', labels: {} });
+    const peaks = rule.needsSeenUp ? await read({ ...plain, fn: 'max' }, before) : [];
+    if (mayBeExempt) await run(exempt(rule, all, flags, peaks));
+    return { ...(await run(replay(rule, all, range))), complete };
   }
 
   return (rule: Rule, sinceMs: Millis, callerSignal?: AbortSignal): Promise<Outcome> =>
@@ -75,102 +94,92 @@ export function createRuleTester({ pool, promql, clock }: TesterPorts) {
     );
 }
 
-const pointsOf = (subjects: Subjects, rule: Rule, hostId: string, key: string): Map<Millis, number> =>
-  cached(subjects, rule.each === 'series' ? hostId + key : hostId, () => ({ hostId, points: new Map() })).points;
-
-function* queryValues(
-  rule: Rule,
-  result: QueryValue,
-  range: PromqlRange,
-): Work<{ subjects: Subjects; series: number }> {
-  const subjects: Subjects = new Map();
-  let series = 0;
+function* ofQuery(rule: Rule, result: QueryValue): Work<PastSeries[]> {
+  const all: PastSeries[] = [];
   for (const one of resultSeries(result)) {
-    const { owner, key } = placeOf(one.labels);
-    // A series with nothing but NaN is not tested.
-    let worst: Map<Millis, number> | undefined;
-    for (const step of presentSteps(one)) {
-      const [at, value] = [range.startMs + step * range.stepMs, one.values[step] ?? Number.NaN];
-      if (Number.isNaN(value)) continue;
-      worst ??= pointsOf(subjects, rule, owner, key);
-      worst.set(at, worseOf(rule, value, worst.get(at)));
-    }
-    if (worst !== undefined) series++;
+    // Only in Prometheus is NaN an alert.
+    const steps = [...presentSteps(one)].filter((step) => rule.prometheus !== null || !Number.isNaN(one.values[step]));
+    const points = new Map(steps.map((step) => [step, one.values[step] ?? 0]));
+    if (points.size > 0) all.push({ labels: one.labels, points, ...placeOf(one.labels) });
     yield labelUnits(one) + 10 * one.values.length;
   }
-  return { subjects, series };
+  return all;
 }
 
-function* worstValues(rule: Rule, series: readonly vedette.v1.IAggregateSeries[]): Work<Subjects> {
-  const subjects: Subjects = new Map();
+function* ofSamples(rule: Rule, series: readonly vedette.v1.IAggregateSeries[], range: Range): Work<PastSeries[]> {
+  const { windowMs, aheadMs } = rule;
+  /** A sample is the last one until the next comes, or it leaves the window. */
+  const lastsSteps = aheadMs === 0 ? Math.max(1, Math.floor(windowMs / range.stepMs)) : 1;
+  const all: PastSeries[] = [];
   for (const entry of series) {
-    const { subject, times, points } = subjectSeries(rule, entry);
-    const worst = pointsOf(subjects, rule, subject, keyOf(entry.group ?? {}));
-    for (const [step, at] of times.entries()) {
-      const value = valueAt(rule, times, points, step);
-      if (value !== null) worst.set(at, worseOf(rule, value, worst.get(at)));
+    const { host: _, metric: __, ...labels } = entry.group ?? {};
+    const times = entry.timestampsMs ?? [];
+    const values = entry.values ?? [];
+    const points = new Map<number, number>();
+    const stepOf = (ms: Millis) => Math.min(lastStepOf(range), Math.ceil((ms - range.startMs) / range.stepMs));
+    for (const [at, ms] of times.entries()) {
+      const lately = (list: number[]) => list.slice(Math.max(0, at - TREND_STEPS), at + 1);
+      const value = aheadMs === 0 ? (values[at] ?? null) : valueAhead(lately(times), lately(values), windowMs, aheadMs);
+      const last = Math.min(stepOf(ms) + lastsSteps - 1, stepOf(times[at + 1] ?? range.endMs));
+      if (value !== null) for (let step = stepOf(ms); step <= last; step++) points.set(step, value);
     }
-    yield 100 * times.length;
+    all.push({ owner: ownerOf(rule, entry), key: keyOf(labels), labels, points });
+    yield 100 * points.size;
   }
-  return subjects;
+  return all;
 }
 
-/** @param allTimes the times at which the rule is evaluated; null for only those at which a subject has a value. */
-function* replay(
-  rule: Rule,
-  subjects: Subjects,
-  range: PromqlRange,
-  allTimes: readonly Millis[] | null,
-): Work<Omit<Outcome, 'complete'>> {
-  const fired: (Firing & { readonly hostId: string })[] = [];
-  const covered = new Set<Millis>();
-  for (const { hostId, points } of subjects.values()) {
-    for (const at of points.keys()) covered.add(at);
-    const times = allTimes ?? [...points.keys()].sort((a, b) => a - b);
-    const values = times.map((at) => points.get(at));
-    for (const firing of firingsOf(rule, times, values)) fired.push({ hostId, ...firing });
-    yield STEP_UNITS * times.length;
+/** Gives a series a normal value while it is exempt. @param flags of `related.unless`. @param peaks from before the test. */
+function* exempt(rule: Rule, all: PastSeries[], flags: PastSeries[], peaks: PastSeries[]): Work<void> {
+  for (const { owner, labels, points } of all) {
+    const isOfHost = (other: PastSeries) => other.owner === owner;
+    const flag = relatedTo(labels, flags.filter(isOfHost));
+    const [peak = 0] = relatedTo(labels, peaks.filter(isOfHost))?.points.values() ?? [];
+    let wasUp = !rule.needsSeenUp || peak > 0;
+    for (const [step, value] of points) {
+      wasUp ||= value !== 0;
+      if (!wasUp || flag?.points.get(step)) points.set(step, rule.recover);
+    }
+    yield 10 * (points.size + flags.length + peaks.length);
   }
-  const hosts = new Set([...subjects.values()].map(({ hostId }) => hostId)).size;
+}
+
+function* replay(rule: Rule, all: readonly PastSeries[], range: Range): Work<Omit<Outcome, 'complete'>> {
+  const subjects = new Map<string, PastSeries>();
+  const stepsOfHost = new Map<string, Set<number>>();
+  const covered = new Set<number>();
+  for (const one of all) {
+    const worst = cached(subjects, rule.each === 'series' ? one.owner + one.key : one.owner, () => one).points;
+    for (const [step, value] of one.points) {
+      worst.set(step, worseOf(rule, value, worst.get(step)));
+      cached(stepsOfHost, one.owner, () => new Set()).add(step);
+      covered.add(step);
+    }
+    yield 30 * one.points.size;
+  }
+  const fired: { readonly hostId: string; readonly firedMs: Millis; endedMs: Millis | null }[] = [];
+  for (const { owner, points } of subjects.values()) {
+    const stepper = createStepper(alertMachine, { state: 'inactive', heldMs: 0, at: range.startMs });
+    let { snapshot } = stepper.initial();
+    let open: (typeof fired)[number] | undefined;
+    for (let step = 0; step <= lastStepOf(range); step++) {
+      const at = range.startMs + step * range.stepMs;
+      const value = points.get(step);
+      const isReporting = rule.isSparse || stepsOfHost.get(owner)?.has(step) === true;
+      const isGone = value === undefined && rule.promql === '' && isReporting;
+      const standing = { phase: phaseOf(snapshot), heldMs: 0, overMs: at };
+      const verdict = verdictOf(rule, { value, isGone, arrivedUntil: at }, standing);
+      if (standing.phase === 'inactive' && verdict.type !== 'breached') continue;
+      const event = verdict.type === 'unknown' ? ({ type: 'unobserved', ms: range.stepMs } as const) : verdict;
+      snapshot = stepper.step(snapshot, { at, ...event }).snapshot;
+      if (phaseOf(snapshot) === 'firing' && open?.endedMs !== null) {
+        open = { hostId: owner, firedMs: at, endedMs: null };
+        fired.push(open);
+      } else if (phaseOf(snapshot) === 'inactive' && open?.endedMs === null) open.endedMs = at;
+    }
+    yield STEP_UNITS * lastStepOf(range);
+  }
+  const hosts = new Set(all.map(({ owner }) => owner)).size;
   const coveredMs = Math.round(Math.min(covered.size * range.stepMs, range.endMs - range.startMs));
   return { fired: yield* sorted(fired, 3, (a, b) => b.firedMs - a.firedMs), hosts, coveredMs };
-}
-
-/** The value that the rule compares at this step: the point itself, or the prediction from the points before it. */
-function valueAt(
-  { windowMs, aheadMs }: Rule,
-  times: readonly Millis[],
-  points: readonly number[],
-  step: number,
-): number | null {
-  if (aheadMs === 0) return points[step] ?? null;
-  const [from, to] = [Math.max(0, step - TREND_STEPS), step + 1];
-  return valueAhead(times.slice(from, to), points.slice(from, to), windowMs, aheadMs);
-}
-
-interface Firing {
-  readonly firedMs: Millis;
-  endedMs: Millis | null;
-}
-
-/** @param values undefined where the query returned nothing. */
-function firingsOf(rule: Rule, times: readonly Millis[], values: readonly (number | undefined)[]): Firing[] {
-  const stepper = createStepper(alertMachine, { state: 'inactive', heldMs: 0, at: times[0] ?? 0 });
-  let { snapshot } = stepper.initial();
-  const firings: Firing[] = [];
-  times.forEach((at, step) => {
-    const value = values[step];
-    const type = value === undefined ? 'normal' : levelOf(rule, value);
-    const before = snapshot.value;
-    snapshot = stepper.step(snapshot, {
-      type,
-      at,
-      forMs: type === 'breached' ? rule.forMs : recoveryMs(rule),
-    }).snapshot;
-    if (snapshot.value === 'firing' && before !== 'recovering' && before !== 'firing')
-      firings.push({ firedMs: at, endedMs: null });
-    const last = firings.at(-1);
-    if (snapshot.value === 'inactive' && last?.endedMs === null) last.endedMs = at;
-  });
-  return firings;
 }

@@ -1,19 +1,19 @@
 // One alert at the broker that evaluates the rules: its statechart, and the facts that are recorded with its state.
 import { type AgreedAlert, type Alert, isFromPrometheus } from '../../core/alerts/alert-log.ts';
-import { builtInRules } from '../../core/alerts/built-in.ts';
 import { type Description, describe } from '../../core/alerts/describe.ts';
 import { createFailingSeries, type FailingSeries } from '../../core/alerts/failing-series.ts';
 import type { Finding, SeriesValue } from '../../core/alerts/findings.ts';
 import { levelOf } from '../../core/alerts/level.ts';
 import { DEFAULT_SEVERITY, type Rule } from '../../core/alerts/rule.ts';
 import { hasReason } from '../../core/alerts/text.ts';
+import type { Standing, Verdict } from '../../core/alerts/verdict.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import { joinLabels, type Labels, SEPARATOR } from '../../core/labels.ts';
 import { limits } from '../../core/limits.ts';
 import { sameLabels, VERBATIM } from '../../core/names.ts';
-import { type Doubt, newDoubt } from './evidence.ts';
+import { newSearch, type SourceSearch } from './evidence.ts';
 import type { Reading } from './readings.ts';
-import { type AlertContext, type AlertEvent, alertMachine, type AlertPhase, phaseOf } from '../../machines/alert.ts';
+import { type AlertEvent, alertMachine, type AlertPhase, type AlertSnapshot, phaseOf } from '../../machines/alert.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import { runMachine, type Running } from '../../streams/run-machine.ts';
@@ -22,15 +22,14 @@ type Facts = Description &
   Pick<Alert, 'rule' | 'subject' | 'beganMs' | 'sinceMs' | 'firedMs' | 'value' | 'seriesLabels' | 'textNow'>;
 
 export interface WatchedAlert {
-  readonly machine: Running<{ readonly value: unknown; readonly context: AlertContext }, AlertEvent>;
+  readonly machine: Running<AlertSnapshot, AlertEvent>;
   readonly failing: FailingSeries;
   facts: Facts;
-  /** The monotonic time at which the problem first seemed to be over; null while it persists. */
-  seemsOverAt: Millis | null;
-  doubt: Doubt;
-  /** The monotonic time at which the rule last had an answer about it, and whether an evaluation has had none since. */
-  observedAt: Millis;
-  isMissed: boolean;
+  /** The value for `Alert.unknown`. */
+  unknown: string;
+  search: SourceSearch;
+  /** The monotonic time of its last verdict. */
+  judgedAt: Millis;
   /** The monotonic time at which it was last sent to the control group. */
   savedAt: Millis;
   /** Its `beganMs` when it was last seen in the control group's state; 0 if it never was. */
@@ -45,39 +44,64 @@ export interface WatchPorts {
   readonly recordedMs: () => Millis;
 }
 
-export const phaseOfAlert = ({ machine }: WatchedAlert): AlertPhase => phaseOf(machine.snapshot.value as AlertPhase);
+const { everyMs, rowsLateMs, unobservedMaxMs } = limits.alerts;
+/** Most ends wait for their rows. The reason of so short a wait is not worth a log entry. */
+const USUAL_WAIT_MS: Millis = 2 * rowsLateMs;
 
-export const hasFired = (alert: WatchedAlert | undefined): boolean =>
-  alert !== undefined && phaseOfAlert(alert) !== 'inactive' && alert.facts.firedMs !== 0;
+export const phaseOfAlert = ({ machine }: WatchedAlert): AlertPhase => phaseOf(machine.snapshot);
+
+const hasFired = (alert: WatchedAlert): boolean => phaseOfAlert(alert) !== 'inactive' && alert.facts.firedMs !== 0;
 
 /** True for the states in which the time counts toward `for`. */
 export const isWaiting = (state: string | undefined): boolean => state === 'pending' || state === 'recovering';
 
-/** The observed time in such a state. */
-export const heldMs = ({ machine }: WatchedAlert, at: Millis): Millis => at - machine.snapshot.context.since;
-
-/** The time since the rule's last answer about the alert counts only if no evaluation is missing in it. */
-function unobservedMs({ observedAt, isMissed }: WatchedAlert, at: Millis, intervalMs: Millis): Millis {
-  const lateMs = at - observedAt - intervalMs;
-  return lateMs > (isMissed ? 0 : limits.alerts.rowsLateMs) ? lateMs : 0;
+/** The time in which the rule was due, but has failed or was not evaluated. */
+function missedMs({ judgedAt }: WatchedAlert, at: Millis, intervalMs: Millis): Millis {
+  const lateMs = at - judgedAt - intervalMs;
+  return lateMs > rowsLateMs ? lateMs : 0;
 }
 
-/** Call this when the rule has an answer about the alert. @param intervalMs that of the rule. */
-export function noteObserved(alert: WatchedAlert, at: Millis, intervalMs: Millis): void {
-  const ms = isWaiting(phaseOfAlert(alert)) ? unobservedMs(alert, at, intervalMs) : 0;
-  alert.observedAt = at;
-  if (ms > 0) alert.machine.send({ type: 'unobserved', at, ms });
+/** One evaluation of a rule. */
+export interface Moment {
+  /** By the wall clock, which may have jumped in either direction, and by the monotonic one. */
+  readonly now: Millis;
+  readonly at: Millis;
+  /** The time between two evaluations. */
+  readonly intervalMs: Millis;
+}
+
+export function standingOf(alert: WatchedAlert, { now, at, intervalMs }: Moment): Standing {
+  const { value, context } = alert.machine.snapshot;
+  const seemsOver = value.evidence === 'unconfirmed' || value.evidence === 'normal';
+  return {
+    phase: phaseOfAlert(alert),
+    heldMs: Math.max(0, at - context.since - missedMs(alert, at, intervalMs)),
+    overMs: seemsOver ? now - Math.round(at - context.overSince) : now,
+  };
+}
+
+export function sendVerdict(alert: WatchedAlert, verdict: Verdict, { at, intervalMs }: Moment): void {
+  const { machine } = alert;
+  const isUnobserved = verdict.type === 'unknown' && (verdict.awaits === 'value' || verdict.awaits === 'rows');
+  const ms = isUnobserved ? at - alert.judgedAt : missedMs(alert, at, intervalMs);
+  alert.judgedAt = at;
+  if (ms > 0) machine.send({ type: 'unobserved', at, ms });
+  machine.send({ at, ...verdict });
+  if (verdict.type !== 'unknown') alert.unknown = '';
+  else if (at - machine.snapshot.context.waitsSince >= USUAL_WAIT_MS) alert.unknown = verdict.reason;
 }
 
 /** Call this before the alert is recorded. A new leader reads the observed time from `sinceMs`, so that moves in a gap, or with the clock. */
 export function settleTimes(alert: WatchedAlert, clock: Clock, intervalMs: Millis): void {
   if (!isWaiting(phaseOfAlert(alert))) return;
   const at = clock.monotonic();
-  const gapMs = unobservedMs(alert, at, intervalMs);
+  const { value, context } = alert.machine.snapshot;
+  const gapMs = value.evidence === 'unobserved' ? at - context.waitsSince : missedMs(alert, at, intervalMs);
   // Otherwise it would be recorded again and again for as long as its host is away.
-  if (gapMs > limits.alerts.unobservedMaxMs) return alert.machine.send({ type: 'near', at });
-  const sinceMs = Math.round(clock.now() - heldMs(alert, at) + gapMs);
-  if (Math.abs(sinceMs - alert.facts.sinceMs) > limits.alerts.everyMs) alert.facts = { ...alert.facts, sinceMs };
+  if (gapMs > unobservedMaxMs) return alert.machine.send({ type: 'near', at });
+  const now = clock.now();
+  const sinceMs = Math.round(now - standingOf(alert, { now, at, intervalMs }).heldMs);
+  if (Math.abs(sinceMs - alert.facts.sinceMs) > everyMs) alert.facts = { ...alert.facts, sinceMs };
 }
 
 /**
@@ -85,14 +109,14 @@ export function settleTimes(alert: WatchedAlert, clock: Clock, intervalMs: Milli
  * `endText` does the same for a rule with `metric`.
  */
 export function notesOfEnd(
-  { doubt }: WatchedAlert,
+  { search }: WatchedAlert,
   end: Alert,
   before: AgreedAlert | undefined,
   rule: Rule | undefined,
 ): Alert[] {
-  if (end.state !== 'ended' || before === undefined || doubt.lost.size === 0) return [];
-  if (!rule?.promql || builtInRules.has(rule.name)) return [];
-  const text = `${end.text} (no data: ${[...doubt.lost].join(', ')} is no longer reported)`;
+  if (end.state !== 'ended' || before === undefined || search.lost.size === 0) return [];
+  if (!rule?.promql || rule.isBuiltIn) return [];
+  const text = `${end.text} (no data: ${[...search.lost].join(', ')} is no longer reported)`;
   return [{ ...end, state: before.state, sinceMs: before.sinceMs, text }];
 }
 
@@ -119,10 +143,10 @@ export function watchAlert(
       inspector,
       onEffect() {},
       onStep(snapshot, event) {
-        if (event === null || phaseOf(snapshot.value) === phase) return;
+        if (event === null || phaseOf(snapshot) === phase) return;
         const at = clock.now();
         const facts = phase === 'inactive' ? { ...alert.facts, beganMs: at, firedMs: 0 } : alert.facts;
-        phase = phaseOf(snapshot.value);
+        phase = phaseOf(snapshot);
         alert.facts = { ...facts, sinceMs: at, firedMs: facts.firedMs || (phase === 'firing' ? at : 0) };
       },
     }),
@@ -143,10 +167,9 @@ export function watchAlert(
       seriesLabels: before?.seriesLabels ?? {},
     },
     recordedMs: before?.beganMs ?? 0,
-    seemsOverAt: null,
-    doubt: newDoubt(null),
-    observedAt: clock.monotonic(),
-    isMissed: false,
+    unknown: before?.unknown ?? '',
+    search: newSearch(null),
+    judgedAt: clock.monotonic(),
     savedAt: clock.monotonic(),
   };
   return alert;
