@@ -4,6 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
+import type { ControlState } from '../../src/core/control/control-state.ts';
 import { FEATURES } from '../../src/core/control/features.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { parseSelector, sortedLabels } from '../../src/core/names.ts';
@@ -36,8 +37,8 @@ async function watched(values: Record<string, number>, services: readonly HostSe
     collector: { collect },
     services: { list: () => [...services], stop() {} },
   });
-  const { alerts, control } = cluster.broker(id);
-  const active = () => [...control.state.alerts.active.values()];
+  const { alerts, documents } = cluster.broker(id);
+  const active = () => [...(documents.state as ControlState).alerts.active.values()];
   return {
     agent,
     put: (name: string, rule: object) => answerOf(cluster, 'a rule', alerts.putRule(name, rule, undefined)),
@@ -104,7 +105,7 @@ test("a new agent does not end the alerts of users' rules either, unless it has 
   delete values['script_status{script=backup}'];
   values[WAIT] = 1;
   values['load'] = 1;
-  assert.equal(await news(100), ['over: busy']);
+  assert.equal(await news(100), ['over: db: busy']);
   assert.equal(reasons().sort(), [
     'locks: the agent of db has just started',
     'script: the agent of db has just started',
@@ -142,8 +143,7 @@ test('an alert says that it lasts because its host is offline, but not after a s
 });
 
 test('the test of a rule finds the alerts that the rule has sent, and no others', async () => {
-  const values = {
-    'systemd.unit.memory.utilization{systemd.unit.name=a.service}': 1,
+  const values: Record<string, number> = {
     [ofDisk('utilization', '/data')]: 0.97,
     [ofDisk('utilization', '/image')]: 1,
     [ofDisk('readonly', '/image')]: 1,
@@ -153,7 +153,9 @@ test('the test of a rule finds the alerts that the rule has sent, and no others'
   const { news, tested } = await watched(values);
   await news(15);
   values['mysql_up{port=3306}'] = 0;
-  assert.is((await news(80)).length, 3);
+  assert.is((await news(70)).length, 2);
+  values['systemd.unit.memory.utilization{systemd.unit.name=a.service}'] = 1;
+  assert.is((await news(45)).length, 1);
   for (const rule of ['unit-memory-full', 'disk-full', 'mysql-down']) assert.is(await tested(rule), 1, rule);
 });
 

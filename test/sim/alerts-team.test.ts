@@ -2,14 +2,14 @@
 // watchdog: 120s
 // Who is told of which alert, and when. Complete brokers run on virtual time. scenarios/alerts/team.yaml adds the death of the leader.
 import { rejects } from 'node:assert/strict';
-import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
-import { prometheus, vedette } from '../../src/core/proto.ts';
+import { vedette } from '../../src/core/proto.ts';
 import { allReady, answerOf, startAgent, startSubscriber } from '../support/scenes.ts';
+import { scrapedBroker } from '../support/scraped-broker.ts';
 
 const test = suite('alerts for a team');
 
@@ -223,31 +223,20 @@ test('the other alerts of an offline host are sent when it is back, if they stil
 });
 
 test('the alert of a Prometheus rule is not called resolved because its host has died', async () => {
-  const { cluster, done, putRule, got, active } = await alone({ ops: {} });
-  /** A failed scrape has no length. Its other series leave the result of the rule at once, as with stale markers. */
-  async function scrape(times: number, length: number | null): Promise<void> {
-    for (let n = 0; n < times; n++) {
-      const timeseries = Object.entries({ up: Number(length !== null), queue: length ?? 0 }).map(([metric, value]) => ({
-        labels: Object.entries({ __name__: metric, instance: 'db' }).map(([name, text]) => ({ name, value: text })),
-        samples: [{ timestamp: cluster.clock.now(), value }],
-      }));
-      const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish());
-      await done(cluster.fetchJson(`http-${BROKER}:1`, '/prometheus/api/v1/write', { method: 'POST', body }));
-      await cluster.advance(13_000);
-    }
-  }
-  await putRule('long', { promql: 'queue > 100', for: '30s', prometheus: { name: 'long' } });
-  await scrape(4, 500);
-  await scrape(3, null);
-  assert.is(active('long'), undefined, 'it ends as in Prometheus');
-  assert.equal(got('ops'), ['long/db firing', 'target-down/db firing']);
-  await scrape(2, 500);
-  assert.equal(got('ops').slice(2), ['target-down/db ended'], 'the queue is still long');
-  await scrape(2, 500);
-  assert.equal(got('ops').slice(3), ['long/db ended', 'long/db firing']);
-  await scrape(2, null);
-  await scrape(3, 0);
-  assert.equal(got('ops').slice(5), ['target-down/db firing', 'target-down/db ended', 'long/db ended']);
+  const { add, alerts, load, news } = await scrapedBroker();
+  await load('Long', { expr: 'queue > 100', for: '30s' });
+  const db = add('db', 'shop', { queue: 500 }, { everyMs: 13_000 });
+  assert.equal(await news(60_000), ['Long db firing']);
+  db.state = 'fails';
+  assert.equal(await news(45_000), ['target-down db firing']);
+  assert.equal(alerts().list().past, []);
+  db.state = 'works';
+  assert.equal(await news(45_000), ['target-down db ended'], 'the queue is still long');
+  db.state = 'fails';
+  assert.equal(await news(30_000), ['target-down db firing']);
+  db.page['queue'] = 0;
+  db.state = 'works';
+  assert.equal(await news(50_000), ['Long db ended', 'target-down db ended']);
 });
 
 test('a name that selects less than it seems to gets a warning', async () => {

@@ -59,7 +59,7 @@ function* apply(
       // If the host has a value, only this series of it is gone.
       isGone: finding === undefined && (reading.isGone(owner) || (rule.promql === '' && values.has(owner))),
       isExcused: finding === undefined ? mayLackRows : isExcused,
-      arrivedUntil: isFailing ? undefined : reading.arrivedUntil?.(owner, facts.firedMs),
+      arrivedUntil: isFailing ? undefined : reading.arrivedUntil?.(owner),
       unconfirmed: confirmed.has(search) || !ports.evidence.appliesTo(rule) ? undefined : search.reason,
     };
     const standing = standingOf(alert, moment);

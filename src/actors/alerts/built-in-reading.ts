@@ -19,6 +19,7 @@ import { certificateReading, downReading, notRunReading } from './check-readings
 import type { ClusterTrouble } from './excuses.ts';
 import { followerErrors, type FollowerPorts } from './follower-errors.ts';
 import type { HostList } from './host-list.ts';
+import { problemReading } from './problem-reading.ts';
 import type { Reading } from './readings.ts';
 import { createTargetReadings, selectorOf, type TargetReadingsPorts } from './target-readings.ts';
 import { backupReading, dashboardCertificateReading, dashboardReading, outageReading } from './upkeep-readings.ts';
@@ -52,6 +53,7 @@ const USUAL_STEP_MS: Millis = 5 * 60 * 1000;
 const { usualRateMin } = limits.alerts;
 const { deadlineMs } = limits.queries;
 
+const skewOf = ({ state, clockSkewMs }: HostAnswer) => (state === 'online' ? Math.abs(clockSkewMs) / 1000 : null);
 /** A host that is offline has neither agents nor rows, whatever is wrong with them. */
 const agentsOf = ({ state, duplicates }: HostAnswer) => (state === 'offline' ? null : Math.max(1, duplicates.length));
 const rejectionOf = ({ state, rejection }: HostAnswer) =>
@@ -62,7 +64,10 @@ const withChecks = (reading: Reading, { checks }: BuiltInPorts): Reading => ({
   checkOf: (name) => checks().get(name)?.check,
 });
 
-const clusterReading = (value: number): Reading => ({ values: new Map([['cluster', value]]), isGone: () => false });
+const clusterReading = (value: number | null): Reading => ({
+  values: new Map(value === null ? [] : [['cluster', value]]),
+  isGone: () => false,
+});
 
 function electionReading({ clock, state }: BuiltInPorts): Reading {
   const since = clock.now() - ELECTIONS_WITHIN_MS;
@@ -70,13 +75,9 @@ function electionReading({ clock, state }: BuiltInPorts): Reading {
 }
 
 function receiverReading(ports: BuiltInPorts): Reading {
-  const receivers = ports.receivers();
-  const outcomes = [...ports.outcomes()].filter(([name]) => receivers.has(name));
-  return {
-    values: new Map(outcomes.map(([name, reason]) => [name, Number(reason !== null)])),
-    reasons: new Map(outcomes.flatMap(([name, reason]) => (reason === null ? [] : [[name, reason]]))),
-    isGone: (subject) => !receivers.has(subject),
-  };
+  const outcomes = ports.outcomes();
+  const problemOf = (name: string) => (outcomes.has(name) ? outcomes.get(name) || outcomes.get(name) === '' : null);
+  return problemReading(Array.from(ports.receivers().keys(), (name) => [name, problemOf(name)]));
 }
 
 /** A rule that has not been evaluated yet has no value, so its alert outlasts a change of the leader. Rules with one name share an alert. */
@@ -84,12 +85,7 @@ function ruleReading(ports: BuiltInPorts, alerted: ReadonlySet<string>): Reading
   const errors = followerErrors(ports, alerted);
   for (const [name, error] of ports.runs().flatMap((runs) => [...runs.errors()]))
     if (error || !errors.has(name) || errors.get(name) === '') errors.set(name, error);
-  const known = [...errors].flatMap(([name, error]) => (error === null ? [] : [[name, error] as const]));
-  return {
-    values: new Map(known.map(([name, error]) => [name, Number(error !== '')])),
-    reasons: new Map(known),
-    isGone: (subject) => !errors.has(subject),
-  };
+  return problemReading(errors);
 }
 
 /**
@@ -117,19 +113,15 @@ async function rateChange({ pool, clock }: BuiltInPorts, counter: string): Promi
   return rate < least && least >= usualRateMin ? rate / least : 1;
 }
 
-async function changeReading(ports: BuiltInPorts, counter: string): Promise<Reading> {
-  const value = await rateChange(ports, counter);
-  return value === null ? { values: new Map(), isGone: () => false } : clusterReading(value);
-}
-
 /** @param isDeleted false if the host may only be missing from an incomplete list. */
 export function createBuiltInReading(
   ports: BuiltInPorts,
   list: HostList,
   isDeleted: (host: string) => boolean,
-): (metric: BuiltInMetric, rule: Rule, alerted: ReadonlySet<string>) => Reading | Promise<Reading> {
+): Record<BuiltInMetric, (rule: Rule, alerted: ReadonlySet<string>) => Reading | Promise<Reading>> {
   const { clock, state, leaderlessShards } = ports;
-  const [hosts, targets] = [list.current, createTargetReadings(ports, list)];
+  const hosts = list.current;
+  const targets = createTargetReadings(ports, list);
   const blindReading = createBlindReading({ ...ports, list });
 
   function hostReading(rule: Rule, valueOf: (host: HostAnswer) => number | null): Reading {
@@ -157,15 +149,11 @@ export function createBuiltInReading(
 
   /** If another broker is connected to one that this broker cannot reach, only a link is broken. */
   async function brokerReading(): Promise<Reading> {
-    const ids = [...state.brokers.keys()];
     const away = state.events.observed?.away ?? [];
     const answers = away.length === 0 ? [] : await askOthers((client, options) => client.listBrokers({}, options));
     const isUp = (id: BrokerId) =>
       answers.some(({ brokers }) => brokers.some((broker) => broker.brokerId === id && broker.state === 'up'));
-    return {
-      values: new Map(ids.map((id) => [id, Number(away.includes(id) && !isUp(id))])),
-      isGone: (subject) => !ids.some((id) => id === subject),
-    };
+    return problemReading(Array.from(state.brokers.keys(), (id) => [id, away.includes(id) && !isUp(id)]));
   }
 
   /** This broker may not be connected to the leader of a shard. If another one can read the shard, it has a leader. */
@@ -179,66 +167,38 @@ export function createBuiltInReading(
   /** A broker that is not heard has no value, so its alert stays as it is. */
   function clockReading(): Reading {
     const { heard, doubtedClocks } = ports.clocks();
-    return {
-      values: new Map(heard.map((id) => [id, Number(doubtedClocks.includes(id))])),
-      isGone: (subject) => ![...state.brokers.keys()].some((id) => id === subject),
-    };
+    const isDoubted = (id: BrokerId) => (heard.includes(id) ? doubtedClocks.includes(id) : null);
+    return problemReading(Array.from(state.brokers.keys(), (id) => [id, isDoubted(id)]));
   }
 
-  return (metric, rule, alerted) => {
-    switch (metric) {
-      case 'vedette.host.offline':
-      case 'vedette.machine.offline':
-        return targets.offline(rule, alerted);
-      case 'vedette.target.down':
-        return targets.down(rule, alerted);
-      case 'vedette.job.silent':
-        return targets.silent(rule);
-      case 'vedette.host.clock_skew':
-        return hostReading(rule, (host) => (host.state === 'online' ? Math.abs(host.clockSkewMs) / 1000 : null));
-      case 'vedette.host.agents':
-        return hostReading(rule, agentsOf);
-      case 'vedette.host.rejected':
-        return {
-          ...hostReading(rule, rejectionOf),
-          reasons: new Map(
-            [...hosts().values()].flatMap(({ hostId, rejection }) => (rejection ? [[hostId, rejection]] : [])),
-          ),
-        };
-      case 'vedette.broker.down':
-        return brokerReading();
-      case 'vedette.broker.clock_in_doubt':
-        return clockReading();
-      case 'vedette.receiver.failing':
-        return receiverReading(ports);
-      case 'vedette.rule.failing':
-        return ruleReading(ports, alerted);
-      case 'vedette.rule.blind':
-        return blindReading(alerted);
-      case 'vedette.check.down':
-        return withChecks(downReading(rule, ports.verdicts()), ports);
-      case 'vedette.check.not_run':
-        return withChecks(notRunReading(rule, ports.verdicts()), ports);
-      case 'vedette.check.certificate_days':
-        return withChecks(certificateReading(rule, ports.verdicts(), clock.now()), ports);
-      case 'vedette.cluster.elections':
-        return electionReading(ports);
-      case 'vedette.cluster.leaderless_shards':
-        return shardReading();
-      case 'vedette.cluster.overloaded_brokers':
-        return clusterReading(ports.overloadedBrokers());
-      case 'vedette.cluster.rows_change':
-        return changeReading(ports, 'vedette_acked_rows_total');
-      case 'vedette.cluster.queries_change':
-        return changeReading(ports, 'vedette_queries_total');
-      case 'vedette.cluster.unwatched':
-        return outageReading(ports.upkeep, clock.now());
-      case 'vedette.dashboard.down':
-        return dashboardReading(ports.upkeep, clock.now());
-      case 'vedette.dashboard.certificate_failing':
-        return dashboardCertificateReading(ports.upkeep);
-      case 'vedette.backup.failing':
-        return backupReading(ports.upkeep, clock.now());
-    }
+  return {
+    'vedette.host.offline': targets.offline,
+    'vedette.machine.offline': targets.offline,
+    'vedette.target.down': targets.down,
+    'vedette.job.silent': targets.silent,
+    'vedette.host.clock_skew': (rule) => hostReading(rule, skewOf),
+    'vedette.host.agents': (rule) => hostReading(rule, agentsOf),
+    'vedette.host.rejected': (rule) => ({
+      ...hostReading(rule, rejectionOf),
+      reasons: new Map([...hosts()].flatMap(([id, { rejection }]) => (rejection ? [[id, rejection]] : []))),
+    }),
+    'vedette.broker.down': brokerReading,
+    'vedette.broker.clock_in_doubt': clockReading,
+    'vedette.receiver.failing': () => receiverReading(ports),
+    'vedette.rule.failing': (_, alerted) => ruleReading(ports, alerted),
+    'vedette.rule.blind': (_, alerted) => blindReading(alerted),
+    'vedette.check.down': (rule) => withChecks(downReading(rule, ports.verdicts()), ports),
+    'vedette.check.not_run': (rule) => withChecks(notRunReading(rule, ports.verdicts()), ports),
+    'vedette.check.certificate_days': (rule) =>
+      withChecks(certificateReading(rule, ports.verdicts(), clock.now()), ports),
+    'vedette.cluster.elections': () => electionReading(ports),
+    'vedette.cluster.leaderless_shards': shardReading,
+    'vedette.cluster.overloaded_brokers': () => clusterReading(ports.overloadedBrokers()),
+    'vedette.cluster.rows_change': () => rateChange(ports, 'vedette_acked_rows_total').then(clusterReading),
+    'vedette.cluster.queries_change': () => rateChange(ports, 'vedette_queries_total').then(clusterReading),
+    'vedette.cluster.unwatched': () => outageReading(ports.upkeep, clock.now()),
+    'vedette.dashboard.down': () => dashboardReading(ports.upkeep, clock.now()),
+    'vedette.dashboard.certificate_failing': () => dashboardCertificateReading(ports.upkeep),
+    'vedette.backup.failing': () => backupReading(ports.upkeep, clock.now()),
   };
 }

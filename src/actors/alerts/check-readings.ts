@@ -7,6 +7,7 @@ import type { Millis } from '../../core/ids.ts';
 import { matchLabels } from '../../core/labels.ts';
 import { matchNames } from '../../core/names.ts';
 import { DAY_MS } from '../../core/units.ts';
+import { problemReading } from './problem-reading.ts';
 import type { Reading } from './readings.ts';
 
 type Verdicts = ReadonlyMap<string, Verdict>;
@@ -19,12 +20,8 @@ function selected({ hosts, labels }: Rule, verdicts: Verdicts): Verdicts {
 
 /** The value is 1 for a check in this state. */
 function stateReading(verdicts: Verdicts, wanted: CheckState, hasValue: (verdict: Verdict) => boolean): Reading {
-  const known = [...verdicts].filter(([, verdict]) => hasValue(verdict));
-  return {
-    values: new Map(known.map(([name, { state }]) => [name, Number(state === wanted)])),
-    reasons: new Map(known.map(([name, { reason }]) => [name, reason])),
-    isGone: (name) => !verdicts.has(name),
-  };
+  const problemOf = ({ state, reason }: Verdict) => state === wanted && (reason || true);
+  return problemReading(Array.from(verdicts, ([name, one]) => [name, hasValue(one) ? problemOf(one) : null]));
 }
 
 export const downReading = (rule: Rule, all: Verdicts): Reading =>

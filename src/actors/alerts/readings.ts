@@ -8,7 +8,7 @@ import { TREND_STEPS, valueAhead } from '../../core/alerts/trend.ts';
 import { type Observation, SHARD_MISSING } from '../../core/alerts/verdict.ts';
 import type { Check } from '../../core/checks/check.ts';
 import type { Millis } from '../../core/ids.ts';
-import { findLabel, type Labels, labelsOfHost, matchValues } from '../../core/labels.ts';
+import type { Labels } from '../../core/labels.ts';
 import { limits } from '../../core/limits.ts';
 import { isOwnHost, matchHosts, ownHostOf, shownName } from '../../core/own-hosts.ts';
 import type { vedette } from '../../core/proto.ts';
@@ -20,7 +20,7 @@ import { createHostList, type HostList } from './host-list.ts';
 import type { ExternalLabels } from './external-labels.ts';
 import { createPrometheusReading } from './prometheus-reading.ts';
 import { promqlValues, type RuleQueries } from './promql-values.ts';
-import { isReadBySeries, ownerOf, screenedSamples } from './rule-samples.ts';
+import { isReadBySeries, lastRange, ownerOf, screenedSamples } from './rule-samples.ts';
 import { createSeriesDetails, lastPoint, seriesByHost } from './series-values.ts';
 import { createMetricLooks } from './metric-presence.ts';
 
@@ -42,7 +42,7 @@ export interface Reading {
   /** True if the alert of a subject without a value is over: the host or the series no longer exists. */
   isGone(subject: string): boolean;
   /** Readings that do not depend on rows leave this out. */
-  readonly arrivedUntil?: (subject: string, firedMs: Millis) => Observation['arrivedUntil'];
+  readonly arrivedUntil?: (subject: string) => Observation['arrivedUntil'];
 }
 
 export interface Readings {
@@ -63,33 +63,10 @@ export interface ReadingsPorts extends BuiltInPorts {
 
 const { rowsLateMs } = limits.alerts;
 
-const isDeletedFrom = (list: HostList, { brokers }: ReadingsPorts['state'], subject: string): boolean =>
-  isOwnHost(subject)
-    ? ![...brokers.keys()].some((id) => id === shownName(subject))
-    : list.isComplete() && !list.hosts().has(subject);
-
-const rangeUntil = ({ windowMs, aheadMs }: Rule, now: Millis) => ({
-  startMs: now - windowMs,
-  endMs: now,
-  stepMs: aheadMs === 0 ? 0 : Math.ceil(windowMs / TREND_STEPS),
-});
-
 const valuesFor =
   ({ windowMs, aheadMs }: Rule) =>
   (entry: vedette.v1.IAggregateSeries): number | null =>
     aheadMs === 0 ? lastPoint(entry) : valueAhead(entry.timestampsMs ?? [], entry.values ?? [], windowMs, aheadMs);
-
-/** If a host does not have a label, its series may have it. */
-function matchHostsOf(rule: Rule): (host: HostAnswer) => boolean {
-  const isNamed = matchHosts(rule.hosts);
-  const labels = Object.entries(rule.labels).map(([name, value]) => [name, matchValues(value)] as const);
-  return (host) =>
-    isNamed(host.hostId) &&
-    labels.every(([name, matches]) => {
-      const text = findLabel(labelsOfHost(host), name);
-      return text === undefined || matches(text);
-    });
-}
 
 export function createReadings(ports: ReadingsPorts): Readings {
   const { pool, clock, state } = ports;
@@ -113,20 +90,10 @@ export function createReadings(ports: ReadingsPorts): Readings {
     return hasValue ? host.lastSeen : Math.min(host.lastSeen, surelyArrived);
   }
 
-  /** Like `arrivedUntil`, for all hosts of a rule that have reported since its alert fired. */
-  function allArrivedUntil(rule: Rule, firedMs: Millis): Millis | string {
-    const isOfRule = matchHostsOf(rule);
-    let until = clock.now() - rowsLateMs;
-    for (const host of list.hosts().values()) {
-      if (!isOfRule(host) || (host.lastSeen ?? 0) < firedMs) continue;
-      const arrived = arrivedUntil(host.hostId, true);
-      if (typeof arrived === 'string') return arrived;
-      until = Math.min(until, arrived);
-    }
-    return until;
-  }
-
-  const isDeleted = (subject: string): boolean => isDeletedFrom(list, state, subject);
+  const isDeleted = (subject: string): boolean =>
+    isOwnHost(subject)
+      ? ![...state.brokers.keys()].some((id) => id === shownName(subject))
+      : list.isComplete() && !list.hosts().has(subject);
   const builtInReading = createBuiltInReading(ports, list, isDeleted);
 
   async function queryReading(rule: Rule): Promise<Reading> {
@@ -144,7 +111,7 @@ export function createReadings(ports: ReadingsPorts): Readings {
   }
 
   async function sampleReading(rule: Rule, alerted: ReadonlySet<string>): Promise<Reading> {
-    const range = rangeUntil(rule, clock.now());
+    const range = lastRange(clock, rule.windowMs, rule.aheadMs === 0 ? 0 : Math.ceil(rule.windowMs / TREND_STEPS));
     const values = new Map<string, number>();
     const withSamples = new Set<string>();
     const valueOf = valuesFor(rule);
@@ -165,7 +132,7 @@ export function createReadings(ports: ReadingsPorts): Readings {
         values,
         isPartial: !complete,
         isGone: (subject) => subject !== 'cluster' || isSeriesGone,
-        arrivedUntil: (_, firedMs) => (complete ? allArrivedUntil(rule, firedMs) : SHARD_MISSING),
+        arrivedUntil: () => (complete ? clock.now() - rowsLateMs : SHARD_MISSING),
       };
     }
     const isNamed = matchHosts(rule.hosts);
@@ -189,7 +156,7 @@ export function createReadings(ports: ReadingsPorts): Readings {
       return list.refresh();
     },
     async read(rule, alerted = new Set()) {
-      if (isBuiltInMetric(rule.metric)) return builtInReading(rule.metric, rule, alerted);
+      if (isBuiltInMetric(rule.metric)) return builtInReading[rule.metric](rule, alerted);
       if (rule.prometheus !== null) return prometheusReading(rule, rule.prometheus);
       const look = alerted.size === 0 ? looks.find(({ isFor }) => isFor(rule)) : undefined;
       if (look !== undefined && (await look.lacks(rule))) return { values: new Map(), isGone: () => false };

@@ -27,10 +27,10 @@ interface Samples {
 /** `host` comes last, so that a label with this name does not replace it. */
 const BY_SERIES = ['series', 'host'];
 
-/** One step that ends now. */
-export function lastRange(clock: Clock, spanMs: Millis): Range {
+/** A range that ends now. Without `stepMs`, it is one step. */
+export function lastRange(clock: Clock, spanMs: Millis, stepMs: Millis = 0): Range {
   const endMs = clock.now();
-  return { startMs: Math.max(0, endMs - spanMs), endMs, stepMs: 0 };
+  return { startMs: Math.max(0, endMs - spanMs), endMs, stepMs };
 }
 
 /** The rule for just these hosts, unless they are too many to name. */

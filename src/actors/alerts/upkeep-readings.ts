@@ -3,17 +3,8 @@ import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { backupProblem, isAnswering, outageText } from '../../core/upkeep/reports.ts';
 import type { UpkeepState } from '../upkeep/upkeep.ts';
+import { problemReading } from './problem-reading.ts';
 import type { Reading } from './readings.ts';
-
-/** @param problems by subject; '' for none. */
-function problemReading(problems: readonly (readonly [string, string])[]): Reading {
-  const reasons = new Map(problems);
-  return {
-    values: new Map(problems.map(([subject, problem]) => [subject, Number(problem !== '')])),
-    reasons,
-    isGone: (subject) => !reasons.has(subject),
-  };
-}
 
 /** The alert is about the host of the last dashboard that answered, so that the death of this host is told once. */
 export function dashboardReading(upkeep: UpkeepState, now: Millis): Reading {
