@@ -32,17 +32,19 @@ export interface ApplyPorts {
 /** The units of work (core/work.ts) for the text of an alert and a step of its statechart. */
 export const ALERT_UNITS = 3_000;
 
-/** Returns the claims of the alerts that wait for their sources. @param readMs the time at which the query began. */
-function* apply(
-  ports: ApplyPorts,
-  rule: Rule,
-  reading: Reading,
-  readMs: Millis,
-  confirmed: ReadonlySet<Claim['search']>,
-): Work<{ readonly claims: Claim[]; readonly problem: string | undefined }> {
-  const { values, series, isPartial = false } = reading;
-  const isExcused = ports.excuses.isExcused(rule, isPartial);
-  const mayLackRows = rule.prometheus !== null && ports.excuses.mayLackRows(rule, isPartial);
+interface Pass {
+  readonly reading: Reading;
+  /** The time at which the query began. */
+  readonly readMs: Millis;
+  readonly isExcused: boolean;
+  readonly mayLackRows: boolean;
+  readonly confirmed: ReadonlySet<Claim['search']>;
+}
+
+/** Returns the claims of the alerts that wait for their sources. */
+function* apply(ports: ApplyPorts, rule: Rule, pass: Pass): Work<{ claims: Claim[]; problem: string | undefined }> {
+  const { reading, readMs, isExcused, mayLackRows, confirmed } = pass;
+  const { values, series } = reading;
   const moment = { at: ports.clock.monotonic(), now: ports.clock.now(), intervalMs: ports.intervalOf(rule) };
   const alertOf = (subject: string) => ports.alertOf(alertKey({ rule: rule.name, subject }));
   const outcome = { claims: [] as Claim[], problem: reading.problem };
@@ -90,18 +92,23 @@ function* apply(
 
 /** Returns the reason why the rule fails, although its values count. @throws VedetteError */
 export async function applyRule(ports: ApplyPorts, rule: Rule): Promise<string | undefined> {
-  const { evidence, clock } = ports;
+  const { evidence, excuses, clock } = ports;
   const leadMs = clock.now() - clock.monotonic();
   // After a jump of the clock, an answer is about another time. An alert would get a time at which evidence.ts finds none of its sources.
   const isActive = () =>
     ports.isActive() && Math.abs(clock.now() - clock.monotonic() - leadMs) < limits.alerts.rowsLateMs;
 
-  async function read(confirmed: readonly Claim[]) {
+  async function read(held: readonly Claim[]) {
     const alerted = Array.from(ports.alertsOf(rule), ({ facts }) => hostOrSubject(facts));
     const readMs = clock.now();
     const reading = await ports.readings.read(rule, new Set(alerted));
-    const searches = new Set(confirmed.map(({ search }) => search));
-    return runWork(apply({ ...ports, isActive }, rule, reading, readMs, searches), clock);
+    const isExcused = excuses.isExcused(rule, reading.isPartial === true);
+    const mayLackRows = rule.prometheus !== null && excuses.mayLackRows(rule, reading.isPartial === true);
+    // Most evaluations end here.
+    if (alerted.length === 0 && [...reading.values.values()].every((value) => levelOf(rule, value) === 'normal'))
+      return { claims: [], problem: reading.problem };
+    const confirmed = new Set(held.map(({ search }) => search));
+    return runWork(apply({ ...ports, isActive }, rule, { reading, readMs, isExcused, mayLackRows, confirmed }), clock);
   }
 
   const { claims, problem } = await read([]);

@@ -55,6 +55,7 @@ export const tellsOfOverload = ({ metric, isBuiltIn, off }: Rule): boolean =>
 export function createExcuses({ trouble, leaderlessShards, rules, clock }: ExcusesPorts): Excuses {
   /** For each rule, the time since which it has been in doubt without interruption. */
   const doubtedSince = new Map<string, Millis>();
+  let isOverloadTold = false;
   let refreshedAt = Number.NEGATIVE_INFINITY;
   let leaderlessAt = Number.NEGATIVE_INFINITY;
 
@@ -80,10 +81,11 @@ export function createExcuses({ trouble, leaderlessShards, rules, clock }: Excus
       if (isNewLeader) doubtedSince.clear();
       if (isNewLeader || leaderlessShards() > 0) leaderlessAt = at;
       refreshedAt = at;
+      isOverloadTold = [...rules().values()].some(tellsOfOverload);
       for (const name of doubtedSince.keys()) if (!rules().has(name)) doubtedSince.delete(name);
     },
     isExcused(rule, isPartial) {
-      if (rule.afterOverloadMs > 0 && [...rules().values()].some(tellsOfOverload)) {
+      if (rule.afterOverloadMs > 0 && isOverloadTold) {
         const at = clock.monotonic();
         const { isLagging, overloadedAt } = trouble();
         return isWithinLimit(rule.name, isLagging, at) || at - overloadedAt < rule.afterOverloadMs;
