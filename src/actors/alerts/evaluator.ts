@@ -210,14 +210,13 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
       if (rule?.off !== false || isEndedByPerson(alert, before)) machine.send({ type: 'gone', at });
       else settleTimes(alert, clock, schedule.intervalOf(rule));
       machine.send({ type: router.isSilenced(alert.facts, before) ? 'silenced' : 'unsilenced', at });
-      const { facts } = alert;
       noteAcknowledgement(alert, before, at);
       const state = stateOf(phaseOfAlert(alert));
       if (state === 'ended' && before === undefined) return forget(alert);
       isAnyWaiting ||= isWaiting(state);
       const change: Alert = {
-        ...facts,
-        ...router.fieldsOf(facts, state, before),
+        ...alert.facts,
+        ...router.fieldsOf(alert.facts, state, before),
         ...(alert.unknown !== '' && ports.recordsUnknown?.() && { unknown: alert.unknown }),
         state,
         series: alert.failing.marks(),
