@@ -30,3 +30,7 @@ export function parseUrl(text: string, base?: string): URL | null {
 }
 
 export const isUrl = (text: string): boolean => parseUrl(text) !== null;
+
+/** The name with which to greet a mail server. It is '' if the URL has none, or one that would not be a single word of SMTP. */
+export const helloOf = ({ searchParams }: URL): string =>
+  /^(?:[\w.-]{1,253}|\[[\w.:]{1,50}\])$/.exec(searchParams.get('hello') ?? '')?.[0] ?? '';

@@ -87,6 +87,37 @@ test('short alerts, alerts that come back, and ends without send_resolved give n
   assert.equal(alerts().list().alerts, []);
 });
 
+/** Returns a function that lets a job fail, and succeed five seconds later. */
+async function failingJob({ ask, cluster }: Awaited<ReturnType<typeof brokerWith>>): Promise<() => Promise<void>> {
+  const broker = 'http-broker-1:1';
+  const saved = await ask(
+    cluster.fetchJson(broker, '/api/v1/checks/job', { method: 'PUT', body: { heartbeat: '1h' } }),
+  );
+  const { pingUrl } = saved.body as { readonly pingUrl: string };
+  return async () => {
+    await ask(cluster.fetchJson(broker, `${pingUrl}/1`));
+    await cluster.advance(5_000);
+    await ask(cluster.fetchJson(broker, pingUrl));
+  };
+}
+
+test('a job that fails for a moment is told as firing, and so is its second failure within group_interval', async () => {
+  const routes = [{ receiver: 'ops', continue: true }, { receiver: 'quiet' }];
+  const file = {
+    route: { receiver: 'ops', group_wait: '1m', group_interval: '90s', routes },
+    receivers: [hook('ops'), hook('quiet', { send_resolved: false })],
+  };
+  const broker = await brokerWith(file, 'check-down');
+  const fail = await failingJob(broker);
+  await fail();
+  assert.equal(await broker.told(65), ['ops: +check-down', 'quiet: +check-down']);
+  await fail();
+  assert.equal(await broker.told(85), ['ops: +check-down', 'quiet: +check-down']);
+  broker.crash();
+  await broker.start();
+  assert.equal(await broker.told(190), ['ops: -check-down']);
+});
+
 test('two routes to one receiver are two groups, each with its own times', async () => {
   const routes = [
     { continue: true, group_wait: '1s' },

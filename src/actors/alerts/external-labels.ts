@@ -1,6 +1,7 @@
 // The `external_labels` of the agents' prometheus.yml. As in Prometheus, stored series do not have them: templates get them as
 // `$externalLabels`, and Alertmanager as labels of the alerts. The agents report them as series (core/scrape-targets/config-series.ts).
 import { isFromPrometheus } from '../../core/alerts/alert-log.ts';
+import { kindOf } from '../../core/alerts/receivers/all.ts';
 import { cached } from '../../core/cached.ts';
 import type { Millis } from '../../core/ids.ts';
 import { isMissingData } from '../../core/promql/warnings.ts';
@@ -55,7 +56,7 @@ export function lastKnown(externalLabels: ExternalLabels): () => Labels | null {
 export const withExternalLabels =
   (send: SendAlerts, externalLabels: ExternalLabels): SendAlerts =>
   async (receiver, alerts) => {
-    const wantsThem = receiver.kind === 'alertmanager' || receiver.alertmanager !== undefined;
+    const wantsThem = kindOf(receiver).managesAlerts || receiver.alertmanager !== undefined;
     if (!wantsThem || !alerts.some(isFromPrometheus)) return send(receiver, alerts);
     const external = await externalLabels();
     const sent = alerts.map((alert) =>

@@ -3,7 +3,7 @@ import { type AgreedAlert, hostOrSubject } from '../../core/alerts/alert-log.ts'
 import { type Receivers, rostersOf } from '../../core/alerts/on-call/roster.ts';
 import { standingOf } from '../../core/alerts/on-call/standing.ts';
 import { deletionWarnings, onCallWarnings, refuseCycle } from '../../core/alerts/on-call/warnings.ts';
-import { isRotation, parseReceiver, type Receiver, warningsAboutReceiver } from '../../core/alerts/receiver.ts';
+import { isRotation, parseReceiver, type Receiver } from '../../core/alerts/receiver.ts';
 import { isRoutedTo } from '../../core/alerts/routing.ts';
 import { selectorWarnings } from '../../core/alerts/selection-warnings.ts';
 import {
@@ -13,6 +13,8 @@ import {
   NOT_CHECKED,
   USE_MATCHERS,
 } from '../../core/alerts/warnings.ts';
+import { kindOf } from '../../core/alerts/receivers/all.ts';
+import { warningsAboutReceiver } from '../../core/alerts/receiver-fields.ts';
 import type { ControlState } from '../../core/control/control-state.ts';
 import { didYouMean } from '../../core/did-you-mean.ts';
 import { foreignHint } from '../../core/foreign-patterns.ts';
@@ -89,7 +91,7 @@ export function createReceivers(
       if (rosters.onlyMembers.has(name) && !rule?.to.includes(name)) return false;
       return isRoutedTo(alert, rule, [name, routed], rule?.to.length ? onDuty : choosing);
     }
-    return matching(activeAlerts(), (alert) => value.kind !== 'heartbeat' && isSelected(alert));
+    return matching(activeAlerts(), (alert) => !kindOf(value).isWatchdog && isSelected(alert));
   }
 
   const answerOf = (entry: Entry<Receiver>, all: Receivers): ReceiverAnswer => ({

@@ -6,10 +6,12 @@
 //   2. When the caller tries again, the requests and the recipients that succeeded are not repeated. Only this process remembers them.
 //   3. No request is made while the service has asked to wait.
 //   4. Log lines never cost an alert its message, and never get into a reason, which viewers can read.
+import { takesTemplates } from '../../core/alerts/alertmanager/integration.ts';
 import type { Failure } from '../../core/alerts/messages/answers.ts';
-import { alertsPerRequest, payloadOf } from '../../core/alerts/messages/payloads.ts';
+import { payloadOf } from '../../core/alerts/messages/payloads.ts';
 import { type NotifiedAlert, oldestFirst } from '../../core/alerts/notification.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
+import { kindOf } from '../../core/alerts/receivers/all.ts';
 import { cached } from '../../core/cached.ts';
 import { describeError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
@@ -73,7 +75,7 @@ async function attempt(send: SendMessage, clock: Clock, receiver: Receiver, part
   const [alert] = alerts;
   try {
     // PagerDuty drops any other event for an alert that it does not know.
-    if (receiver.kind === 'pagerduty' && alert?.isUnheard && (alert.endedMs !== null || alert.acknowledged)) {
+    if (kindOf(receiver).opensIncidents && alert?.isUnheard && (alert.endedMs !== null || alert.acknowledged)) {
       const trigger = { ...alert, endedMs: null, acknowledged: null };
       await send(receiver, payloadOf(receiver, [trigger], clock.now())).catch((error: unknown) => {
         // An earlier trigger may have opened an incident, which must end.
@@ -94,8 +96,8 @@ async function attempt(send: SendMessage, clock: Clock, receiver: Receiver, part
 async function request(send: SendMessage, clock: Clock, receiver: Receiver, part: Part): Promise<NotSent | null> {
   const error = await attempt(send, clock, receiver, part);
   // A template can give markup that the service refuses.
-  const hasTemplates = receiver.alertmanager !== undefined && receiver.kind !== 'webhook' && !part.isPlain;
-  if (hasTemplates && error?.failure.fault === 'message')
+  const hasTemplates = receiver.alertmanager !== undefined && takesTemplates(receiver.alertmanager);
+  if (hasTemplates && !part.isPlain && error?.failure.fault === 'message')
     return request(send, clock, receiver, { ...part, isPlain: true });
   if (error === null || !part.alerts.some(({ logLines }) => logLines)) return error;
   const { failure, deferred } = error;
@@ -108,6 +110,7 @@ async function request(send: SendMessage, clock: Clock, receiver: Receiver, part
 function partsOf(receiver: Receiver, alerts: readonly NotifiedAlert[], { progress }: Memory, clock: Clock): Part[] {
   // A heartbeat has no alerts.
   if (alerts.length === 0) return [{ alerts, recipients: [] }];
+  const most = (!receiver.alertmanager && kindOf(receiver).alertsPerRequest) || alerts.length;
   const parts: Part[] = [];
   /** For each group and list of recipients, the alerts of its last part. */
   const open = new Map<string, NotifiedAlert[]>();
@@ -118,7 +121,7 @@ function partsOf(receiver: Receiver, alerts: readonly NotifiedAlert[], { progres
     const recipients = known?.owed ?? [];
     const key = `${alert.group?.key} ${recipients.join()}`;
     const others = open.get(key);
-    if (others !== undefined && others.length < alertsPerRequest(receiver)) others.push(alert);
+    if (others !== undefined && others.length < most) others.push(alert);
     else {
       const part = { alerts: [alert], recipients };
       parts.push(part);

@@ -1,6 +1,6 @@
 // Sends a receiver a message that says it is a test. That of a rotation goes to the receiver on duty.
 import { receiverKind } from '../../core/alerts/kinds.ts';
-import { ABOUT_CLUSTER, type NotifiedAlert, TEST_RULE } from '../../core/alerts/notification.ts';
+import { ABOUT_CLUSTER, type NotifiedAlert } from '../../core/alerts/notification.ts';
 import { rostersOf } from '../../core/alerts/on-call/roster.ts';
 import { refuseCycle } from '../../core/alerts/on-call/warnings.ts';
 import { receiverSecrets } from '../../core/alerts/receiver-secrets.ts';
@@ -52,7 +52,8 @@ export const createTestMessage =
       throw new VedetteError('FAILED_PRECONDITION', `nobody is on duty for ${name} now: test one of its receivers`);
     const alert: NotifiedAlert = {
       id: `test/${name}/${now}`,
-      rule: TEST_RULE,
+      rule: 'notify-test',
+      isTest: true,
       ...ABOUT_CLUSTER,
       severity: DEFAULT_SEVERITY,
       severityLabel: DEFAULT_SEVERITY,

@@ -5,6 +5,7 @@ import { receiverKind, ruleKind } from '../../core/alerts/kinds.ts';
 import { dutyText, hoursText, rotationText } from '../../core/alerts/on-call/duty-text.ts';
 import { wallText } from '../../core/alerts/on-call/wall-clock.ts';
 import { dependsOnOthers, onCallWarnings, refuseCycle } from '../../core/alerts/on-call/warnings.ts';
+import { kindOf } from '../../core/alerts/receivers/all.ts';
 import { describeError } from '../../core/errors.ts';
 import type { AskBrokers } from '../common/ask-brokers.ts';
 import { printList } from '../common/document-actions.ts';
@@ -35,7 +36,7 @@ function whenText({
     during && hoursText(during),
     fallback && 'as a fallback',
   ];
-  return parts.filter(Boolean).join('; ') || (kind === 'heartbeat' ? '–' : 'always');
+  return parts.filter(Boolean).join('; ') || (kindOf({ kind }).isWatchdog ? '–' : 'always');
 }
 
 export const receivers = (values: Values): Promise<number> =>
@@ -53,7 +54,7 @@ export function checkOnCall(file: RuleFile): void {
   const parsed = [...file.receivers].map(
     ([name, body]) => [name, checkWritten(receiverKind, name, body).value] as const,
   );
-  const all = new Map(parsed.filter(([, { kind }]) => kind !== 'heartbeat'));
+  const all = new Map(parsed.filter(([, receiver]) => !kindOf(receiver).isWatchdog));
   const rules = [...file.rules].map(([name, body]) => checkWritten(ruleKind, name, body).value);
   for (const name of all.keys())
     try {

@@ -16,7 +16,7 @@ import { routeTreeKind, TREE_NAME } from '../../core/alerts/alertmanager/route-t
 import { BUILT_IN_METRICS } from '../../core/alerts/built-in.ts';
 import { inhibitionKind } from '../../core/alerts/inhibitions/inhibition.ts';
 import { receiverKind, ruleKind } from '../../core/alerts/kinds.ts';
-import { warningsAboutReceiver } from '../../core/alerts/receiver.ts';
+import { warningsAboutReceiver } from '../../core/alerts/receiver-fields.ts';
 import type { RuleJson } from '../../core/alerts/rule.ts';
 import { formWarnings } from '../../core/alerts/selection-warnings.ts';
 import { withBuiltIn } from '../../core/alerts/stored-rule.ts';

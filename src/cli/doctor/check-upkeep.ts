@@ -1,4 +1,5 @@
 // The part of `vedette doctor` that asks the cluster how it is watched and kept.
+import { kindOf } from '../../core/alerts/receivers/all.ts';
 import { expiryText } from '../../actors/transports/certificates.ts';
 import { ageText } from '../../core/units.ts';
 import type { AskBrokers } from '../common/ask-brokers.ts';
@@ -9,7 +10,7 @@ const about = 'heartbeat';
 /** Nothing inside vedette can tell of its own death. `vedette install server` gives this advice, too. */
 export async function checkHeartbeat(ask: AskBrokers): Promise<Finding> {
   const { receivers } = await ask('GET /api/v1/alerts/receivers');
-  const receiver = receivers.find(({ kind }) => kind === 'heartbeat');
+  const receiver = receivers.find((each) => kindOf(each).isWatchdog);
   if (receiver !== undefined) return { about, state: 'ok', text: `${receiver.name} notices if vedette dies` };
   return {
     about,

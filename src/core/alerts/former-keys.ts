@@ -4,13 +4,16 @@ import { hash32 } from '../hash.ts';
 import { isObject } from '../is-object.ts';
 import { limits } from '../limits.ts';
 import type { Delivery } from './alert-log.ts';
-import { parseReceiver, type Receiver, routingKeyOf } from './receiver.ts';
+import { parseReceiver, type Receiver } from './receiver.ts';
+import { kindOf } from './receivers/all.ts';
 
-const NOT_PAGERDUTY = 1;
+const NO_KEY = 1;
 
-/** Stands for the key of PagerDuty. It is never 0, which is a missing field in the log. */
-export const targetOf = (receiver: Receiver): number =>
-  receiver.kind === 'pagerduty' ? Math.max(hash32(routingKeyOf(receiver)), NOT_PAGERDUTY + 1) : NOT_PAGERDUTY;
+/** Stands for the key. It is never 0, which is a missing field in the log. */
+export function targetOf(receiver: Receiver): number {
+  const key = kindOf(receiver).keyOf?.(receiver);
+  return key === undefined ? NO_KEY : Math.max(hash32(key), NO_KEY + 1);
+}
 
 /** Returns where the delivery went, if the receiver no longer leads there. One without a target is older than all former keys. */
 export function formerTargetOf({ target }: Delivery, receiver: Receiver): number | undefined {
@@ -23,7 +26,7 @@ export function formerTargetOf({ target }: Delivery, receiver: Receiver): number
 export function withFormerKeys(receiver: Receiver, before: Receiver | undefined): Receiver {
   if (before === undefined) return receiver;
   const { kind, url, secret, proxy, ca, former: older = [] } = before;
-  const isNew = kind === 'pagerduty' && targetOf(before) !== targetOf(receiver);
+  const isNew = kindOf(before).opensIncidents && targetOf(before) !== targetOf(receiver);
   const former = isNew ? [...older, parseReceiver({ kind, url, secret, proxy, ca })] : older;
   return former.length === 0 ? receiver : { ...receiver, former: former.slice(-limits.alerts.formerKeysMax) };
 }

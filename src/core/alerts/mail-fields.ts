@@ -4,7 +4,9 @@ import { invalidArgument } from '../errors.ts';
 import { decoded } from '../http-url.ts';
 import { isObject } from '../is-object.ts';
 import { isUrl, toUrl } from '../url.ts';
-import { mailAddresses, maskedUrl, type Receiver } from './receiver.ts';
+import { maskedUrl, type Receiver } from './receiver.ts';
+import { kindOf } from './receivers/all.ts';
+import { mailAddresses } from './receivers/email.ts';
 
 export interface MailFields {
   readonly server: string;
@@ -42,7 +44,7 @@ export function shownMail(text: string): MailFields {
 
 /** The recipients of alertmanager.yml may be templates, and are in its settings. */
 export const hasMailFields = ({ kind, alertmanager }: Pick<Receiver, 'kind' | 'alertmanager'>): boolean =>
-  kind === 'email' && alertmanager === undefined;
+  kindOf({ kind }).isMail === true && alertmanager === undefined;
 
 function wrong(field: string, value: unknown, advice: string): never {
   const found = value === undefined || value === '' ? 'missing' : JSON.stringify(value);
@@ -125,7 +127,7 @@ function urlOf(mail: MailFields, storedUrl: string | undefined): string {
  */
 export function withMailUrl({ mail, ...written }: Fields, before: Receiver | undefined, isCheck = false): Fields {
   if (mail === undefined || mail === null) return written;
-  const storedUrl = before?.kind === 'email' ? before.url : undefined;
+  const storedUrl = before && kindOf(before).isMail ? before.url : undefined;
   const stored = storedUrl === undefined ? undefined : shownMail(storedUrl);
   const fields = parseMail(mail, stored, isCheck);
   const { url } = written;

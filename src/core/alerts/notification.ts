@@ -45,6 +45,8 @@ export interface NotifiedAlert extends Pick<AgreedAlert, Recorded> {
   readonly isReopened?: true;
   /** True if the control group does not record the alert, so it has no page. */
   readonly isUnrecorded?: true;
+  readonly isTest?: true;
+  readonly isAboutBroker?: true;
   /** True if no message about it has reached the receiver. PagerDuty then gets a trigger before the acknowledgement or the end. */
   readonly isUnheard?: boolean;
   /** Where the last message about it went, if the receiver has changed since (former-keys.ts). */
@@ -54,9 +56,6 @@ export interface NotifiedAlert extends Pick<AgreedAlert, Recorded> {
   /** Present only if the receiver asks for them. */
   readonly logLines?: readonly LogLine[];
 }
-
-/** The rule that a test message names. */
-export const TEST_RULE = 'notify-test';
 
 /** The fields of an alert that is not recorded, is about no host, and has no rule with labels or annotations. */
 export const ABOUT_CLUSTER = { subject: 'cluster', host: '', labels: {}, annotations: {}, isUnrecorded: true } as const;
@@ -114,6 +113,7 @@ export function toNotification(receiver: string, alert: AgreedAlert, rule: Rule 
     labels: sentLabels(alert),
     endedMs: state === 'ended' ? sinceMs : null,
     why: rule?.why ?? '',
+    ...(rule?.about === 'broker' && { isAboutBroker: true }),
     ...(alert.series !== undefined && { series: alert.series }),
     ...(alert.explanation !== undefined && { explanation: alert.explanation }),
     ...(alert.firedSeverity !== undefined && { severityLabel: alert.firedSeverity }),

@@ -4,7 +4,8 @@ import { invalidArgument } from '../errors.ts';
 import { hideSettings, restoreSettings } from './alertmanager/hidden-settings.ts';
 import { hasMailFields, shownMail, withMailUrl } from './mail-fields.ts';
 import { isRotation, maskedUrl, type Receiver } from './receiver.ts';
-import { isUrl } from '../url.ts';
+import { kindAt, kindOf } from './receivers/all.ts';
+import { isUrl, toUrl } from '../url.ts';
 
 export const shownReceiver = ({ kind, url, secret, ca, former: _, routed: __, proxy, ...open }: Receiver) => ({
   ...{ kind, url: maskedUrl(url), ...open },
@@ -46,8 +47,9 @@ function withSettings(whole: Fields, before: Receiver | undefined): Fields {
 
 /** Only the parameters that the kind needs, because others get a warning. */
 function standInQuery({ url, kind, secret }: Fields): string {
-  if (String(url).startsWith('smtp')) return '?from=a@b&to=a@b';
-  return kind === 'telegram' || /\/\/api\.telegram\./.test(String(url)) ? '?chat_id=1' : secret ? '' : '?routing_key=1';
+  const { needs, parameters = [] } = kindOf({ kind: typeof kind === 'string' ? kind : kindAt(toUrl(String(url))) });
+  // Without a secret, the key is among the parameters.
+  return `?${new URLSearchParams(needs ?? Object.fromEntries(secret ? [] : parameters.map((name) => [name, '1'])))}`;
 }
 
 export const receiverSecrets: Secrets<Receiver> = {

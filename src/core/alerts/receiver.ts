@@ -1,13 +1,5 @@
-// Receivers of notifications. A receiver is a URL, which also determines its kind, unless `kind` is given. The URL contains a secret, so it
+// Receivers of notifications. A receiver is a URL, which also determines its kind (receivers/), unless `kind` is given. The URL contains a secret, so it
 // is never shown in full.
-//
-//   https://hooks.slack.com/services/…              Slack; likewise Discord, Teams, DingTalk, Feishu and WeCom
-//   https://api.telegram.org/botTOKEN/sendMessage?chat_id=…
-//   smtp://user:password@mail.example.com:587/?from=vedette@example.com&to=ops@example.com
-//   https://ntfy.sh/TOPIC
-//   https://events.pagerduty.com/v2/enqueue         with the integration key as `secret`
-//   http://alertmanager:9093/api/v2/alerts
-//   https://example.com/hook                        anything else gets JSON
 import type { Fields } from '../control/document-kind.ts';
 import { didYouMean } from '../did-you-mean.ts';
 import { invalidArgument } from '../errors.ts';
@@ -16,28 +8,10 @@ import { decoded, isHttp, isProxyUrl } from '../http-url.ts';
 import { checkLogin } from '../url-login.ts';
 import { parseIntegration } from './alertmanager/integration.ts';
 import { parseRotation, type Rotation } from './on-call/rotation.ts';
-import { unusedFieldsOf } from './receiver-fields.ts';
+import { kindAt, kindOf, RECEIVER_KINDS, type ReceiverKind } from './receivers/all.ts';
 import { parseRouting, type Routing, ROUTING_FIELDS } from './routing.ts';
 import { checkFields, textOf } from './fields.ts';
 import { isUrl, toUrl } from '../url.ts';
-
-export const RECEIVER_KINDS = [
-  'webhook',
-  'slack',
-  'telegram',
-  'discord',
-  'teams',
-  'dingtalk',
-  'feishu',
-  'wecom',
-  'alertmanager',
-  'email',
-  'ntfy',
-  'pagerduty',
-  'heartbeat',
-  'rotation',
-] as const;
-export type ReceiverKind = (typeof RECEIVER_KINDS)[number];
 
 export interface Receiver extends Routing {
   readonly kind: ReceiverKind;
@@ -60,24 +34,6 @@ export interface Receiver extends Routing {
 }
 
 export const NO_PROXY = 'none';
-
-const HOSTS: readonly (readonly [host: RegExp, kind: ReceiverKind])[] = [
-  [/^hooks\.slack(-gov)?\.com$/, 'slack'],
-  [/^api\.telegram\.org$/, 'telegram'],
-  [/(^|\.)discord(app)?\.com$/, 'discord'],
-  [/(\.webhook\.office\.com|^outlook\.office(365)?\.com|\.logic\.azure\.com|\.powerplatform\.com)$/, 'teams'],
-  [/^(oapi|api)\.dingtalk\.com$/, 'dingtalk'],
-  [/^open\.(feishu\.cn|larksuite\.com)$/, 'feishu'],
-  [/^qyapi\.weixin\.qq\.com$/, 'wecom'],
-  [/^ntfy\.sh$/, 'ntfy'],
-  [/^events\.(eu\.)?pagerduty\.com$/, 'pagerduty'],
-];
-
-function kindOf({ protocol, hostname, pathname }: URL): ReceiverKind {
-  if (protocol === 'smtp:' || protocol === 'smtps:') return 'email';
-  if (pathname.endsWith('/api/v2/alerts')) return 'alertmanager';
-  return HOSTS.find(([host]) => host.test(hostname))?.[1] ?? 'webhook';
-}
 
 const SECRET_FIELDS = ['url', 'secret', 'proxy', 'ca'];
 const FIELDS = [
@@ -144,48 +100,32 @@ export function parseReceiver(written: unknown): Receiver {
   const url = toUrl(text);
   if (decoded(`${url.username}:${url.password}`) === null)
     throw invalidArgument('url', 'the user or the password in url has a %: write it as %25');
-  const kind = RECEIVER_KINDS.find((each) => each === textOf(json, 'kind', kindOf(url)));
-  if (kind === undefined) {
-    throw invalidArgument(
-      'kind',
-      `there is no kind ${JSON.stringify(json['kind'])}${didYouMean(String(json['kind']), RECEIVER_KINDS)}`,
-    );
-  }
-  if (kind === 'email' ? !/^smtps?:$/.test(url.protocol) : !isHttp(text))
-    throw invalidArgument(
-      'url',
-      `the url of ${kind} must begin with ${kind === 'email' ? 'smtp:// or smtps://' : 'https:// or http://'}`,
-    );
-  const needed = kind === 'email' ? ['from', 'to'] : kind === 'telegram' ? ['chat_id'] : [];
-  const missing = needed.find((name) => !url.searchParams.has(name));
+  const named = textOf(json, 'kind', kindAt(url));
+  const kind = RECEIVER_KINDS.find((each) => each === named);
+  if (kind === undefined)
+    throw invalidArgument('kind', `there is no kind ${JSON.stringify(named)}${didYouMean(named, RECEIVER_KINDS)}`);
+  const { isMail, isWatchdog, needs = {}, check } = kindOf({ kind });
+  const schemes = isMail ? 'smtp:// or smtps://' : 'https:// or http://';
+  if (isMail ? !/^smtps?:$/.test(url.protocol) : !isHttp(text))
+    throw invalidArgument('url', `the url of ${kind} must begin with ${schemes}`);
+  const missing = Object.keys(needs).find((name) => !url.searchParams.has(name));
   if (missing !== undefined) throw invalidArgument('url', `the url of ${kind} needs ?${missing}=…`);
-  const secret = textOf(json, 'secret');
   const routing = parseRouting(json);
-  const [unused] = kind === 'heartbeat' ? Object.keys(routing) : [];
-  if (unused !== undefined)
-    throw invalidArgument(
-      unused,
-      `a heartbeat receiver gets no alerts, and is called every minute: leave out ${unused}`,
-    );
-  if (kind === 'ntfy' && url.pathname === '/')
-    throw invalidArgument('url', 'the url of ntfy needs a topic: write https://ntfy.sh/TOPIC');
-  if (kind === 'ntfy' && /[^!-~]/.test(secret))
-    throw invalidArgument('secret', 'the secret of ntfy is an access token, such as tk_…, without spaces');
-  if (kind === 'pagerduty' && routingKeyOf({ url: text, secret }) === '')
-    throw invalidArgument(
-      'secret',
-      'pagerduty needs its integration key: give it as secret, or add ?routing_key=… to the url',
-    );
-  return {
+  const [field] = isWatchdog ? Object.keys(routing) : [];
+  if (field !== undefined)
+    throw invalidArgument(field, `a ${kind} receiver gets no alerts, and is called every minute: leave out ${field}`);
+  const receiver: Receiver = {
     kind,
     url: text,
-    secret,
+    secret: textOf(json, 'secret'),
     dashboard,
     ...routing,
     ...parseIntegration(json['alertmanager'], kind),
     ...parseLogLines(json['logLines'] ?? false),
     ...parseConnection(textOf(json, 'proxy').trim(), textOf(json, 'ca').trim()),
   };
+  check?.(receiver, url);
+  return receiver;
 }
 
 function parseLogLines(value: unknown): Pick<Receiver, 'logLines'> {
@@ -208,30 +148,6 @@ export function parseConnection(proxy: string, ca: string): Pick<Receiver, 'prox
   return { ...(proxy !== '' && { proxy }), ...(ca !== '' && { ca }) };
 }
 
-/** Problems that do not keep a receiver from being stored. */
-export function warningsAboutReceiver(receiver: Receiver): string[] {
-  if (receiver.rotation !== undefined) return [];
-  const isConnector = /(\.webhook\.office|^outlook\.office(365)?)\.com$/.test(toUrl(receiver.url).hostname);
-  const retired =
-    'Microsoft has retired the connectors of Teams, so messages may not arrive: create a webhook with the app Workflows, and use its URL';
-  return [...(receiver.kind === 'teams' && isConnector ? [retired] : []), ...unusedFieldsOf(receiver)];
-}
-
-export const routingKeyOf = ({ url, secret }: Pick<Receiver, 'url' | 'secret'>): string =>
-  secret.trim() || (toUrl(url).searchParams.get('routing_key') ?? '');
-
-/** The addresses in `from` or `to`, separated by commas. In an address, a + is a +. Elsewhere it is a space, as in any URL. */
-export function mailAddresses({ search }: URL, name: 'from' | 'to'): string {
-  const values = new URLSearchParams(search.replaceAll('+', '%2B')).getAll(name);
-  const spaced = (text: string): string => text.replaceAll('+', ' ');
-  return values
-    .join()
-    .split(',')
-    .map((one) => (one.includes('<') ? one.replace(/^[^<]*/, spaced) : one.replace(/(@[^+]*)\++/g, '$1,')))
-    .join()
-    .replace(/,\+(?=[^@,]*[a-z])/gi, ',');
-}
-
 /** Returns the URL without the part that gives access: `https://hooks.slack.com/…`. */
 export function maskedUrl(url: string): string {
   if (url === NO_PROXY || url === '') return url;
@@ -245,7 +161,7 @@ const TOKEN_LENGTH_MIN = 8;
 /** Replaces the secret parts of a receiver in a text, such as the answer of a server. E-mail addresses are kept. */
 export function withoutSecrets(text: string, { kind, url, secret, proxy = '' }: Receiver): string {
   const { username, password, pathname, search } = toUrl(url);
-  const path = kind === 'email' ? '' : `${pathname}${search}`.slice(1);
+  const path = kindOf({ kind }).isMail ? '' : `${pathname}${search}`.slice(1);
   const tokens = [path, ...path.split(/[/?&=]/), username].filter((part) => part.length >= TOKEN_LENGTH_MIN);
   const login = isProxyUrl(proxy) ? [toUrl(proxy).password, toUrl(proxy).username] : [];
   return [...tokens, password, secret.trim().replace(/^Bearer +/i, ''), ...login]

@@ -8,10 +8,9 @@
 //   ping://host
 //   dns://example.com?type=MX        asks the resolver of the agent's host
 //   dns://10.0.0.53/example.com      asks this server, as in RFC 4501
-import { helloOf } from '../alerts/receiver-fields.ts';
 import { invalidArgument } from '../errors.ts';
 import { checkLogin } from '../url-login.ts';
-import { isUrl, toUrl } from '../url.ts';
+import { helloOf, isUrl, toUrl } from '../url.ts';
 
 const DNS_TYPES = ['A', 'AAAA', 'CNAME', 'MX', 'NS', 'PTR', 'SOA', 'SRV', 'TXT'] as const;
 

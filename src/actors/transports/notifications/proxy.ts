@@ -24,12 +24,12 @@ function isExempt(entry: string, url: URL): boolean {
 
 /** Returns '' for a direct connection. As in Go, the environment never applies to this host. Nor does it to e-mail. */
 export function proxyFor(
-  { kind, url: text, proxy }: Pick<Receiver, 'url' | 'proxy'> & Partial<Pick<Receiver, 'kind'>>,
+  { url: text, proxy }: Pick<Receiver, 'url' | 'proxy'>,
   env: Readonly<Record<string, string | undefined>>,
 ): string {
   if (proxy !== undefined) return proxy === NO_PROXY ? '' : proxy;
   const url = toUrl(text);
-  if (kind === 'email' || isThisHost(hostOf(url))) return '';
+  if (url.protocol.startsWith('smtp') || isThisHost(hostOf(url))) return '';
   const variable = (name: string): string => (env[name] || env[name.toUpperCase()] || '').trim();
   const exempt =
     variable('no_proxy')

@@ -4,6 +4,8 @@ import { type Answer, failureOf } from '../../../core/alerts/messages/answers.ts
 import type { Payload } from '../../../core/alerts/messages/payloads.ts';
 import { type Receiver, withoutSecrets } from '../../../core/alerts/receiver.ts';
 import { bearerTokenOf } from '../../../core/alerts/receiver-fields.ts';
+import { kindOf } from '../../../core/alerts/receivers/all.ts';
+import type { Digests } from '../../../core/alerts/receivers/kind.ts';
 import { describeError } from '../../../core/errors.ts';
 import { isProxyUrl } from '../../../core/http-url.ts';
 import { limits } from '../../../core/limits.ts';
@@ -21,11 +23,17 @@ const REASON_MAX = 250;
 const ANSWER_MAX = 16_384;
 const UNTRUSTED = /self.signed certificate|unable to (?:verify the first|get local issuer) certificate/;
 
+const DIGESTS: Digests = {
+  hexHash: (text) => createHash('sha256').update(text).digest('hex'),
+  base64Hmac: (key, text) => createHmac('sha256', key).update(text).digest('base64'),
+};
+
 export const sendMessage: SendMessage = async (receiver, payload) => {
   const proxy = proxyFor(receiver, process.env);
+  const { isMail, sign } = kindOf(receiver);
   try {
-    if (receiver.kind === 'email') await sendMail(receiver, payload, proxy);
-    else await post(receiver, signed(receiver, payload, Date.now()), proxy);
+    if (isMail) await sendMail(receiver, payload, proxy);
+    else await post(receiver, sign?.(payload, receiver, DIGESTS, Date.now()) ?? payload, proxy);
   } catch (error) {
     const { failure, deferred } =
       error instanceof NotSent ? error : new NotSent({ fault: 'passing', reason: describeError(error), afterMs: null });
@@ -56,33 +64,8 @@ async function post(receiver: Receiver, { url, body, ...payload }: Payload, prox
   };
   let answer = await ask({ method: 'POST', url, body }, { ...options, headers });
   // Some services for heartbeats know only GET.
-  if (kind === 'heartbeat' && [404, 405, 501].includes(answer.status))
+  if (kindOf(receiver).isWatchdog && [404, 405, 501].includes(answer.status))
     answer = await ask({ method: 'GET', url }, options);
   const failure = failureOf(kind, answer, Date.now());
   if (failure !== null) throw new NotSent(failure);
-}
-
-/** Alertmanager names an incident by the hash of its group's key. So vedette resolves those that Alertmanager has opened. */
-function withHashedKey(payload: Payload): Payload {
-  const event = JSON.parse(payload.body) as Readonly<Record<string, unknown>>;
-  const field = 'dedup_key' in event ? 'dedup_key' : 'incident_key';
-  const hash = createHash('sha256').update(String(event[field])).digest('hex');
-  return { ...payload, body: JSON.stringify({ ...event, [field]: hash }) };
-}
-
-function signed({ kind, secret, alertmanager }: Receiver, payload: Payload, now: number): Payload {
-  const { url, body } = payload;
-  if (alertmanager?.type === 'pagerduty') return withHashedKey(payload);
-  if (secret === '') return payload;
-  if (kind === 'dingtalk') {
-    const sign = createHmac('sha256', secret).update(`${now}\n${secret}`).digest('base64');
-    return {
-      ...payload,
-      url: `${url}${url.includes('?') ? '&' : '?'}timestamp=${now}&sign=${encodeURIComponent(sign)}`,
-    };
-  }
-  if (kind !== 'feishu') return payload;
-  const timestamp = String(Math.floor(now / 1000));
-  const sign = createHmac('sha256', `${timestamp}\n${secret}`).digest('base64');
-  return { ...payload, body: JSON.stringify({ timestamp, sign, ...(JSON.parse(body) as object) }) };
 }

@@ -2,6 +2,7 @@
 //
 // They scrape and evaluate at different moments. So what differs in the present is looked at again after an interval, and counts only if it
 // still differs.
+import { kindOf } from '../../../core/alerts/receivers/all.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AdminClient } from '../../../actors/transports/grpc/admin-client.ts';
 import { adminDefinition } from '../../../actors/transports/grpc/grpc-definitions.ts';
@@ -104,7 +105,7 @@ async function addOtherDuties(all: ReadonlyMap<string, Findings>, config: Record
       );
   if (!isObject(alerting) || !has(alerting['alertmanagers'])) return;
   const { receivers } = await (await findBrokers(values))('GET /api/v1/alerts/receivers');
-  if (receivers.some(({ kind }) => kind === 'alertmanager')) return;
+  if (receivers.some((receiver) => kindOf(receiver).managesAlerts)) return;
   const text = 'Prometheus sends alerts to it, but it is no receiver of vedette';
   if (receivers.length === 0) all.get('alerts')?.differences.push({ subject: 'Alertmanager', text });
   else all.get('alerts')?.notes.push(`Alertmanager: ${text}. Alerts go only to its other receivers.`);

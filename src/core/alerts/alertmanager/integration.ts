@@ -4,7 +4,7 @@
 //   { "receiver": "team X", "type": "slack", "send_resolved": true, "channel": "#ops", "title": "{{ .CommonLabels.alertname }}" }
 import { didYouMean } from '../../did-you-mean.ts';
 import { invalidArgument, VedetteError } from '../../errors.ts';
-import type { ReceiverKind } from '../receiver.ts';
+import type { ReceiverKind } from '../receivers/all.ts';
 import { checkFields } from '../fields.ts';
 import { countIn, fieldsIn, flagIn, itemsIn, type Json, mapIn, textIn, within } from './fields.ts';
 
@@ -65,6 +65,8 @@ export interface Integration extends Json {
   readonly type: IntegrationType;
   readonly send_resolved: boolean;
 }
+
+export const takesTemplates = ({ type }: Integration): boolean => Object.values(TYPES[type].settings).includes('text');
 
 function settingIn(json: Json, field: string, shape: Shape): unknown {
   if (shape === 'text') return textIn(json, field);

@@ -3,10 +3,13 @@ import type { Millis } from '../../ids.ts';
 import { isObject } from '../../is-object.ts';
 import { toUrl } from '../../url.ts';
 import { heldLines } from '../messages/held.ts';
-import { card, clip, html, markdown, oneLine, slack as slackMarkup } from '../messages/markup.ts';
+import { clip, html, markdown, oneLine } from '../messages/markup.ts';
 import type { Payload } from '../messages/payloads.ts';
 import type { NotifiedAlert } from '../notification.ts';
-import { type Receiver, routingKeyOf } from '../receiver.ts';
+import type { Receiver } from '../receiver.ts';
+import { routingKeyOf } from '../receivers/pagerduty.ts';
+import { slackMarkup } from '../receivers/slack.ts';
+import { card, cardMessage } from '../receivers/teams.ts';
 import { calling } from './default-templates.ts';
 import { type Json, textIn } from './fields.ts';
 import { createFiller, type Filler } from './filler.ts';
@@ -17,6 +20,8 @@ interface Message {
   readonly receiver: Receiver;
   readonly settings: Integration;
   readonly fill: Filler;
+  /** Fills in a setting that has a default template of its name. */
+  readonly usual: (field: string) => string;
   readonly isFiring: boolean;
   readonly groupKey: string;
   /** The message that vedette would write for this service. */
@@ -63,8 +68,7 @@ function clipWithHeld(text: string, length: number, message: Message, escape?: (
 }
 
 function slack(message: Message): Json {
-  const { settings, fill } = message;
-  const usual = (field: string): string => fill.text(field, calling(`slack.default.${field.replace('_', '')}`));
+  const { settings, fill, usual } = message;
   const short = settings['short_fields'] ?? false;
   const outer = {
     channel: fill.of('channel', textIn(settings, 'channel')),
@@ -90,8 +94,7 @@ function slack(message: Message): Json {
 }
 
 function discord(message: Message): Json {
-  const { fill, isFiring } = message;
-  const usual = (field: string): string => fill.text(field, calling(`discord.default.${field}`));
+  const { fill, usual, isFiring } = message;
   const outer = withoutEmpty({ username: fill.text('username'), avatar_url: fill.text('avatar_url') });
   const content = clip(usual('content'), DISCORD_LENGTHS.content);
   const title = clip(usual('title'), DISCORD_LENGTHS.title);
@@ -109,8 +112,7 @@ function discord(message: Message): Json {
 }
 
 function msteams(message: Message): Json {
-  const { fill, isFiring } = message;
-  const usual = (field: string): string => fill.text(field, calling(`msteams.default.${field}`));
+  const { fill, usual, isFiring } = message;
   return {
     '@context': 'http://schema.org/extensions',
     type: 'MessageCard',
@@ -122,20 +124,12 @@ function msteams(message: Message): Json {
 }
 
 function msteamsv2(message: Message): Json {
-  const { fill, isFiring } = message;
-  const usual = (field: string): string => fill.text(field, calling(`msteamsv2.default.${field}`));
+  const { fill, usual, isFiring } = message;
   const heading = { weight: 'Bolder', size: 'Medium', style: 'heading', color: isFiring ? 'Attention' : 'Good' };
-  const body = [
+  return cardMessage('1.2', [
     { type: 'TextBlock', text: usual('title'), wrap: true, ...heading },
     { type: 'TextBlock', text: withFailure(fill, withHeld(usual('text'), message, card.escape)), wrap: true },
-  ];
-  const content = {
-    $schema: 'http://adaptivecards.io/schemas/adaptive-card.json',
-    type: 'AdaptiveCard',
-    version: '1.2',
-    body,
-  };
-  return { type: 'message', attachments: [{ contentType: 'application/vnd.microsoft.card.adaptive', content }] };
+  ]);
 }
 
 function telegram(message: Message): Json {
@@ -165,7 +159,7 @@ const DETAILS = {
   num_resolved: '{{ len .Alerts.Resolved }}',
 };
 
-/** The transport replaces the key of the group with its hash. */
+/** Its kind's `sign` replaces the key of the group with its hash. */
 function pagerduty({ receiver, settings, fill, isFiring, groupKey, held }: Message): Json {
   const action = isFiring ? 'trigger' : 'resolve';
   const summary = clip(fill.text('description', calling('pagerduty.default.description')), TITLE_LENGTH_MAX);
@@ -243,7 +237,8 @@ export function integrationPayload({ receiver, settings, alerts, ownText, isPlai
   const fill = createFiller({ settings, data: templateData(data, ownText), templates, isPlain, nowMs });
   const held = heldLines(alerts, HELD_LENGTH_MAX).join('\n');
   const isFiring = data.status === 'firing';
-  const message = { receiver, settings, fill, isFiring, groupKey: data.groupKey, ownText, held };
+  const usual = (field: string): string => fill.text(field, calling(`${type}.default.${field.replace('_', '')}`));
+  const message = { receiver, settings, fill, usual, isFiring, groupKey: data.groupKey, ownText, held };
   if (type === 'email') return email(message);
   const [address = ''] = type === 'telegram' ? receiver.url.split('?') : [receiver.url];
   return { url: address, subject: '', body: JSON.stringify(BODIES[type](message)) };

@@ -19,14 +19,14 @@ export function safeLink(text: string): string {
 }
 
 /** The address of a chart around the time at which the alert fired; '' if the address of the dashboard is not known. */
-export function linkOf({ dashboard }: Receiver, { id, host, subject, rule, labels, firedMs }: NotifiedAlert): string {
+export function linkOf({ dashboard }: Receiver, alert: NotifiedAlert): string {
+  const { id, host, subject, rule, labels, firedMs } = alert;
   if (dashboard === '') return '';
-  const [from, to] = [firedMs - 15 * 60_000, firedMs + 5 * 60_000];
+  const range = `from=${firedMs - 15 * 60_000}&to=${firedMs + 5 * 60_000}`;
   const mark = `mark=${linkMark(id)}`;
-  if (host !== '') return `${dashboard}/hosts/${encodeURIComponent(host)}?from=${from}&to=${to}&${mark}`;
+  if (host !== '') return `${dashboard}/hosts/${encodeURIComponent(host)}?${range}&${mark}`;
   if (labels['check'] === subject) return `${dashboard}/checks?check=${encodeURIComponent(subject)}&${mark}`;
-  const isAboutBrokers = subject === 'cluster' || rule === 'broker-down' || rule === 'broker-clock-in-doubt';
-  if (isAboutBrokers) return `${dashboard}/cluster?${mark}`;
+  if (subject === 'cluster' || alert.isAboutBroker) return `${dashboard}/cluster?${mark}`;
   // An id has the labels of its alert, so it may be too long for a link.
   return safeLink(`${dashboard}/alerts?${new URLSearchParams({ alert: id })}`) || ruleLink(dashboard, rule);
 }

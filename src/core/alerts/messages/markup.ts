@@ -1,4 +1,4 @@
-// The markup of each service. `escape` makes sure that a user's text is shown as text: it formats nothing, hides no link and calls nobody.
+// The markup that services share. `escape` makes sure that a user's text is shown as text: it formats nothing, hides no link and calls nobody.
 
 export interface Markup {
   readonly escape: (text: string) => string;
@@ -15,10 +15,11 @@ const UNPRINTABLE = /[\p{Cc}\p{Cs}\u202a-\u202e\u2066-\u2069]/gu;
 /** Line breaks would let a label pass for another alert, or for a header. */
 export const oneLine = (text: string): string => text.replace(/\s+/g, ' ').replace(UNPRINTABLE, '\ufffd').trim();
 
-const graphemes = new Intl.Segmenter('en');
+let graphemes: Intl.Segmenter | undefined;
 
 /** At most `length` UTF-16 units. The cut is never inside a character as people see it, such as a flag. */
 function startOf(text: string, length: number): string {
+  graphemes ??= new Intl.Segmenter('en');
   return text.slice(0, graphemes.segment(text.slice(0, length + 2)).containing(length)?.index ?? length);
 }
 
@@ -39,7 +40,7 @@ const withoutMentions = (text: string): string => text.replace(/(?<!\w)@(?=[\p{L
 
 /** Services link an address as it is written, so an escape would break it. These characters format nothing in one. */
 const ADDRESS = /((?<![^\s(])https?:\/\/[\w\-./:%?=&#+~,]+(?=$|[\s)]))/;
-const outsideAddresses = (text: string, escape: (part: string) => string): string =>
+export const outsideAddresses = (text: string, escape: (part: string) => string): string =>
   text
     .split(ADDRESS)
     .map((part, at) => (at % 2 === 0 ? escape(part) : part))
@@ -55,10 +56,10 @@ const ALIKE: Readonly<Record<string, string>> = {
   '[': '［',
   ']': '］',
 };
-const alike = (text: string, meaningful: RegExp): string => text.replace(meaningful, (one) => ALIKE[one] ?? one);
-const TAG = /<(?=[\p{L}/@!#?])/gu;
+export const alike = (text: string, meaningful: RegExp): string => text.replace(meaningful, (one) => ALIKE[one] ?? one);
+export const TAG = /<(?=[\p{L}/@!#?])/gu;
 /** Breaks `[text](address)`. */
-const withoutLinks = (text: string): string => (text.includes('](') ? alike(text, /[[\]]/g) : text);
+export const withoutLinks = (text: string): string => (text.includes('](') ? alike(text, /[[\]]/g) : text);
 
 const escapeHtml = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
@@ -73,20 +74,6 @@ export const plain: Markup = {
 /** The plain text of Feishu and WeCom has tags for mentions and links. */
 export const tagged: Markup = { ...plain, escape: (text) => withoutMentions(withoutLinks(alike(text, TAG))) };
 
-/** `_` and `~` format only at the edges of words. Mattermost and Rocket.Chat take this format, too, and know Markdown's links. */
-export const slack: Markup = {
-  escape: (text) =>
-    escapeHtml(
-      withoutMentions(
-        outsideAddresses(withoutLinks(text), (part) => alike(part, /[*`]|(?<![\p{L}\p{N}])[_~](?=[^_~]*[_~])/gu)),
-      ),
-    ),
-  withCode: (escaped) => escaped.replace(/ˋ([^ˋ]+)ˋ/g, '`$1`'),
-  bold: (text) => `*${text}*`,
-  link: (text, url) => `<${url}|${text}>`,
-  newline: '\n',
-};
-
 export const html: Markup = {
   escape: (text) => escapeHtml(withoutMentions(text)),
   bold: (text) => `<b>${text}</b>`,
@@ -97,26 +84,12 @@ export const html: Markup = {
 /** Only the start of a line can begin a list. */
 const withoutLists = (text: string): string => text.replace(/^(\d*)([-+.)])(?= |-|$)/, '$1\\$2');
 
+export const escapeMarkdown = (text: string, meaningful: RegExp): string =>
+  withoutLists(withoutMentions(outsideAddresses(text, (part) => part.replace(meaningful, '\\$&'))));
+
 export const markdown: Markup = {
-  escape: (text) =>
-    withoutLists(
-      withoutMentions(outsideAddresses(text, (part) => part.replace(/[\\`*_[\]<>#~|]|&(?=#?\w+;)/g, '\\$&'))),
-    ),
+  escape: (text) => escapeMarkdown(text, /[\\`*_[\]<>#~|]|&(?=#?\w+;)/g),
   bold: (text) => `**${text}**`,
   link: (text, url) => `[${text}](${url})`,
   newline: '\n\n',
-};
-
-/** A card of Teams also has functions, such as `{{DATE(…)}}`. */
-export const card: Markup = { ...markdown, escape: (text) => markdown.escape(text).replace(/\{(?=\{)/g, '{\u200b') };
-
-/** DingTalk supports only part of Markdown, and some HTML. */
-export const dingtalk: Markup = {
-  ...markdown,
-  escape: (text) =>
-    withoutLists(
-      withoutMentions(
-        outsideAddresses(alike(alike(text, TAG), /[[\]]/g), (part) => part.replace(/[\\`*_]|^[#>]/g, '\\$&')),
-      ),
-    ),
 };

@@ -119,9 +119,8 @@ function quotedLines({ escape }: Markup, { alert, count }: Entry, most: number):
   return [title, ...all.slice(-most).map((text) => escape(`│ ${clip(text, limits.logLines.shownLengthMax)}`))];
 }
 
-/** True if vedette has written this text, and not a user. */
-const isOwnText = (alert: NotifiedAlert, text: string): boolean =>
-  [changesOf(alert), builtInRules.get(alert.rule)?.why ?? ''].map(oneLine).includes(text);
+/** vedette has written these texts, and not a user. */
+const OWN_REASONS = new Set([...builtInRules.values()].map(({ why }) => oneLine(why)));
 
 export interface TextFormat {
   readonly markup: Markup;
@@ -155,7 +154,7 @@ export function messageText(
     return [
       ...shown.map((text) => {
         const escaped = escape(cut(text, length));
-        return isOwnText(alert, text) ? withCode(escaped) : escaped;
+        return OWN_REASONS.has(text) || text === oneLine(changesOf(alert)) ? withCode(escaped) : escaped;
       }),
       ...links.flatMap(([name, url]) => (url === '' ? [] : [link(name, url)])),
     ];

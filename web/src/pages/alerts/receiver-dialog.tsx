@@ -20,8 +20,8 @@ import { createRotationForm, RotationFields } from './on-call/rotation-fields.ts
 
 type Kind = Receiver['kind'];
 
-/** For each kind: its name, an example of its URL, and what its secret is, if it has one. */
-const KINDS: Readonly<Record<Kind, readonly [name: string, url: string, secret?: string]>> = {
+/** For each kind in the menu: its name, an example of its URL, and what its secret is, if it has one. */
+const KINDS: Readonly<Partial<Record<Kind, readonly [name: string, url: string, secret?: string]>>> = {
   webhook: ['Webhook with JSON', 'https://example.com/hook'],
   email: ['E-mail', 'smtp://USER:PASSWORD@HOST:587/?from=…&to=…'],
   slack: ['Slack', 'https://hooks.slack.com/services/…'],

@@ -1,0 +1,11 @@
+// https://discord.com/api/webhooks/…
+import { markdown } from '../messages/markup.ts';
+import type { Kind } from './kind.ts';
+
+const NO_PREVIEWS = 4;
+
+export const discord: Kind = {
+  recognizes: ({ hostname }) => /(^|\.)discord(app)?\.com$/.test(hostname),
+  format: { markup: markdown, fits: (text) => text.length <= 2_000 },
+  payload: ({ text }) => ({ body: { content: text, allowed_mentions: { parse: [] }, flags: NO_PREVIEWS } }),
+};
