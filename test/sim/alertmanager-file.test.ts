@@ -118,6 +118,22 @@ test('a job that fails for a moment is told as firing, and so is its second fail
   assert.equal(await broker.told(190), ['ops: -check-down']);
 });
 
+test('without send_resolved, the end of a cause still names a job that has failed under it', async () => {
+  const file = {
+    route: { receiver: 'ops', group_wait: '1s', group_interval: '90s' },
+    inhibit_rules: [{ source_match: { alertname: 'Up' }, target_match: { alertname: 'check-down' } }],
+    receivers: [hook('ops', { send_resolved: false })],
+  };
+  const broker = await brokerWith(file, 'check-down');
+  const fail = await failingJob(broker);
+  await broker.fire('Up');
+  assert.equal(await broker.told(20), ['ops: +Up']);
+  await fail();
+  await broker.told(40);
+  await broker.end('Up');
+  assert.match((await broker.messages(MINUTE_MS))[0]?.body ?? '', 'Held back 1 alert');
+});
+
 test('two routes to one receiver are two groups, each with its own times', async () => {
   const routes = [
     { continue: true, group_wait: '1s' },

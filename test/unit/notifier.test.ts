@@ -4,11 +4,15 @@ import * as assert from 'uvu/assert';
 import { createNotifier } from '../../src/actors/alerts/notifier.ts';
 import type { Outcome } from '../../src/actors/alerts/sender.ts';
 import { alertId } from '../../src/core/alerts/alert-log.ts';
+import { nextSentMs } from '../../src/core/alerts/alertmanager/groups.ts';
+import { parseRouteTree } from '../../src/core/alerts/alertmanager/route-tree.ts';
+import { createRouted } from '../../src/core/alerts/alertmanager/routed.ts';
 import { builtInRules } from '../../src/core/alerts/built-in.ts';
 import { createDispatch } from '../../src/core/alerts/dispatch.ts';
 import type { NotifiedAlert } from '../../src/core/alerts/notification.ts';
 import { parseReceiver } from '../../src/core/alerts/receiver.ts';
 import { type ControlChange, createControlState, encodeControlEntry } from '../../src/core/control/control-state.ts';
+import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 
@@ -18,6 +22,7 @@ const OTHER_URL = 'https://example.com/other';
 /** @param others more receivers, by name. Their messages are not listed. */
 function story(fields: object, others: Readonly<Record<string, object>> = {}) {
   const clock = createVirtualClock({ startMs: 1_700_000_000_000 });
+  const inspector = createInspector({ clock });
   const state = createControlState();
   const receivers = new Map([['ops', parseReceiver({ url: 'https://example.com/', ...fields })]]);
   for (const [name, json] of Object.entries(others)) receivers.set(name, parseReceiver({ url: OTHER_URL, ...json }));
@@ -28,6 +33,16 @@ function story(fields: object, others: Readonly<Record<string, object>> = {}) {
   let [index, version] = [0, 1];
   const apply = (change: ControlChange) =>
     state.apply(++index, encodeControlEntry({ ...change, stampMs: clock.now() }));
+  const control = { works: true };
+  const dispatch = () =>
+    createDispatch({
+      alerts: state.alerts,
+      rules: builtInRules,
+      receivers,
+      silences: new Map(),
+      versionOf: () => version,
+      now: clock.now(),
+    });
   const start = () =>
     createNotifier({
       ...{ clock, random: createRandom(1), warn: (message) => void warnings.push(message) },
@@ -39,12 +54,11 @@ function story(fields: object, others: Readonly<Record<string, object>> = {}) {
         isAnnounced: () => false,
         hosts: () => new Map(),
       },
-      dispatch: () =>
-        createDispatch({
-          ...{ alerts: state.alerts, rules: builtInRules, receivers, silences: new Map() },
-          ...{ versionOf: () => version, now: clock.now() },
-        }),
-      record: async (change) => apply(change) !== null,
+      self: 'b1',
+      inspector,
+      receivers: () => receivers,
+      dispatch,
+      record: async (change) => control.works && apply(change) !== null,
       async send({ url }, alerts) {
         if (url === OTHER_URL) return { type: 'sent' };
         const texts = alerts.map(({ subject, endedMs }) => `${subject}${endedMs === null ? '' : ' ended'}`);
@@ -59,7 +73,7 @@ function story(fields: object, others: Readonly<Record<string, object>> = {}) {
     host: string,
     to: 'firing' | 'recovering' | 'ended',
     rule = 'cpu-high',
-    fields: { series?: string[]; severity?: string; labels?: Record<string, string> } = {},
+    fields: { to?: string[]; series?: string[]; severity?: string; labels?: Record<string, string> } = {},
   ): string {
     const now = clock.now();
     const { beganMs = now } = state.alerts.active.get(`${rule}/${host}`) ?? {};
@@ -70,7 +84,28 @@ function story(fields: object, others: Readonly<Record<string, object>> = {}) {
 
   return {
     ...{ answers, warnings, sent, change, apply },
-    outcome: () => notifier.outcomes.get('ops'),
+    control,
+    outbox: () => inspector.machine('b1/outbox/ops'),
+    /** Makes the receiver an integration of alertmanager.yml. */
+    route(route: object, settings: object = {}) {
+      const time_intervals = [{ name: 'always', time_intervals: [{ weekdays: ['sunday:saturday'] }] }];
+      const tree = parseRouteTree({
+        route: { receiver: 'ops', group_wait: '10s', group_interval: '30s', ...route },
+        time_intervals,
+      });
+      const receiver = parseReceiver({
+        url: 'https://example.com/',
+        alertmanager: { receiver: 'ops', type: 'webhook', ...settings },
+      });
+      receivers.set('ops', { ...receiver, routed: createRouted(tree, () => ({})) });
+    },
+    /** The second at which the first alert is next sent. */
+    next() {
+      const [alert] = [...state.alerts.active.values(), ...state.alerts.past];
+      const atMs = alert && nextSentMs(dispatch(), 'ops', alert);
+      return atMs && (atMs - clock.now() + clock.monotonic()) / 1_000;
+    },
+    outcome: () => notifier.outcomes().get('ops'),
     async wait(seconds: number) {
       for (let second = 0; second < seconds; second++) {
         clock.advance(1_000);
@@ -206,5 +241,67 @@ test('Alertmanager does not get an old end again after the problem has come back
   }
   assert.equal(sent, ['3: a', '28: a ended', '53: a', '63: a']);
 });
+
+test('the inspector shows each step of an outbox, and a record that fails repeats no message', async () => {
+  const { answers, sent, change, wait, control, outbox } = story({});
+  await wait(10);
+  assert.is(outbox()?.events, 0);
+  answers.push({ type: 'retry', reason: '429', afterMs: 5_000 });
+  control.works = false;
+  change('a', 'firing');
+  await wait(8);
+  control.works = true;
+  await wait(10);
+  assert.equal(sent, ['13: a', '18: a']);
+  const states = outbox()?.transitions.map(({ to }) => to.replace('waiting.', ''));
+  assert.is(states?.join(' '), 'gathering sending recording backingOff sending recording unrecorded recording idle');
+});
+
+test('a repaired receiver does not wait for the backoff', async () => {
+  const { answers, sent, change, wait, repair } = story({});
+  answers.push({ type: 'retry', reason: '429', afterMs: 60_000 });
+  change('a', 'firing');
+  await wait(10);
+  repair();
+  await wait(2);
+  assert.equal(sent, ['3: a', '11: a']);
+});
+
+const TO_OPS = { to: ['ops'] };
+
+test('groups leave one after another, and one that has failed comes last', async () => {
+  const { answers, sent, change, wait, route } = story({});
+  route({ group_by: ['...'] });
+  answers.push({ type: 'retry', reason: '500', afterMs: 1_000 });
+  for (const host of ['a', 'b', 'c']) change(host, 'firing', 'cpu-high', TO_OPS);
+  await wait(20);
+  assert.equal(sent, ['10: a', '11: b', '11: c', '11: a']);
+});
+
+test('a route tells each short failure and then the end, at the times that were announced', async () => {
+  const { sent, change, wait, route, next } = story({});
+  route({});
+  for (const state of ['firing', 'ended', 'firing', 'ended'] as const) {
+    change('a', state, 'cpu-high', TO_OPS);
+    await wait(2);
+    assert.is(next(), 10);
+  }
+  await wait(100);
+  assert.equal([sent, next()], [['10: a, a', '40: a ended'], null]);
+});
+
+const MUTED = { mute_time_intervals: ['always'], continue: true };
+for (const [routes, expected, what] of [
+  [[MUTED], [], 'is dropped by a muted route'],
+  [[MUTED, { group_by: ['...'] }], ['10: a', '40: a ended'], 'takes the second route if the first is muted'],
+] as const)
+  test(`a short failure ${what}`, async () => {
+    const { sent, change, wait, route, outbox } = story({});
+    route({ routes });
+    change('a', 'firing', 'cpu-high', TO_OPS);
+    change('a', 'ended');
+    await wait(100);
+    assert.equal([sent, outbox()?.state], [expected, 'waiting.idle']);
+  });
 
 test.run();

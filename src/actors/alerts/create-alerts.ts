@@ -24,7 +24,6 @@ import { createEvidence, type EvidencePorts } from './evidence.ts';
 import { type ClusterTrouble, createExcuses } from './excuses.ts';
 import { createExplainer, type ExplainerPorts } from './explainer.ts';
 import { createExternalLabels, lastKnown, withExternalLabels } from './external-labels.ts';
-import { createHeartbeats } from './heartbeats.ts';
 import type { HostList } from './host-list.ts';
 import { createInhibitions } from './inhibitions.ts';
 import { createKnownNames } from './known-names.ts';
@@ -157,7 +156,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     clocks: () => ports.trouble(),
     runs: (): RuleRuns[] => [evaluator.runs, ports.recordingRules.runs],
     receivers: documents.allReceivers,
-    outcomes: () => new Map([...notifier.outcomes, ...heartbeats.outcomes]),
+    outcomes: () => notifier.outcomes(),
   });
   const names = createKnownNames({ pool, state, clock, warn });
   const isLeading = () => control.raft.status.serving && state.cluster !== null;
@@ -190,7 +189,9 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     ...common,
     dispatch,
     hosts: readings.hosts,
-    lacksHosts: () => !readings.list.isComplete(),
+    receivers: documents.allReceivers,
+    self,
+    inspector,
     hasFeature: (feature) => control.features.has(feature),
     isAnnounced: (alert) => overloadAlarm.hasAnnounced(alert),
     isExplaining: (alert) => explainer.isExplaining(alert),
@@ -199,7 +200,6 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     random: ports.random,
   });
   control.work.add(notifier.pause);
-  const heartbeats = createHeartbeats({ ...common, receivers: documents.allReceivers, send });
 
   const alarmPorts = { hasLowestId: ports.hasLowestId, silences, receivers: documents.receivers, send, clock, warn };
   const overloadAlarm = createOverloadAlarm({
@@ -234,7 +234,6 @@ export function createAlerts(ports: AlertsPorts): Alerts {
       evaluator.stop();
       explainer.stop();
       notifier.stop();
-      heartbeats.stop();
       silenceStore.stop();
       for (const alarm of alarms) alarm.stop();
     },

@@ -3,10 +3,10 @@
 // the last of them.
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
-import { type AgreedAlert, alertId, isFromPrometheus } from './alert-log.ts';
+import { type AgreedAlert, alertId } from './alert-log.ts';
 import { cleaned, labelsText, managerLabels } from './alertmanager/labels.ts';
 import type { GroupName } from './alertmanager/routed.ts';
-import type { Dispatch } from './dispatch.ts';
+import type { Due } from './dispatch.ts';
 import { valuesOf } from './selection.ts';
 
 /** Times are monotonic. */
@@ -15,17 +15,10 @@ export interface Gathering {
   /** The last time at which an alert was added. */
   readonly grewAt: Millis;
   readonly ids: ReadonlySet<string>;
-  /** The hosts whose fate changes the message: it will name them as offline, or leave out their other alerts. */
-  readonly awaited: readonly string[];
+  /** The hosts that the message may yet name as offline. */
+  readonly awaited: ReadonlySet<string>;
   /** False if the receiver has just had a message. */
   readonly isFirst: boolean;
-}
-
-export interface Situation extends Pick<Dispatch, 'isAboutOffline'> {
-  /** The hosts that have missed heartbeats, but have no alert about that yet. */
-  readonly fading: ReadonlySet<string>;
-  /** The last time at which the receiver was told of a new alert. */
-  readonly toldAt: Millis;
 }
 
 const { groupMs, groupQuietMs, groupFirstMs, groupMaxMs } = limits.alerts;
@@ -37,22 +30,25 @@ export function groupOf(groupBy: readonly string[], alert: AgreedAlert): GroupNa
   return { key: labelsText(labels), labels };
 }
 
+export const isRaising = ({ occasion }: Due): boolean => occasion === 'fired' || occasion === 'escalation';
+
+/** @param fading the hosts to wait for. @param toldAt the last time at which the receiver was told of a new alert. */
 export function gather(
   before: Gathering | null,
   news: readonly AgreedAlert[],
-  { fading, isAboutOffline, toldAt }: Situation,
+  fading: readonly string[],
+  toldAt: Millis,
   at: Millis,
-): Gathering {
+): Gathering | null {
+  if (news.length === 0) return null;
   const ids = new Set(news.map(alertId));
   if (before !== null && [...ids].every((id) => before.ids.has(id)))
-    return { ...before, ids, awaited: before.awaited.filter((host) => fading.has(host)) };
+    return { ...before, ids, awaited: new Set(fading.filter((host) => before.awaited.has(host))) };
   const { beganAt = at, isFirst = at - toldAt >= groupQuietMs } = before ?? {};
-  const holdable = news.filter((alert) => alert.state !== 'ended' || isFromPrometheus(alert));
-  const hosts = holdable.some(isAboutOffline) ? [...fading] : holdable.map(({ host }) => host);
-  return { beganAt, grewAt: at, ids, awaited: hosts.filter((host) => fading.has(host)), isFirst };
+  return { beganAt, grewAt: at, ids, awaited: new Set(fading), isFirst };
 }
 
 export function isGathered({ beganAt, grewAt, ids, awaited, isFirst }: Gathering, at: Millis): boolean {
   const isQuiet = at - grewAt >= (isFirst && ids.size === 1 ? groupMs : groupQuietMs);
-  return at - beganAt >= groupMaxMs || (awaited.length === 0 && (isQuiet || (isFirst && at - beganAt >= groupFirstMs)));
+  return at - beganAt >= groupMaxMs || (awaited.size === 0 && (isQuiet || (isFirst && at - beganAt >= groupFirstMs)));
 }

@@ -34,7 +34,7 @@ export interface NotifiedAlert extends Pick<AgreedAlert, Recorded> {
   /** Why a firing alert is sent now, if not because it has just fired: the receiver's `repeat`, its `after`, or further alerts that it holds back. */
   readonly occasion?: 'reminder' | 'escalation' | 'update';
   /** What it holds back. */
-  readonly holds?: Pick<Naming, 'held' | 'foreseen'>;
+  readonly holds?: Pick<Naming, 'held' | 'foreseen'> & Partial<Naming>;
   /** For a reminder or an update, the time of the last message about the alert. It gives each its own id. */
   readonly lastSentMs?: Millis;
   /** The label `severity` for Alertmanager, if `labels` has none. Without it, the alert is known there by its other labels. */
@@ -50,7 +50,7 @@ export interface NotifiedAlert extends Pick<AgreedAlert, Recorded> {
   /** True if no message about it has reached the receiver. PagerDuty then gets a trigger before the acknowledgement or the end. */
   readonly isUnheard?: boolean;
   /** Where the last message about it went, if the receiver has changed since (former-keys.ts). */
-  readonly formerTarget?: number;
+  readonly formerTarget?: number | undefined;
   /** Only the alerts of one group share a message. */
   readonly group?: GroupName;
   /** Present only if the receiver asks for them. */

@@ -51,8 +51,6 @@ export const alerts = {
       victimMs: 8_000,
       queueMs: 30_000,
     },
-    /** A message about a host, a check or a service waits this much longer while the list of hosts is incomplete. */
-    hostsWaitMs: 5_000,
     /** If no message has named a held alert for this time, the message about its cause is sent again. */
     updateMs: 60_000,
     /** The held alerts that a message lists for one cause. The others are only counted. */

@@ -6,131 +6,138 @@
 //
 // Invariants
 //   1. An alert that two routes bring to one receiver is in two groups. The deliveries of the second are recorded as those of `NAME/2`.
-//   2. An alert whose end is held back (dispatch.ts) still fires in its group, so a dead host resolves no incident.
-//   3. A muted route sends nothing. What still fires afterwards is sent then, and so are the ends of alerts that the receiver knows.
+//   2. An alert that has ended untold is sent as firing, and its end follows in the next message. It may be an event, such as the failure
+//      of a job. Only the alerts of Prometheus's rules are dropped, as in Alertmanager.
+//   3. A muted route sends nothing. Afterwards it sends what is due, but not the alerts that fired and ended while it was muted.
 import { cached } from '../../cached.ts';
 import type { Millis } from '../../ids.ts';
+import { limits } from '../../limits.ts';
 import { MINUTE_MS } from '../../units.ts';
-import { type AgreedAlert, alertKey, awaitingEnd } from '../alert-log.ts';
+import { type AgreedAlert, alertId, alertKey, awaitingEnd, isFromPrometheus } from '../alert-log.ts';
+import type { Addressee, Batch, Item } from '../batch.ts';
 import type { Dispatch, Due } from '../dispatch.ts';
-import type { Integration } from './integration.ts';
 import { isMuted, type TreeRoute } from './route-tree.ts';
-import { groupAt, type GroupName, type Routed, routesTo } from './routed.ts';
+import { groupAt, type GroupName, routesTo } from './routed.ts';
 
-export interface Member {
-  readonly alert: AgreedAlert;
-  /** The name under which its deliveries are recorded. */
-  readonly lane: string;
-  readonly state: 'new' | 'known' | 'end is held' | 'ended';
-}
+/** Its occasion is `fired` if it is news, `reminder` if the receiver knows it, or `ended`. */
+type Member = Required<Item>;
 
 interface Group extends GroupName {
   readonly route: TreeRoute;
   readonly members: Member[];
 }
 
-export interface Flush extends GroupName {
-  /** The alerts of the message. Empty if there is nothing to say. */
-  readonly shown: readonly Member[];
-  /** The alerts that are dealt with afterwards, and the time to record for them. */
-  readonly settled: readonly Member[];
-  readonly atMs: Millis;
-}
-
-export interface Served {
-  readonly name: string;
-  readonly integration: Integration;
-  readonly routed: Routed;
-}
-
 /** A message may have left this long after it was due. */
 const LATE_MS: Millis = 2_000;
 
-function groupsOf({ name, integration, routed }: Served, dispatch: Dispatch, due: readonly Due[], endedSince: Millis) {
+const raisedAt = (alert: AgreedAlert): Millis => alert.raisedMs || alert.firedMs;
+const isTold = ({ alert, lane }: Member): boolean => alert.notified.includes(lane);
+const isChanged = ({ occasion }: Member): boolean => occasion !== 'reminder';
+const earliest = (times: readonly Millis[]): Millis =>
+  times.reduce((first, time) => Math.min(first, time), Number.POSITIVE_INFINITY);
+
+function groupsOf({ name, receiver, dispatch }: Addressee, due: readonly Due[], endedSince: Millis): Group[] {
+  const { alertmanager: integration, routed } = receiver;
+  if (integration === undefined || routed === undefined) return [];
   const occasions = new Map(due.map(({ alert, occasion }) => [alert, occasion]));
   const groups = new Map<string, Group>();
-
-  function add(alert: AgreedAlert, stateIn: (lane: string) => Member['state'] | null): void {
-    for (const [at, route] of routesTo(routed, integration.receiver, alert).entries()) {
-      const lane = at === 0 ? name : `${name}/${at + 1}`;
-      const state = stateIn(lane);
-      if (state === null) continue;
-      const group = groupAt(route, routed.labelsOf(alert));
-      const { members } = cached(groups, group.key, () => ({ ...group, route, members: [] }));
-      // Two routes with the same matchers have one group, as in Alertmanager's log of messages.
-      members.push({ alert, lane, state });
-    }
-  }
+  const lanesOf = (alert: AgreedAlert): [string, TreeRoute][] =>
+    routesTo(routed, integration.receiver, alert).map((route, at) => [at === 0 ? name : `${name}/${at + 1}`, route]);
+  // Two routes with the same matchers have one group, as in Alertmanager's log of messages.
+  const add = (route: TreeRoute, member: Member): void => {
+    const group = groupAt(route, routed.labelsOf(member.alert));
+    cached(groups, group.key, () => ({ ...group, route, members: [] })).members.push(member);
+  };
 
   for (const alert of dispatch.alerts.active.values()) {
     const isNew = ['fired', 'escalation', 'update'].includes(occasions.get(alert) ?? '');
     if (!isNew && !(alert.notified.includes(name) && alert.to.includes(name))) continue;
-    add(alert, (lane) => ((lane === name ? isNew : !alert.notified.includes(lane)) ? 'new' : 'known'));
+    for (const [lane, route] of lanesOf(alert)) {
+      const isNews = lane === name ? isNew : !alert.notified.includes(lane);
+      add(route, { alert, lane, occasion: isNews ? 'fired' : 'reminder' });
+    }
   }
   for (const alert of dispatch.alerts.past) {
     const awaiting = alert.sinceMs > endedSince ? awaitingEnd(alert) : [];
-    if (!awaiting.some((lane) => lane === name || lane.startsWith(`${name}/`))) continue;
-    const isHeld = awaiting.includes(name) && !occasions.has(alert);
-    add(alert, (lane) => {
-      if (!awaiting.includes(lane)) return null;
-      return !isHeld ? 'ended' : alert.notified.includes(lane) ? 'end is held' : null;
-    });
+    if (awaiting.includes(name) ? !occasions.has(alert) : !awaiting.some((lane) => lane.startsWith(`${name}/`)))
+      continue;
+    const lanes = lanesOf(alert);
+    const isOwed = !isFromPrometheus(alert) && !lanes.some(([lane]) => alert.notified.includes(lane));
+    const open = lanes.filter(
+      ([, route]) => isOwed && !(isMuted(route, raisedAt(alert)) && isMuted(route, alert.sinceMs)),
+    );
+    for (const [lane, route] of open) add(route, { alert, lane, occasion: 'fired' });
+    if (open.length > 0) continue;
+    for (const [lane, route] of lanes) if (awaiting.includes(lane)) add(route, { alert, lane, occasion: 'ended' });
   }
-  return groups.values();
+  return [...groups.values()];
 }
 
-const raisedAt = ({ alert }: Member): Millis => alert.raisedMs || alert.firedMs;
-const isTold = ({ alert, lane }: Member): boolean => alert.notified.includes(lane);
-const earliest = (times: readonly Millis[]): Millis =>
-  times.reduce((first, time) => Math.min(first, time), Number.POSITIVE_INFINITY);
-
-/** 0 if the group has had no message. */
-const lastSentMs = (members: readonly Member[]): Millis =>
-  members.reduce(
-    (last, { alert, lane }) => Math.max(last, alert.deliveries.find(({ receiver }) => receiver === lane)?.atMs ?? 0),
-    0,
-  );
-
-function flushOf({ key, labels, route, members }: Group, served: Served, dispatch: Dispatch): Flush | null {
-  const { now } = dispatch;
-  const sendsResolved = served.integration.send_resolved;
+/** `lastMs` is 0 if the group has had no message. `dueAt` is infinite if it has nothing to send or to repeat. */
+function timesOf({ route, members }: Group, now: Millis): Record<'lastMs' | 'beganAt' | 'repeatAt' | 'dueAt', Millis> {
   const { groupWaitMs, groupIntervalMs, repeatMs } = route;
-  const lastMs = lastSentMs(members);
-  const having = (state: Member['state']): Member[] => members.filter((member) => member.state === state);
-  const fired = having('new');
-  const ended = having('ended');
-  const quietly = (settled: readonly Member[]): Flush | null =>
-    settled.length === 0 ? null : { key, labels, shown: [], settled, atMs: lastMs };
-  if (isMuted(route, now)) return quietly(ended.filter((member) => !isTold(member)));
-
-  const repeats = having('known').some(({ alert }) => alert.acknowledged === null);
+  const sentMs = ({ alert, lane }: Member) => alert.deliveries.find(({ receiver }) => receiver === lane)?.atMs ?? 0;
+  const lastMs = members.reduce((last, member) => Math.max(last, sentMs(member)), 0);
+  const repeats = members.some(({ alert, occasion }) => occasion === 'reminder' && alert.acknowledged === null);
   const repeatAt = repeats ? lastMs + repeatMs : Number.POSITIVE_INFINITY;
-  const changedAt = earliest([...fired.map(raisedAt), ...ended.map(({ alert }) => alert.sinceMs), repeatAt]);
-  const beganAt = lastMs || earliest(members.map(raisedAt));
-  const waitMs =
-    lastMs === 0 ? groupWaitMs : Math.max(1, Math.ceil((changedAt - lastMs) / groupIntervalMs)) * groupIntervalMs;
-  const isClockSetBack = now < beganAt - MINUTE_MS && fired.length + ended.length > 0;
-  if (now < beganAt + waitMs && !isClockSetBack) return null;
+  const changes = members
+    .filter(isChanged)
+    .map(({ alert, occasion }) => (occasion === 'ended' ? alert.sinceMs : raisedAt(alert)));
+  const beganAt = lastMs || earliest(members.map(({ alert }) => raisedAt(alert)));
+  const intervals = Math.max(1, Math.ceil((earliest([...changes, repeatAt]) - lastMs) / groupIntervalMs));
+  const isClockSetBack = now < beganAt - MINUTE_MS && changes.length > 0;
+  const dueAt = isClockSetBack ? now : beganAt + (lastMs === 0 ? groupWaitMs : intervals * groupIntervalMs);
+  return { lastMs, beganAt, repeatAt, dueAt };
+}
 
-  // An alert that has ended and fired again since the last message is the same one for the receiver.
+function batchOf({ name, receiver, dispatch }: Addressee, group: Group, now: Millis): Batch | null {
+  const { key, labels, route, members } = group;
+  const { lastMs, beganAt, repeatAt, dueAt } = timesOf(group, now);
+  const changed = members.filter(isChanged);
+  const ended = members.filter(({ occasion }) => occasion === 'ended');
+  const quietly = (settled: readonly Member[]): Batch | null =>
+    changed.length === 0 ? null : { key, isReady: settled.length > 0, shown: [], settled, atMs: lastMs };
+  if (isMuted(route, now)) return quietly(ended.filter((member) => !isTold(member)));
+  if (now < dueAt) return quietly([]);
+
+  // Alertmanager knows an alert by its labels. So one that has fired again takes the place of its end.
   const newest = new Map<string, Member>();
   for (const member of members.toSorted((a, b) => a.alert.beganMs - b.alert.beganMs))
     newest.set(alertKey(member.alert), member);
+  const usual = [...newest.values()].filter(
+    ({ occasion }) => occasion !== 'ended' || receiver.alertmanager?.send_resolved,
+  );
+  const heldBy = (alert: AgreedAlert) => dispatch.namingOf(alert, name).held;
+  // The end of a cause is the last message that can name the alerts that ended under it.
+  const owed = changed.filter(
+    ({ alert, occasion }) => !(occasion === 'fired' ? [alert] : heldBy(alert)).every(isFromPrometheus),
+  );
   const toldKeys = new Set(ended.filter(isTold).map(({ alert }) => alertKey(alert)));
-  const shown = [...newest.values()].filter(({ state }) => sendsResolved || state !== 'ended');
-  // A leader may have sent the first message, and died before it could record that.
-  const mayKnow = ({ alert }: Member): boolean => lastMs > 0 || alert.sinceMs > beganAt + groupWaitMs + LATE_MS;
-  const hasNews =
-    now >= repeatAt ||
-    fired.some(
-      ({ alert }) => !toldKeys.has(alertKey(alert)) || dispatch.namingOf(alert, served.name).held.length > 0,
-    ) ||
-    shown.some((member) => member.state === 'ended' && mayKnow(member));
-  if (!hasNews) return quietly([...fired, ...ended]);
-  return { key, labels, shown, settled: members.filter(({ state }) => state !== 'end is held'), atMs: now };
+  function isNews({ alert, occasion }: Member): boolean {
+    if (occasion === 'fired') return !toldKeys.has(alertKey(alert)) || heldBy(alert).length > 0;
+    // A leader may have sent the first message, and died before it could record that.
+    return occasion === 'ended' && (lastMs > 0 || alert.sinceMs > beganAt + route.groupWaitMs + LATE_MS);
+  }
+  const fired = changed.filter(({ occasion }) => occasion === 'fired');
+  if (now < repeatAt && owed.length === 0 && ![...fired, ...usual].some(isNews)) return quietly(changed);
+  const shown = [...new Map([...usual, ...owed].map((member) => [member.alert, member])).values()];
+  return { key, isReady: true, group: { key, labels }, shown, settled: members, atMs: now };
 }
 
 /** @param due what `dispatch.dueFor` has returned for `endedSince`. */
-export function flushesFor(served: Served, dispatch: Dispatch, due: readonly Due[], endedSince: Millis): Flush[] {
-  return [...groupsOf(served, dispatch, due, endedSince)].flatMap((group) => flushOf(group, served, dispatch) ?? []);
+export const groupBatches = (to: Addressee, due: readonly Due[], endedSince: Millis): Batch[] =>
+  groupsOf(to, due, endedSince).flatMap((group) => batchOf(to, group, to.dispatch.now) ?? []);
+
+/** The time at which the group of an alert is next sent to an integration. Null if no message is planned, or the route is muted then. */
+export function nextSentMs(dispatch: Dispatch, name: string, alert: AgreedAlert): Millis | null {
+  const receiver = dispatch.receivers.get(name);
+  if (receiver === undefined) return null;
+  const to = { name, receiver, dispatch };
+  const endedSince = dispatch.now - limits.alerts.giveUpAfterMs;
+  const isIt = (item: Item): boolean => alertId(item.alert) === alertId(alert);
+  const times = groupsOf(to, dispatch.dueFor(name, endedSince), endedSince).flatMap((group) => {
+    const atMs = Math.max(dispatch.now, timesOf(group, dispatch.now).dueAt);
+    return group.members.some(isIt) && Number.isFinite(atMs) && batchOf(to, group, atMs)?.shown.some(isIt) ? atMs : [];
+  });
+  return times.length === 0 ? null : earliest(times);
 }
