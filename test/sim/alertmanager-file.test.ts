@@ -125,9 +125,10 @@ test('without send_resolved, the end of a cause still names a job that has faile
     receivers: [hook('ops', { send_resolved: false })],
   };
   const broker = await brokerWith(file, 'check-down');
-  const fail = await failingJob(broker);
   await broker.fire('Up');
   assert.equal(await broker.told(20), ['ops: +Up']);
+  // The job is new, so that message has not foreseen it.
+  const fail = await failingJob(broker);
   await fail();
   await broker.told(40);
   await broker.end('Up');

@@ -10,7 +10,7 @@ import { createRouted } from '../../src/core/alerts/alertmanager/routed.ts';
 import { builtInRules } from '../../src/core/alerts/built-in.ts';
 import { createDispatch } from '../../src/core/alerts/dispatch.ts';
 import type { NotifiedAlert } from '../../src/core/alerts/notification.ts';
-import { parseReceiver } from '../../src/core/alerts/receiver.ts';
+import { parseReceiver, type Receiver } from '../../src/core/alerts/receiver.ts';
 import { type ControlChange, createControlState, encodeControlEntry } from '../../src/core/control/control-state.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
@@ -18,6 +18,15 @@ import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 
 const test = suite('the notifier');
 const OTHER_URL = 'https://example.com/other';
+
+function integrationOf(route: object): Receiver {
+  const tree = parseRouteTree({
+    route: { receiver: 'ops', group_wait: '10s', group_interval: '30s', ...route },
+    time_intervals: [{ name: 'always', time_intervals: [{ weekdays: ['sunday:saturday'] }] }],
+  });
+  const receiver = parseReceiver({ url: 'https://example.com/', alertmanager: { receiver: 'ops', type: 'webhook' } });
+  return { ...receiver, routed: createRouted(tree, () => ({})) };
+}
 
 /** @param others more receivers, by name. Their messages are not listed. */
 function story(fields: object, others: Readonly<Record<string, object>> = {}) {
@@ -87,18 +96,7 @@ function story(fields: object, others: Readonly<Record<string, object>> = {}) {
     control,
     outbox: () => inspector.machine('b1/outbox/ops'),
     /** Makes the receiver an integration of alertmanager.yml. */
-    route(route: object, settings: object = {}) {
-      const time_intervals = [{ name: 'always', time_intervals: [{ weekdays: ['sunday:saturday'] }] }];
-      const tree = parseRouteTree({
-        route: { receiver: 'ops', group_wait: '10s', group_interval: '30s', ...route },
-        time_intervals,
-      });
-      const receiver = parseReceiver({
-        url: 'https://example.com/',
-        alertmanager: { receiver: 'ops', type: 'webhook', ...settings },
-      });
-      receivers.set('ops', { ...receiver, routed: createRouted(tree, () => ({})) });
-    },
+    route: (route: object) => receivers.set('ops', integrationOf(route)),
     /** The second at which the first alert is next sent. */
     next() {
       const [alert] = [...state.alerts.active.values(), ...state.alerts.past];
