@@ -115,6 +115,24 @@ export type Step = CommonFields &
         readonly value: number;
         /** The value after the time in `for`; it changes steadily */
         readonly to?: number;
+        /** With `alerts-told`: an alert that must fire anew, as RULE/HOST */
+        readonly raises?: string;
+      }
+    | {
+        readonly fault: 'series';
+        /** Such as pg_up{instance=db-1,job=postgres} */
+        readonly metric: string;
+        /** The value that is sent by remote write */
+        readonly value: number;
+        /** With `alerts-told`: an alert that must fire anew, as RULE/HOST */
+        readonly raises?: string;
+      }
+    | {
+        readonly fault: 'job';
+        /** The scheduled job that calls with a failure */
+        readonly check: string;
+        /** With `alerts-told`: an alert that must fire anew, as RULE/HOST */
+        readonly raises?: string;
       }
     | {
         readonly fault: 'acknowledge';
@@ -130,6 +148,8 @@ export type Step = CommonFields &
         readonly kind: 'down' | 'unreachable' | 'error' | 'expiring';
         /** The agents that see it; default: all */
         readonly target?: string | readonly string[];
+        /** With `alerts-told`: an alert that must fire anew, as RULE/HOST */
+        readonly raises?: string;
       }
     | {
         readonly fault: 'redis';

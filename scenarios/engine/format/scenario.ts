@@ -156,8 +156,8 @@ function checkKind(step: Step, brokers: number, path: readonly (string | number)
   if (step.fault === 'load' && step.kind === 'queries' && targets.some(isClient))
     refuse('target', 'must be the brokers that are asked');
   const [, metric] =
-    step.fault === 'metric' ? (/^([^{}]+)(?:\{[^=,]+=[^,]*(?:,[^=,]+=[^,]*)*\})?$/.exec(step.metric) ?? []) : [];
-  if (step.fault === 'metric' && metric === undefined) refuse('metric', 'must be a name, or name{label=value,…}');
+    'metric' in step ? (/^([^{}]+)(?:\{[^=,]+=[^,]*(?:,[^=,]+=[^,]*)*\})?$/.exec(step.metric) ?? []) : [];
+  if ('metric' in step && metric === undefined) refuse('metric', 'must be a name, or name{label=value,…}');
   if (metric?.startsWith('system.') && !(metric in hostMetrics))
     refuse('metric', `is not a metric of hosts${didYouMean(metric, Object.keys(hostMetrics), '')}`);
   const isNew = (target: Target) => target.type === 'broker' && numberOf(target.id) > brokers;
@@ -203,6 +203,7 @@ function check(read: Scenario): void {
   );
   const lastBroker = brokers + added.size;
   const services = Object.entries(read.checks).flatMap(([name, written]) => ('url' in written ? [name] : []));
+  const jobs = Object.keys(read.checks).filter((name) => !services.includes(name));
   if (zones.length !== 0 && zones.length !== lastBroker)
     throw new FieldError(['cluster', 'zones'], `must name a zone for each of the ${lastBroker} brokers`);
   if (workload.everyMs < EVERY_MIN_MS)
@@ -227,6 +228,13 @@ function check(read: Scenario): void {
         ['steps', at, 'check'],
         `is not a check with a url${didYouMean(step.check, services, 'add it to `checks`')}`,
       );
+    if (step.fault === 'job' && !jobs.includes(step.check))
+      throw new FieldError(
+        ['steps', at, 'check'],
+        `is ${JSON.stringify(step.check)}, which is no scheduled job${didYouMean(step.check, jobs, 'add it to `checks`, with a heartbeat')}`,
+      );
+    if ('raises' in step && step.raises !== '' && !expect.some((each) => each.expect === 'alerts-told'))
+      throw new FieldError(['steps', at, 'raises'], 'needs the expectation `alerts-told: true`');
     if (step.fault === 'metric' && step.to !== null && step.forMs === null)
       throw new FieldError(['steps', at, 'for'], 'is missing: the time in which the value changes');
     for (const target of targetsOf(step)) {

@@ -39,6 +39,12 @@ const moment = {
 
 const targets = field('target', oneOrMore(target), undefined, 'The brokers, agents or other parts that it affects');
 const direction = field('direction', oneOf('direction', ['both', 'in', 'out'] as const), 'both' as const);
+const raises = field(
+  'raises',
+  text('alert', String, String),
+  '',
+  'With `alerts-told`: an alert that must fire anew, as RULE/HOST',
+);
 const shapes = {
   crash: record({ ...moment, targets }),
   stop: record({ ...moment, targets }),
@@ -88,6 +94,18 @@ const shapes = {
       null as number | null,
       'The value after the time in `for`; it changes steadily',
     ),
+    raises,
+  }),
+  series: record({
+    ...moment,
+    metric: field('metric', text('metric', String, String), undefined, 'Such as pg_up{instance=db-1,job=postgres}'),
+    value: field('value', number(-1e15, 1e15), undefined, 'The value that is sent by remote write'),
+    raises,
+  }),
+  job: record({
+    ...moment,
+    check: field('check', text('check', String, String), undefined, 'The scheduled job that calls with a failure'),
+    raises,
   }),
   acknowledge: record({
     ...moment,
@@ -104,6 +122,7 @@ const shapes = {
     check: field('check', text('check', String, String), undefined, 'The check whose service fails'),
     kind: field('kind', oneOf('kind', ['down', 'unreachable', 'error', 'expiring'] as const)),
     targets: field('target', oneOrMore(target), [] as readonly Target[], 'The agents that see it; default: all'),
+    raises,
   }),
   redis: record({
     ...moment,
@@ -175,6 +194,8 @@ export const hits: Readonly<Record<FaultName, readonly Target['type'][]>> = {
   clock: HOSTS,
   memory: [],
   metric: HOSTS,
+  series: [],
+  job: [],
   acknowledge: HOSTS,
   service: HOSTS,
   membership: [],

@@ -1,4 +1,4 @@
-// Runs the life of one seed. If it fails, finds a small life that fails in the same way, and returns it as a scenario file.
+// Runs the lives of one seed. If one fails, finds a small life that fails in the same way, and returns it as a scenario file.
 import type { HistoryStore } from '../../../src/actors/history/history-store.ts';
 import { describeError } from '../../../src/core/errors.ts';
 import { FieldError } from '../fields.ts';
@@ -10,7 +10,9 @@ import { settlePromises } from '../world/promises.ts';
 import { simulate } from '../world/simulate.ts';
 import { printYaml } from '../yaml-file.ts';
 import { drawLife, type Life } from './draw-life.ts';
+import { drawOutages } from './draw-outages.ts';
 import { type Planted, type WorldBug, worldBugs } from './planted.ts';
+import { noteInhibitions } from './reached-inhibitions.ts';
 import { smallerLives } from './shrink-life.ts';
 
 export interface LifeOptions {
@@ -26,8 +28,10 @@ interface Outcome {
   readonly historyReads: number;
 }
 
-async function live(life: Scenario, bug: WorldBug | null): Promise<Outcome> {
-  const planted: Planted = bug === null ? {} : worldBugs[bug];
+/** One of so many seeds has a second life, with outages. */
+const OUTAGES_EVERY = 50;
+
+async function live(life: Scenario, planted: Planted): Promise<Outcome> {
   let historyReads = 0;
   const counted =
     <Query extends unknown[], Result>(read: (...query: Query) => Result) =>
@@ -71,15 +75,31 @@ function readIfValid(life: Life): Scenario | null {
   }
 }
 
-/** @param progress called after each smaller life that was found. */
+/** Called after each smaller life that was found. */
+type Progress = (left: number, runs: number) => void;
+
 export async function fuzzLife(
   seed: number,
   { bug, shrinkRuns }: LifeOptions,
-  progress: (left: number, runs: number) => void = () => {},
+  progress: Progress = () => {},
 ): Promise<SeedReport> {
-  const drawn = drawLife(seed);
+  const first = await fuzzDrawn(seed, drawLife(seed), bug === null ? {} : worldBugs[bug], shrinkRuns, progress);
+  if (first.failure !== null || bug !== null || seed % OUTAGES_EVERY !== 0) return first;
+  const counts = { ...first.counts };
+  const noting: Planted = { onStart: (broker, clock) => noteInhibitions(broker, clock, counts) };
+  const { faults, failure } = await fuzzDrawn(seed, drawOutages(seed), noting, shrinkRuns, progress);
+  return { seed, counts, faults: [...first.faults, ...faults], failure };
+}
+
+async function fuzzDrawn(
+  seed: number,
+  drawn: Life,
+  planted: Planted,
+  shrinkRuns: number,
+  progress: Progress,
+): Promise<SeedReport> {
   const { steps } = scenario.read(drawn, []);
-  const { report, historyReads, failure: first } = await live(scenario.read(drawn, []), bug);
+  const { report, historyReads, failure: first } = await live(scenario.read(drawn, []), planted);
   const totals = new Map<string, Tally>();
   for (const { fault, touched } of report?.faults ?? []) {
     const step = steps.find(({ text }) => text === fault);
@@ -92,7 +112,7 @@ export async function fuzzLife(
   const lives = smallerLives(drawn);
   for (let next = lives.next(); next.done !== true && runs < shrinkRuns; ) {
     const candidate = readIfValid(next.value);
-    const found = candidate === null ? null : (await live(candidate, bug)).failure;
+    const found = candidate === null ? null : (await live(candidate, planted)).failure;
     if (candidate !== null) runs++;
     if (found?.rule === first.rule) {
       [smallest, message] = [next.value, found.message];

@@ -13,12 +13,12 @@ import { repeat } from '../../../src/streams/repeat.ts';
 import { sleep } from '../../../src/streams/sleep.ts';
 import { pick } from '../draw.ts';
 import type { Scenario } from '../format/scenario.ts';
+import { lookAtAlerts } from '../run/alerts.ts';
 import { encodeWrite } from '../run/exporters.ts';
 import { type Finding, inWords, met, missed } from '../run/facts.ts';
 import type { Stage } from '../run/stage.ts';
 import { eventually } from '../run/waiting.ts';
 import type { SentSample, Value } from './model.ts';
-import { askAlerts } from './told-or-named.ts';
 
 export interface LastingProblem {
   /** Call it when the faults begin. */
@@ -100,7 +100,7 @@ function startTarget(stage: Stage) {
 /** The alerts of the model's rules; null if no broker is up to date. */
 async function askOwnAlerts(stage: Stage) {
   const own = (alerts: Json<'AlertList'>['alerts']) => alerts.filter(({ rule }) => rule.startsWith('lasting-'));
-  const list = await askAlerts(stage);
+  const list = await lookAtAlerts(stage);
   return list && { active: own(list.alerts), past: own(list.past) };
 }
 

@@ -1,141 +1,204 @@
-// The expectation `alerts-told`: each firing alert with a receiver is soon sent, silenced, or named in a sent message, unless a user's
-// pending or silenced rule replaces it.
+// The expectation `alerts-told`. It compares the alerts that fire with the messages that have arrived at each receiver. It does not ask the
+// brokers what holds or replaces an alert.
 //
-// It compares the brokers' list of alerts with the messages that have arrived at each receiver, and knows nothing of what holds which alert.
-// A message names an alert only for as long as its own alert lasts. So a held alert must also be sent soon after its cause has ended.
-// That time counts from the last message that has named it, which may be the one about the end of the cause.
+// Invariants
+//   1. While the brokers work, each critical alert is silenced, or sent or named within five minutes. After the faults, every alert is, and sooner.
+//   2. A message names an alert only while its own alert lasts, and only if it is about the same outage.
+//   3. A user's alert that may replace a built-in one tells the same when it is sent. Until then, it puts that off by 15 minutes at most.
+//      A less urgent one that began over three minutes earlier does neither.
+//   4. A job that has called with a failure is told even after its alert has ended.
+//   5. A step with `raises` makes that alert fire anew.
 import type { Json } from '../../../src/actors/api/table/json.ts';
-import { isFromInhibitRules } from '../../../src/core/alerts/alertmanager/inhibit-rules.ts';
-import { isMuted, parseRouteTree, routesFor, TREE_NAME } from '../../../src/core/alerts/alertmanager/route-tree.ts';
-import { isDuring } from '../../../src/core/alerts/on-call/hours.ts';
-import { membersOf, turnAt } from '../../../src/core/alerts/on-call/rotation.ts';
-import { routeOf } from '../../../src/core/alerts/routing.ts';
 import type { Millis } from '../../../src/core/ids.ts';
+import { hostIdFrom } from '../../../src/core/instances.ts';
+import { durationOf, MINUTE_MS } from '../../../src/core/units.ts';
 import { createClockView } from '../../../src/streams/clock-view.ts';
 import { sleep } from '../../../src/streams/sleep.ts';
 import type { Scenario } from '../format/scenario.ts';
-import { managerId, type SentAlert } from '../run/alerts.ts';
-import { counted, type Facts, type Finding, met, missed } from '../run/facts.ts';
-import type { Stage } from '../run/stage.ts';
+import { type Arrival, LOOK_MS, type Look, lookAtAlerts, managerId } from '../run/alerts.ts';
+import { counted, type Facts, type Finding, inWords, met, missed } from '../run/facts.ts';
+import { mayReplace, type WrittenRule } from './may-replace.ts';
+import { type Owed, whoIsOwed } from './who-is-owed.ts';
 
 type Alert = Json<'Alert'>;
 
-/** The brokers are watched for at least this many seconds after the faults. */
-const WATCHED_S = 45;
+const TOLD_MS = 5 * MINUTE_MS;
+/** A message also gathers for some seconds. */
+const PUT_OFF_MS = 15 * MINUTE_MS + 20_000;
+const OUTAGE_MS = 3 * MINUTE_MS;
+/** A rule or a check may need this long to see a failure. */
+const LAG_MS = MINUTE_MS;
+/** The brokers are watched for at least this time after the faults. */
+const WATCHED_MS = 45_000;
 /** A minute until an update, the longest gathering, and some rounds. */
-const SOON_S = 100;
+const SOON_MS = 100_000;
 
-/** The alerts from the first broker whose list is up to date; null if there is none. */
-export async function askAlerts({ brokers, fetchJson }: Stage): Promise<Json<'AlertList'> | null> {
-  for (const { http } of brokers) {
-    const answer = await fetchJson(http, '/api/v1/alerts').catch(() => null);
-    const list = answer?.status === 200 ? (answer.body as Json<'AlertList'>) : null;
-    if (list?.complete === true) return list;
-  }
-  return null;
+/** The alerts of one rule about one thing, which has not worked for three minutes between them. */
+interface Outage {
+  readonly from: Millis;
+  readonly seenAt: Millis;
+  /** The ids of the alerts that were active at `seenAt`, and those at the end of the outage before. */
+  readonly causes: readonly string[];
+  readonly oldCauses: readonly string[];
 }
 
-const hasId = ({ id }: SentAlert, alert: Alert): boolean =>
-  id === alert.id || id === managerId(alert.rule, alert.labels['check'], alert.firedMs);
+const keyOf = ({ rule, hostId, labels }: Alert): string => JSON.stringify([rule, hostId, labels]);
 
-function names({ holds, heldText, text }: SentAlert, alert: Alert): boolean {
+function noteOutages(outages: Map<string, Outage>, { at, alerts }: Look): void {
+  const causes = alerts.map(({ id }) => id);
+  for (const key of alerts.map(keyOf)) {
+    const last = outages.get(key);
+    const goesOn = last !== undefined && at - last.seenAt <= OUTAGE_MS + 2 * LOOK_MS;
+    outages.set(key, { ...(goesOn ? last : { from: at, oldCauses: last?.causes ?? [] }), seenAt: at, causes });
+  }
+}
+
+const hasId = ({ id, rule, host }: Arrival, alert: Alert): boolean =>
+  id === alert.id ||
+  (rule === alert.rule &&
+    id === managerId(rule, alert.labels['check'], alert.firedMs) &&
+    (host === 'cluster' || alert.host === '' || hostIdFrom(host) === alert.hostId));
+
+const hasCalled = ({ rule, hostId }: Alert, { steps }: Scenario): boolean =>
+  rule === 'check-down' && steps.some((step) => step.fault === 'job' && step.check === hostId);
+
+function names({ holds, heldText = '', text, rule: cause }: Arrival, alert: Alert): boolean {
   const { rule, hostId, labels } = alert;
-  if (heldText !== undefined)
-    return [alert.text, hostId === 'cluster' ? rule : hostId].some((word) => heldText.includes(word));
   const places = ['systemd.unit.name', 'container.name'].flatMap((label) => labels[label] ?? []);
-  const things = [`${'check' in labels ? 'check' : 'host'} ${hostId}`, `service ${labels['job']}`];
+  const things = [`${'check' in labels ? 'check' : 'host'} ${hostId}`, `service ${labels['job']}`, ...places];
   return (
-    holds?.alerts.some((held) => held.rule === rule && held.host === hostId) === true ||
-    holds?.things.some((thing) => things.includes(thing) || places.some((name) => thing.endsWith(` ${name}`))) ===
-      true ||
-    places.some((name) => text.includes(name))
+    holds?.alerts.some(
+      (held) => held.rule === rule && held.host === hostId && places.every((name) => held.text.includes(name)),
+    ) === true ||
+    things.some((thing) => heldText.includes(thing) || holds?.things.some((each) => each.endsWith(thing))) ||
+    heldText.includes(alert.text.slice(0, 100)) ||
+    (heldText.includes(`${rule} of `) && heldText.includes(hostId)) ||
+    (cause !== rule && places.some((name) => text.includes(name))) ||
+    (cause === 'job-silent' && rule === 'host-offline')
   );
 }
 
-/** @param sent the firing alerts in the messages to one receiver. */
-function isTold(alert: Alert, active: readonly Alert[], sent: readonly SentAlert[]): boolean {
-  const isSent = (one: Alert) => sent.some((each) => hasId(each, one));
-  const isNaming = (each: SentAlert) => names(each, alert) && active.some((one) => hasId(each, one));
-  const standIns = active.filter(({ rule }) => alert.replacedBy?.includes(rule));
-  // A stand-in that is sent tells the same.
-  const isReplaced = standIns.some((other) => ['pending', 'silenced'].includes(other.state) || isSent(other));
-  return isSent(alert) || alert.silencedBy.length > 0 || sent.some(isNaming) || isReplaced;
-}
-
-/** Returns who must get the alert now because of this receiver. Those that choose by more than the severity are not judged. */
-function owedBy(name: string, alert: Alert, { receivers, routes, inhibitions }: Scenario, now: Millis): string[] {
-  const { match, during, after, rotation, alertmanager, fallback } = receivers[name] ?? {};
-  const { severity = [alert.severity], ...others } = match ?? {};
-  const isMember = Object.values(receivers).some((other) => other.rotation && membersOf(other.rotation).includes(name));
-  if (fallback || isMember || Object.keys(others).length > 0) return [];
-  if (!severity.includes(alert.severity) || !isDuring(during, now)) return [];
-  if ((during ?? after ?? rotation) && alert.acknowledged !== null) return [];
-  // An offline host spares the receivers of its less urgent alerts.
-  if (alert.heldBy.startsWith(`host-offline/${alert.host}/`)) return [];
-  if (rotation !== undefined) {
-    const { receiver = '' } = turnAt(rotation, now, (member) => member in receivers);
-    return receiver in receivers && Object.keys(receivers[receiver] ?? {}).length === 0 ? [receiver] : [];
-  }
-  if (alertmanager === undefined) return [name];
-  // The source of `inhibit_rules` goes only where the routes send it.
-  if (!routes[TREE_NAME] || (alert.heldBy !== '' && Object.keys(inhibitions).some(isFromInhibitRules))) return [];
-  // The alert of a rule of Prometheus has only its own labels, and so may have no severity.
-  const labels =
-    'alertname' in alert.labels ? alert.labels : { ...alert.labels, alertname: alert.rule, severity: alert.severity };
-  const own = routesFor(parseRouteTree(routes[TREE_NAME]).root, labels);
-  return own.some((route) => route.receiver === alertmanager.receiver && !isMuted(route, now)) ? [name] : [];
+function isAboutOutage(
+  sent: Arrival,
+  cause: Alert,
+  alert: Alert,
+  outage: Outage | undefined,
+  scenario: Scenario,
+): boolean {
+  if (outage === undefined || sent.at >= outage.from - LOOK_MS) return true;
+  // A call shows that the host lives.
+  if (outage.oldCauses.includes(cause.id) || (hasCalled(alert, scenario) && cause.rule === 'host-offline'))
+    return false;
+  const { every = '', heartbeat = every } = (scenario.checks[alert.hostId] ?? {}) as Record<string, string>;
+  const periodMs = hasCalled(alert, scenario) ? 0 : (durationOf(heartbeat) ?? 0);
+  return sent.at >= outage.from - OUTAGE_MS - LAG_MS - periodMs;
 }
 
 /** An alert that a receiver lacks. */
-interface Lack {
-  /** `RECEIVER of ID` */
-  readonly key: string;
-  /** The seconds for which the receiver may lack it. */
-  readonly most: number;
-  /** The number of alerts that have named it to the receiver. */
-  readonly namings: number;
+interface Lack extends Owed {
+  readonly alert: Alert;
+  readonly isPutOff: boolean;
+  /** The last message that has named it. That may be the one about the end of its cause. */
+  readonly namedAt: Millis;
 }
 
-function untold({ alerts, scenario, stage }: Facts, active: readonly Alert[]): Lack[] {
-  const now = stage.clock.now();
-  return active
-    .filter(({ state }) => state === 'firing')
-    .flatMap((alert) =>
-      ['scenario', ...Object.keys(scenario.receivers)]
-        .filter((name) => !alert.ruleNow?.to?.length || alert.ruleNow.to.includes(name))
-        .flatMap((name) =>
-          (name === 'scenario' ? [name] : owedBy(name, alert, scenario, now))
-            .filter((told) => !isTold(alert, active, alerts?.messages.get(told)?.flat() ?? []))
-            .map((told) => ({
-              key: `${told} of ${alert.id}`,
-              most: SOON_S + routeOf(scenario.receivers[name] ?? {}).afterMs / 1_000,
-              namings: alerts?.arrived.get(told)?.filter((each) => names(each, alert)).length ?? 0,
-            })),
-        ),
+function lackOf(alert: Alert, owed: Owed, look: Look, outage: Outage | undefined, { alerts, scenario }: Facts): Lack[] {
+  const arrived = alerts?.arrived.get(owed.receiver)?.filter(({ at }) => at <= look.at) ?? [];
+  const isSent = (one: Alert) => arrived.some((each) => hasId(each, one));
+  if (isSent(alert)) return [];
+  const naming = arrived.filter((each) => names(each, alert));
+  const causes = alert.state === 'ended' ? [...look.alerts, ...look.past] : look.alerts;
+  const counts = (sent: Arrival) =>
+    causes.some((cause) => hasId(sent, cause) && isAboutOutage(sent, cause, alert, outage, scenario));
+  if (naming.some(counts)) return [];
+
+  const rules = Object.entries<WrittenRule>(scenario.rules).filter(
+    ([name, rule]) => name !== alert.rule && mayReplace(rule, alert),
+  );
+  const isCritical = alert.severity === 'critical';
+  const related = look.alerts.filter(({ rule, host }) => host === alert.host && rules.some(([name]) => name === rule));
+  const standIns = related
+    .filter(({ severity, beganMs }) => !isCritical || severity === 'critical' || beganMs >= alert.beganMs - OUTAGE_MS)
+    .filter((other) => whoIsOwed(other, look, scenario).some(({ receiver }) => receiver === owed.receiver));
+  if (standIns.some(isSent)) return [];
+  // A rule with a range begins its alert late.
+  const isAwaited = related.length === 0 && rules.some(([, { promql, window }]) => promql?.includes('[') ?? window);
+  return [{ ...owed, alert, isPutOff: standIns.length > 0 || isAwaited, namedAt: naming.at(-1)?.at ?? 0 }];
+}
+
+/** Follows the alerts that receivers lack, from look to look. */
+function followLacks(facts: Facts) {
+  const { scenario } = facts;
+  const outages = new Map<string, Outage>();
+  const silenced = new Set<string>();
+  /** By `RECEIVER of ID`. */
+  const lacking = new Map<string, { readonly since: Millis; readonly mostMs: Millis }>();
+  const hidden = new Map<string, string>();
+
+  /** @param limitOf null for a lack that is not followed. */
+  function see(look: Look, limitOf: (lack: Lack, isNew: boolean) => Millis | null): void {
+    noteOutages(outages, look);
+    for (const { id, silencedBy } of look.alerts) if (silencedBy.length > 0) silenced.add(id);
+    const lacks = [
+      ...look.alerts.filter(({ state, silencedBy }) => state === 'firing' && silencedBy.length === 0),
+      ...look.past.filter((alert) => hasCalled(alert, scenario) && !silenced.has(alert.id)),
+    ].flatMap((alert) =>
+      whoIsOwed(alert, look, scenario).flatMap((owed) => lackOf(alert, owed, look, outages.get(keyOf(alert)), facts)),
     );
+    const before = new Map(lacking);
+    lacking.clear();
+    for (const lack of lacks) {
+      const key = `${lack.receiver} of ${lack.alert.id}`;
+      const last = before.get(key);
+      const limitMs = limitOf(lack, last === undefined);
+      if (limitMs === null || hidden.has(key)) continue;
+      const since = Math.max(last?.since ?? look.at, lack.namedAt);
+      const mostMs = Math.max(last?.mostMs ?? 0, limitMs + lack.afterMs);
+      if (look.at - since >= mostMs) hidden.set(key, `for ${inWords(mostMs)}, no message has told ${key}`);
+      else lacking.set(key, { since, mostMs });
+    }
+  }
+  return { see, lacking, hidden };
+}
+
+/** Returns the steps whose alert has not fired anew. */
+function unraised({ scenario, from }: Facts, looks: readonly Look[]): string[] {
+  return scenario.steps.flatMap((step) => {
+    if (!('raises' in step) || step.raises === '') return [];
+    const idsIn = ({ alerts, past }: Look) =>
+      [...alerts, ...past].flatMap(({ id, rule, hostId, firedMs }) =>
+        firedMs > 0 && `${rule}/${hostId}` === step.raises ? id : [],
+      );
+    const old = new Set(looks.filter(({ at }) => at < from + (step.atMs ?? 0)).flatMap(idsIn));
+    return looks.flatMap(idsIn).every((id) => old.has(id)) ? step.text : [];
+  });
 }
 
 /** Call it when all faults are healed. */
 export async function alertsTold(facts: Facts): Promise<Finding> {
-  const clock = createClockView(facts.stage.clock);
-  const held = new Set<string>();
-  /** The seconds for which each has been lacking. */
-  let lacking = new Map<string, { readonly seconds: number; readonly namings: number }>();
-  for (let second = 0; second < WATCHED_S || (lacking.size > 0 && second < 3 * SOON_S); second++) {
-    await sleep(clock, 1_000);
-    const list = await askAlerts(facts.stage);
-    if (list === null) continue;
-    for (const { id, heldBy } of list.alerts) if (heldBy !== '') held.add(id);
-    const before = lacking;
-    // What begins to lack later is not followed, because alerts that come and go would never let the run end.
-    const now = untold(facts, list.alerts).filter(({ key }) => second < WATCHED_S || before.has(key));
-    lacking = new Map();
-    for (const { key, most, namings } of now) {
-      const last = before.get(key);
-      const seconds = last?.namings === namings ? last.seconds + 1 : 1;
-      if (seconds >= most) return missed(`hidden alert: for ${most} s, no message has told ${key}`);
-      lacking.set(key, { seconds, namings });
-    }
+  const { see, lacking, hidden } = followLacks(facts);
+  const looks = facts.alerts?.looks.filter(({ at }) => at <= facts.to) ?? [];
+  const ofCluster = facts.disruptions.filter(({ victims }) => !victims[0]?.startsWith('agent:'));
+  for (const look of looks) {
+    if (ofCluster.some(({ from, to }) => from <= look.at && look.at <= to + 2 * LOOK_MS)) lacking.clear();
+    see(look, ({ alert, isPutOff, groupMs }) =>
+      alert.severity === 'critical' ? (isPutOff ? PUT_OFF_MS : TOLD_MS) + groupMs : null,
+    );
   }
-  return met(`each firing alert was sent, silenced or named; ${counted(held.size, 'alert')} held back`);
+
+  lacking.clear();
+  const clock = createClockView(facts.stage.clock);
+  for (let ms = 0; ms < WATCHED_MS || (lacking.size > 0 && ms < 3 * SOON_MS); ms += 1_000) {
+    await sleep(clock, 1_000);
+    const look = await lookAtAlerts(facts.stage);
+    if (look === null) continue;
+    looks.push(look);
+    // What begins to lack later is not followed, because alerts that come and go would never let the run end.
+    see(look, ({ isPutOff }, isNew) => (isPutOff || (isNew && ms >= WATCHED_MS) ? null : SOON_MS));
+  }
+  if (hidden.size > 0) return missed(`hidden alert: ${[...hidden.values()].join('\n')}`);
+  const quiet = unraised(facts, looks);
+  if (quiet.length > 0) return missed(`missing alert: none has fired for ${quiet.join('\nnor for ')}`);
+  const fired = new Set(looks.flatMap(({ alerts }) => alerts.flatMap(({ id, firedMs }) => (firedMs > 0 ? id : []))));
+  return met(`each firing alert was sent, silenced or named; ${counted(fired.size, 'alert')} fired`);
 }

@@ -75,6 +75,10 @@ interface InjectedLoad {
   touched: number;
 }
 
+/** Of several faults about one series, the latest counts. */
+const latestOf = (injected: Iterable<InjectedLoad>): Iterable<InjectedLoad> =>
+  new Map(Array.from(injected, (one) => [JSON.stringify(one.series), one])).values();
+
 const definitionOf = (selector: string): SeriesDefinition => {
   const { name: metric, labels } = parseSelector(selector);
   const { unit, kind } = (hostMetrics as Readonly<Record<string, { unit: string; kind: SeriesKind }>>)[metric] ?? {
@@ -144,11 +148,11 @@ export function createHost(
   function collect(timestamp: Millis): Sample {
     const all = [...series];
     const values = series.map((_, at) => valueOf(number, at, timestamp));
-    for (const extra of injected) {
+    for (const extra of latestOf(injected)) {
       all.push(extra.series);
       values.push(extra.valueAt(stage.clock.monotonic()));
-      extra.touched++;
     }
+    for (const extra of injected) extra.touched++;
     for (const reading of read()) {
       all.push(cached(seriesOfPods, reading.labels, untidySeries)[reading.name]);
       values.push(reading.value);

@@ -10,6 +10,7 @@ import { didYouMean } from '../../../src/core/did-you-mean.ts';
 import { describeError, VedetteError } from '../../../src/core/errors.ts';
 import { limits } from '../../../src/core/limits.ts';
 import { durationOf, MINUTE_MS } from '../../../src/core/units.ts';
+import { repeat } from '../../../src/streams/repeat.ts';
 import type { ExpectationOf } from '../format/expectations.ts';
 import type { Scenario } from '../format/scenario.ts';
 import { beginOf, counted, type Facts, type Finding, inWords, met, missed } from './facts.ts';
@@ -23,9 +24,35 @@ export interface SentAlert {
   readonly state: string;
   readonly text: string;
   readonly occasion: string | null;
-  readonly holds?: { readonly alerts: readonly Pick<SentAlert, 'rule' | 'host'>[]; readonly things: readonly string[] };
+  readonly holds?: {
+    readonly alerts: readonly Pick<SentAlert, 'rule' | 'host' | 'text'>[];
+    readonly things: readonly string[];
+  };
   /** Takes the place of `holds` in Alertmanager's JSON. */
   readonly heldText?: string | undefined;
+}
+
+export interface Arrival extends SentAlert {
+  /** By the stage's monotonic clock. */
+  readonly at: Millis;
+}
+
+/** The brokers' alerts at one moment: `at` by the stage's monotonic clock, and `now` since 1970. */
+export interface Look extends Pick<Json<'AlertList'>, 'alerts' | 'past'> {
+  readonly at: Millis;
+  readonly now: Millis;
+}
+
+export const LOOK_MS = 15_000;
+
+/** The alerts from the first broker whose list is up to date; null if there is none. */
+export async function lookAtAlerts({ brokers, fetchJson, clock }: Stage): Promise<Look | null> {
+  for (const { http } of brokers) {
+    const answer = await fetchJson(http, '/api/v1/alerts').catch(() => null);
+    const list = answer?.status === 200 ? (answer.body as Json<'AlertList'>) : null;
+    if (list?.complete === true) return { ...list, at: clock.monotonic(), now: clock.now() };
+  }
+  return null;
 }
 
 interface ManagerAlert {
@@ -73,7 +100,9 @@ export interface AlertReceivers {
   /** The firing alerts in each message, by receiver. The first one is called `scenario`. */
   readonly messages: ReadonlyMap<string, readonly (readonly SentAlert[])[]>;
   /** The alerts of all messages, also those that have ended, by receiver and in the order of their arrival. */
-  readonly arrived: ReadonlyMap<string, readonly SentAlert[]>;
+  readonly arrived: ReadonlyMap<string, readonly Arrival[]>;
+  /** Empty unless the scenario expects `alerts-told`. */
+  readonly looks: readonly Look[];
   /** The second receiver accepts no messages until this is healed. */
   crash(): Effect;
   stop(): void;
@@ -88,7 +117,8 @@ export async function receiveAlerts(stage: Stage, scenario: Scenario): Promise<A
   const notified: Notification[] = [];
   const byReceiver = new Map<string, Notification[]>();
   const messages = new Map<string, SentAlert[][]>();
-  const arrived = new Map<string, SentAlert[]>();
+  const arrived = new Map<string, Arrival[]>();
+  const looks: Look[] = [];
   const closes: (() => void)[] = [];
   const { clock, brokers, fetchJson } = stage;
   let isDown = false;
@@ -102,7 +132,7 @@ export async function receiveAlerts(stage: Stage, scenario: Scenario): Promise<A
       if (id !== undefined && seen.has(id)) return true;
       seen.add(id ?? '');
       const all = alerts.map((alert) => ('id' in alert ? alert : fromManager(alert, list)));
-      cached(arrived, name, () => []).push(...all);
+      cached(arrived, name, () => []).push(...all.map((alert) => ({ ...alert, at: clock.monotonic() })));
       const firing = all.filter(({ state }) => state === 'firing');
       if (firing.length > 0) cached(messages, name, () => []).push(firing);
       for (const { id: alert, rule, host, occasion, text } of firing)
@@ -152,8 +182,13 @@ export async function receiveAlerts(stage: Stage, scenario: Scenario): Promise<A
     stop();
     throw error;
   }
+  if (scenario.forMs > LOOK_MS && scenario.expect.some(({ expect }) => expect === 'alerts-told')) {
+    const looking = repeat(clock, LOOK_MS, () => void lookAtAlerts(stage).then((look) => look && looks.push(look)));
+    closes.push(() => looking.cancel());
+  }
 
   return {
+    looks,
     notified,
     byReceiver,
     messages,

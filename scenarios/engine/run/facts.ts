@@ -40,7 +40,7 @@ export interface Facts {
   /** The first occurrence of each named step. A step that never began is missing. */
   readonly marks: ReadonlyMap<string, Mark>;
   readonly faults: readonly FaultReport[];
-  /** Every occurrence of a step, in order, except for `load`, `subscriber`, `metric` and `acknowledge`, which break nothing. */
+  /** Every occurrence of a step, in order, except for those that break nothing, such as `load` and `metric`. */
   readonly disruptions: readonly Mark[];
   /** Only if the scenario expects `linearizable`. */
   readonly reader: Reader | null;

@@ -69,7 +69,9 @@ export function operationOf(step: Step): string {
     case 'acknowledge':
       return 'alert';
     case 'service':
+    case 'job':
       return 'run';
+    case 'series':
     case 'metric':
       return 'sample';
     case 'load':
@@ -83,6 +85,12 @@ export function operationOf(step: Step): string {
     default:
       return targetsOf(step).some(({ type }) => type === 'redis') ? 'operation' : 'process';
   }
+}
+
+function between(one: readonly string[], other: readonly string[], direction: 'both' | 'in' | 'out') {
+  const out = one.flatMap((a) => other.map((b) => [a, b] as const));
+  const back = out.map(([a, b]) => [b, a] as const);
+  return direction === 'both' ? [...out, ...back] : direction === 'out' ? out : back;
 }
 
 /** Begins the fault of a step. */
@@ -100,12 +108,6 @@ export async function inject(
     if (target.type === 'agent') return [`agent:${target.host}`];
     if (target.type === 'dashboard') return ['dashboard'];
     return brokersOf([target]).map((id) => stage.brokers.find((broker) => broker.id === id)?.grpc ?? id);
-  }
-
-  function between(one: readonly string[], other: readonly string[], direction: 'both' | 'in' | 'out') {
-    const out = one.flatMap((a) => other.map((b) => [a, b] as const));
-    const back = out.map(([a, b]) => [b, a] as const);
-    return direction === 'both' ? [...out, ...back] : direction === 'out' ? out : back;
   }
 
   const cut = (links: readonly (readonly [string, string])[]): ResolvedFault => ({
@@ -304,6 +306,9 @@ export async function inject(
     }
     case 'metric':
       return changeMetric(step);
+    case 'series':
+    case 'job':
+      return { victims: [], effect: await services.report(step) };
     case 'acknowledge':
     case 'service': {
       const names = hostsOf(step.targets).map(({ name }) => name);

@@ -35,7 +35,16 @@ import { eventually } from './waiting.ts';
 
 const READY_MS = 120_000;
 const SETTLE_MS = 60_000;
-const HARMLESS: readonly Step['fault'][] = ['load', 'subscriber', 'metric', 'acknowledge', 'service', 'snapshot'];
+const HARMLESS: readonly Step['fault'][] = [
+  'load',
+  'subscriber',
+  'metric',
+  'series',
+  'job',
+  'acknowledge',
+  'service',
+  'snapshot',
+];
 const NEED_CLUSTER_WATCH: readonly ExpectationName[] = [
   'replicas-restored-within',
   'replicas-spread-within',
@@ -135,7 +144,7 @@ async function play(scenario: Scenario, given: Stage, options: RunOptions, runni
   running.stops.push(() => examiner?.stop());
   const exporters = await startExporters(stage, scenario, model, random);
   running.stops.push(() => exporters.forEach((exporter) => exporter.stop()));
-  const services = createServices(scenario);
+  const services = createServices(stage, scenario);
   const hosts = Array.from({ length: workload.hosts }, (_, number) =>
     createHost(stage, number, workload, random, (change) => agentChanges.next(change), services.probeOf),
   );

@@ -8,6 +8,7 @@ import type { Clock } from '../../../src/streams/clock.ts';
 import type { Scenario } from '../format/scenario.ts';
 import type { StepOf } from '../format/steps.ts';
 import { createMemoryProbe, type MemoryService } from '../world/memory-probes.ts';
+import { createSeriesSender } from './sent-series.ts';
 import type { Effect, Stage } from './stage.ts';
 
 type Kind = StepOf<'service'>['kind'];
@@ -17,9 +18,25 @@ export interface Services {
   readonly probeOf: ((host: string, clock: Clock) => Probe) | null;
   /** @param hosts the agents that see the fault; empty for all. */
   disturb(check: string, kind: Kind, hosts: readonly string[]): Effect;
+  /** Begins a step in which a program reports to the brokers itself. */
+  report(step: StepOf<'series' | 'job'>): Effect | Promise<Effect>;
 }
 
-export function createServices({ checks }: Scenario): Services {
+/** A scheduled job calls with a failure. If the step has a duration, it then calls with a success. @throws Error if no broker takes a call. */
+async function failJob({ brokers, fetchJson }: Stage, { check, forMs }: StepOf<'job'>): Promise<Effect> {
+  async function call(code: number): Promise<void> {
+    for (const { http } of brokers) {
+      const answer = await fetchJson(http, `/api/v1/checks/${check}/ping/${code}`).catch(() => null);
+      if (answer !== null && answer.status < 300) return;
+    }
+    throw new Error(`no broker takes the call of ${check}`);
+  }
+  await call(1);
+  return { touched: () => 1, heal: () => (forMs === null ? undefined : call(0)) };
+}
+
+export function createServices(stage: Stage, { checks, workload }: Scenario): Services {
+  const sendSeries = createSeriesSender(stage, workload.everyMs);
   const faults = new Set<{ url: string; kind: Kind; hosts: readonly string[]; touched: number }>();
 
   const probeOf = (host: string, clock: Clock): Probe =>
@@ -37,6 +54,7 @@ export function createServices({ checks }: Scenario): Services {
 
   return {
     probeOf: Object.values(checks).some((check) => 'url' in check) ? probeOf : null,
+    report: (step) => (step.fault === 'job' ? failJob(stage, step) : sendSeries(step)),
     disturb(check, kind, hosts) {
       const { url = '' } = checks[check] as Json<'NewCheck'>;
       const fault = { url: url.trim(), kind, hosts, touched: 0 };

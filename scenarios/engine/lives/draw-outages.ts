@@ -1,0 +1,195 @@
+// Draws a life in which dozens of services, units, containers, checks and jobs fail. It must outlast the 15 minutes for which a user's
+// rule may put off an alert. So it has one broker and few samples, and its outages run side by side. Times are in seconds.
+import { builtInRules } from '../../../src/core/alerts/built-in.ts';
+import { createRandom, type Random } from '../../../src/streams/random.ts';
+import { pick } from '../draw.ts';
+import type { Life, Plain } from './draw-life.ts';
+
+interface Draft {
+  readonly random: Random;
+  readonly steps: Plain[];
+  readonly rules: Record<string, Plain>;
+  readonly checks: Record<string, Plain>;
+  readonly silences: Record<string, Plain>;
+}
+
+/** The step that makes a thing fail. */
+type Failure = Plain & { readonly raises: string };
+
+/** The built-in rule, its metric, a good and a bad value, and the comparison that a user would write. */
+const SERVICES = [
+  ['postgresql-down', 'pg_up', 1, 0, '== 0'],
+  ['mysql-down', 'mysql_up', 1, 0, '< 1'],
+  ['mysql-read-only', 'mysql_global_variables_read_only', 0, 1, '== 1'],
+  ['redis-saving-fails', 'redis_rdb_last_bgsave_status', 1, 0, '== 0'],
+  // The good value is enough for the user's rule, whose alert is therefore the older one.
+  ['postgresql-ids-running-out', 'pg_database_wraparound_age_datfrozenxid_seconds', 3e8, 2.1e9, '> 2e8'],
+  ['target-down', 'up', 1, 0, '== 0'],
+  ['host-offline', 'up', 1, 0, '== 0'],
+] as const;
+
+/** The rules that fire although no step names them in `raises`. */
+const ALSO_FIRING = ['redis-refuses-clients', 'disk-read-only', 'oom-kill', 'scrape-config-failing', 'job-silent'];
+
+const add = ({ steps }: Draft, at: number, step: Plain, seconds?: number) =>
+  steps.push({ at: `${at}s`, ...step, ...(seconds !== undefined && { for: `${seconds}s` }) });
+
+function series(host: string, metric: string, value: number, job = 'db'): Plain {
+  return { fault: 'series', metric: `${metric}{instance=${host},job=${job}}`, value };
+}
+
+function reported(host: string, metric: string, value: number): Plain {
+  return { fault: 'metric', target: `agent:${host}`, metric, value };
+}
+
+/** A person may silence or acknowledge an alert, or route its rule to nobody. */
+function drawHandling(draft: Draft, alert: string, at: number): void {
+  const [rule = '', subject] = alert.split('/');
+  const handling = pick(draft.random, ['none', 'none', 'silence', 'acknowledge', 'route']);
+  const matchers = [`alertname="${rule}"`, `${rule === 'check-down' ? 'check' : 'instance'}="${subject}"`];
+  const from = `${pick(draft.random, [0, at + 100])}s`;
+  if (handling === 'silence') draft.silences[`${rule}-${subject}`] = { matchers, from, for: '1d' };
+  const isPending = (draft.rules[rule]?.['for'] ?? '0s') !== '0s';
+  if (handling === 'acknowledge' && !isPending) add(draft, at + 170, { fault: 'acknowledge', rule });
+  // Without the alerts of checks, little would be left to judge.
+  if (handling === 'route' && rule !== 'check-down') draft.rules[rule] = { ...draft.rules[rule], to: ['nobody'] };
+}
+
+/** A service fails, and a user has a rule about the same, or about its clients. */
+function drawService(draft: Draft, host: string, service: (typeof SERVICES)[number], isRelated: boolean): void {
+  const { random } = draft;
+  const [rule, metric, good, bad, comparison] = service;
+  const kind = isRelated ? pick(random, ['same', 'same', 'replaces']) : pick(random, ['narrowed', 'commented']);
+  const isOlder = kind === 'same' ? comparison.startsWith('>') : random.next() < 0.5;
+  const at = random.integer(35, 50) + (isOlder ? 240 : 0);
+  // Only an alert that may be put off must last for the whole life.
+  const seconds = isRelated && !isOlder ? undefined : 480;
+  const busy = `clients{instance="${host}"} > 100`;
+  // The rules about a service need its `_up`, and `node_load1` makes a machine.
+  const sign = rule === 'host-offline' ? 'node_load1' : metric.replace(/_.*/, '_up');
+  if (sign !== metric) add(draft, 0, series(host, sign, 1));
+  add(draft, 0, series(host, metric, good));
+  add(draft, at, { ...series(host, metric, bad), raises: `${rule}/${host}` }, seconds);
+  if (kind !== 'same') add(draft, 0, series(host, 'clients', 150), seconds && at + seconds);
+  const written = {
+    same: { promql: `${metric}{instance="${host}"} ${comparison}` },
+    replaces: { promql: busy, replaces: [rule] },
+    narrowed: { promql: `${busy} and on (instance) ${metric} ${pick(random, [comparison, '>= 0'])}` },
+    commented: { promql: `${busy} # ${metric}` },
+  };
+  draft.rules[`own-${host}`] = {
+    ...written[kind],
+    for: pick(random, ['0s', '0s', '7m', '1d', '1d']),
+    severity: pick(random, ['critical', 'warning', 'info']),
+    prometheus: { name: `own-${host}`, interval: '1m' },
+  };
+  drawHandling(draft, `own-${host}/${host}`, isOlder ? 0 : at);
+}
+
+/** A thing fails with its cause, or long after it. It may work again, for less or more than three minutes, and then fail anew. */
+function drawEffect(draft: Draft, causeAt: number, failure: Failure): void {
+  const worked = pick(draft.random, [0, 150, 300, 300]);
+  const at = causeAt + pick(draft.random, worked > 0 ? [-20, 0, 10, 40, 100] : [0, 360]);
+  if (worked > 0) add(draft, at, failure, 120);
+  add(draft, worked > 0 ? at + 120 + worked : at, failure, 420);
+}
+
+/** Returns the causes that built-in inhibitions know, each with its effects. */
+function causesOf(draft: Draft): (readonly [Failure, ...Failure[]])[] {
+  function failing(raises: string, step: Plain, good: number): Failure {
+    add(draft, 0, { ...step, value: good });
+    return { ...step, raises };
+  }
+  function check(name: string, fields: Plain = {}): Failure {
+    draft.checks[name] = { url: `http://${name}.example.com`, from: { 'host.name': 'host-1' }, ...fields };
+    return { fault: 'service', check: name, kind: 'down', raises: `check-down/${name}` };
+  }
+  function problem(kind: 'container' | 'systemd.unit', name: string, word: string, host = 'host-1'): Failure {
+    const step = reported(host, `${kind}.problem{${kind}.name=${name},${kind}.problem=${word}}`, 1);
+    return failing(`${kind.replace('systemd.', '')}-${word}/${host}`, step, 0);
+  }
+  const engine = reported('host-2', 'container.engine.ok{container.runtime=docker}', 0);
+  const memory = reported('host-1', 'systemd.unit.memory.utilization{systemd.unit.name=mail.service}', 1);
+  add(draft, 0, series('cache', 'redis_up', 1));
+  // These fail with their causes in every life, so that their inhibitions are reached.
+  add(draft, 60, check('docs', { host: 'host-3' }), 150);
+  add(draft, 60, check('api', { url: 'http://host-1:82' }), 150);
+  add(draft, 60, problem('systemd.unit', 'api.service,port=82', 'exited'), 150);
+  return [
+    [check('router'), check('shop', { dependsOn: ['router'] }), check('cart', { dependsOn: ['shop'] })],
+    [{ fault: 'crash', target: 'agent:host-3', raises: 'host-offline/host-3' }, check('wiki', { host: 'host-3' })],
+    [failing('container-engine-down/host-2', engine, 1), problem('container', 'worker', 'restarting', 'host-2')],
+    [
+      problem('container', 'blog-app,container.ports=81', 'failed'),
+      problem('container', 'blog-app', 'unhealthy'),
+      check('blog', { url: 'http://host-1:81' }),
+    ],
+    [failing('unit-memory-full/host-1', memory, 0), problem('systemd.unit', 'mail.service', 'restarting')],
+    [
+      { ...series('cache', 'redis_refusing_writes', 1), raises: 'redis-refuses-writes/cache' },
+      failing('redis-saving-fails/cache', series('cache', 'redis_aof_last_write_status', 0), 1),
+    ],
+  ];
+}
+
+/** Outages that cannot come and go under their cause. */
+function drawOthers(draft: Draft, at: number): void {
+  const { random } = draft;
+  add(draft, 0, series('queue', 'redis_up', 1));
+  add(draft, at - random.integer(0, 60), series('queue', 'redis_refusing_clients', 1));
+  add(draft, at, { ...series('queue', 'redis_up', 0), raises: 'redis-down/queue' });
+  add(draft, at - random.integer(20, 60), reported('host-3', 'system.filesystem.forced_readonly', 1));
+  add(draft, 0, reported('host-1', 'system.memory.oom_kills', 0));
+  add(draft, at, reported('host-1', 'system.memory.oom_kills', 1));
+  for (const number of [1, 2]) {
+    add(draft, at, reported(`host-${number}`, 'vedette_scrape_config_error{error=typo}', 1), 150);
+    for (const metric of ['up', 'node_load1']) add(draft, 0, series(`far-${number}`, metric, 1, 'far'), at);
+  }
+  for (const [check, fields] of Object.entries({
+    backup: { host: 'host-3' },
+    sync: { dependsOn: ['router'] },
+    report: {},
+  })) {
+    draft.checks[check] = { heartbeat: '25h', ...fields };
+    const call = { fault: 'job', check, raises: `check-down/${check}` };
+    add(draft, at + pick(random, [90, 360, 540]), call, random.next() < 0.5 ? 5 : undefined);
+  }
+}
+
+export function drawOutages(seed: number): Life {
+  const random = createRandom(`outages/${seed}`);
+  const draft: Draft = { random, steps: [], rules: {}, checks: {}, silences: {} };
+  for (const [number, service] of [...SERVICES, ...SERVICES].entries())
+    drawService(draft, `db-${number + 10}`, service, number < SERVICES.length);
+  const at = random.integer(60, 80);
+  for (const [{ raises, ...cause }, ...effects] of causesOf(draft)) {
+    add(draft, at, cause['fault'] === 'crash' ? cause : { ...cause, raises });
+    drawHandling(draft, raises, at);
+    for (const effect of effects) drawEffect(draft, at, effect);
+  }
+  drawOthers(draft, at);
+  if (random.next() < 0.3) add(draft, random.integer(150, 400), { fault: 'restart', target: 'broker-1' });
+  const { rules, checks, silences, steps } = draft;
+  // Most of the cost of an idle broker is that of its rules.
+  const needed = [...ALSO_FIRING, ...steps.map(({ raises }) => String(raises).split('/')[0])];
+  for (const name of builtInRules.keys()) if (!needed.includes(name)) rules[name] = { off: true };
+  const route = { receiver: 'hook', group_by: pick(random, [['alertname'], ['...']]), group_interval: '30s' };
+  return {
+    name: `seed ${seed}`,
+    seed,
+    cluster: { brokers: 1, shards: 1, replicas: 1 },
+    simulation: { heartbeat: '1s' },
+    workload: { hosts: 3, metrics: 1, every: '15s', untidy: [] },
+    rules,
+    checks,
+    silences,
+    receivers: {
+      pager: { match: { severity: ['critical'] } },
+      hook: { alertmanager: { receiver: 'hook', type: 'webhook', send_resolved: random.next() < 0.5 } },
+    },
+    routes: { alertmanager: { route } },
+    for: '18m',
+    steps,
+    expect: [{ 'alerts-told': true }],
+  };
+}
