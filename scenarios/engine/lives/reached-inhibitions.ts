@@ -10,15 +10,15 @@ import { repeat } from '../../../src/streams/repeat.ts';
 /** @param reached gets a 1 for the name of each. */
 export function noteInhibitions({ documents }: Broker, clock: Clock, reached: Record<string, number>): void {
   const { rules } = createAlertDocuments(openAlertStores(documents), () => true);
+  const ruleOf = ({ rule }: { readonly rule: string }) => rules().get(rule);
   repeat(clock, MINUTE_MS, () => {
     const alerts = [...(documents.state as ControlState).alerts.active.values()];
     for (const [name, row] of Object.entries(BUILT_IN_ROWS))
       for (const source of name in reached ? [] : alerts)
-        for (const key of row.source(source, rules().get(source.rule))) {
-          const targets = alerts.filter(
-            (one) => one.firedMs > 0 && row.target(one, rules().get(one.rule)).includes(key),
-          );
-          if (targets.some((target) => target !== source && row.fits?.(source, target) !== false)) reached[name] = 1;
+        for (const key of row.source(source, ruleOf(source))) {
+          const targets = alerts.filter((one) => one.firedMs > 0 && row.target(one, ruleOf(one)).includes(key));
+          if (targets.some((target) => target !== source && row.fits?.(source, target, ruleOf) !== false))
+            reached[name] = 1;
         }
   });
 }
