@@ -459,15 +459,17 @@ test('a MySQL that stopped long before its rule began is told', async () => {
   assert.equal(await news(3 * MINUTE), ['ops: MySQL on db-1 is down']);
 });
 
-test('a primary of MySQL that is down is one message, although its replica has lost it', async () => {
-  const labels = 'master_host=127.0.0.1,port=3307';
-  const db: Page = { 'mysql_up{port=3306}': 1, ...channel({}, labels) };
-  const { news, alerts } = await watched({ 'db-1': db });
-  await news(MINUTE);
-  db['mysql_up{port=3306}'] = 0;
-  Object.assign(db, channel({ slave_io_running: 0, last_io_errno: 2003 }, labels));
-  assert.equal(await news(3 * MINUTE), ['ops: MySQL on db-1 is down']);
-  assert.is(alerts().list().alerts.length, 2);
-});
+for (const metric of ['mysql_up', 'mysql_up{port=3306}'])
+  test(`a primary that is down by ${metric} is one message, although its replica has lost it`, async () => {
+    const labels = 'master_host=127.0.0.1,port=3307';
+    const db: Page = { 'mysql_up{port=3306}': 1, ...channel({}, labels) };
+    const { news, alerts, ask } = await watched({ 'db-1': db });
+    if (metric !== 'mysql_up') await ask(alerts().putRule('mysql-down', { metric }, undefined));
+    await news(MINUTE);
+    db['mysql_up{port=3306}'] = 0;
+    Object.assign(db, channel({ slave_io_running: 0, last_io_errno: 2003 }, labels));
+    assert.equal(await news(3 * MINUTE), ['ops: MySQL on db-1 is down']);
+    assert.is(alerts().list().alerts.length, 2);
+  });
 
 test.run();

@@ -8,19 +8,6 @@ const OWN = ['vedette/*'];
 export const OVERLOAD_RULE = 'brokers-overloaded';
 
 const MINUTE: Millis = 60_000;
-/** The rules that an overload breaches, and for how long after its end their values may still show it. */
-export const SYMPTOMS_OF_OVERLOAD: ReadonlyMap<string, Millis> = new Map([
-  ['shards-without-leader', MINUTE / 4],
-  ['broker-cut-off', MINUTE],
-  ['redis-away', MINUTE],
-  ['timeouts', MINUTE],
-  ['rule-failing', MINUTE],
-  ['slow-writes', 5 * MINUTE],
-  ['slow-queries', MINUTE],
-  ['frequent-elections', 10 * MINUTE],
-  ['fewer-rows', 10 * MINUTE],
-  ['more-rows', 10 * MINUTE],
-]);
 
 export const BROKER_RULES: Entries = {
   'broker-down': {

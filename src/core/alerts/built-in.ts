@@ -1,4 +1,4 @@
-// Rules that every cluster has. A rule of the same name replaces one of these, or changes some of its fields.
+// Rules that every cluster has. A rule of the same name replaces one of these, or changes some of its fields (stored-rule.ts).
 import { UPKEEP_RULES } from '../upkeep/rules.ts';
 import { BROKER_RULES } from './broker-rules.ts';
 import { HOST_RULES } from './host-rules.ts';

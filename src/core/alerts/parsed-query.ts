@@ -21,7 +21,7 @@ export function exprOf(rule: Pick<Rule, 'promql'>): Expr | null {
 }
 
 /** The expression and all that it contains, from left to right. */
-export function partsOf(expr: Expr | null): Expr[] {
+function partsOf(expr: Expr | null): Expr[] {
   if (expr === null) return [];
   if (expr.type === 'range') return [expr, expr.selector];
   if (expr.type === 'binary') return [expr, ...partsOf(expr.left), ...partsOf(expr.right)];

@@ -52,8 +52,6 @@ const FINDS_EVENTS = /^(?:(?:last|min|max|sum|count|present)(?:_over_time)?|incr
 export const lagOf = ({ everyMs }: RecordingRule): Millis =>
   everyMs + limits.promql.recordPollMs + limits.alerts.everyMs;
 
-export { exprOf };
-
 const tiedOnlyBy = (reach: Reach, isKept: (label: string) => boolean): Reach => ({
   ...reach,
   isTied: (label) => isKept(label) && reach.isTied(label),

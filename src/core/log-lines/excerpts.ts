@@ -44,7 +44,7 @@ function unitOf({ labels }: Alert): string | undefined {
   return labels['systemd.unit.name'] ?? labels['systemd_unit_name'];
 }
 
-/** True for the alerts that may get lines. */
+/** True for the alerts that may get lines. It goes by names, because replicas of all releases must agree, and have no rules here. */
 export const isAboutFailure = (alert: Alert): boolean =>
   unitOf(alert) !== undefined || alert.rule === 'unit-failed' || alert.rule === 'oom-kill';
 

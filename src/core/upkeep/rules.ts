@@ -1,9 +1,6 @@
 // The built-in rules by which vedette tells of its own failures, as far as its brokers can.
 import type { Entries } from '../alerts/things/entry.ts';
 
-/** Its alert tells of something that is over, so only receivers that keep incidents open get its end. */
-export const OUTAGE_RULE = 'nothing-watched';
-
 export const UPKEEP_RULES: Entries = {
   'dashboard-down': {
     severity: 'critical',
@@ -34,7 +31,7 @@ export const UPKEEP_RULES: Entries = {
     message: 'The backup of broker {host} {reason}',
     why: '`journalctl -u vedette-backup` shows the last runs, and `systemctl start vedette-backup` makes another.',
   },
-  [OUTAGE_RULE]: {
+  'nothing-watched': {
     metric: 'vedette.cluster.unwatched',
     threshold: 0.5,
     since: 'release-0.4',

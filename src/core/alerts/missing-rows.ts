@@ -1,1 +1,0 @@
-export { firesOnMissingRows } from './parsed-query.ts';
