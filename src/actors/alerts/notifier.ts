@@ -85,13 +85,17 @@ function extraWaitMs(ports: NotifierPorts, receiver: Receiver, news: readonly Ag
   return news.some(ports.isExplaining) ? limits.alerts.explanations.waitMs : 0;
 }
 
-/** The hosts that have missed heartbeats, and may soon have an alert about that. */
-function fadingHosts(ports: NotifierPorts, { now, offlineAlertOf }: Dispatch): string[] {
+/** The hosts that miss heartbeats, and whose alert about that would join these alerts, or hold them back. */
+function fadingHosts(ports: NotifierPorts, dispatch: Dispatch, alerts: readonly AgreedAlert[]): string[] {
+  const { now, offlineAlertOf, isAboutOffline } = dispatch;
+  if (![...dispatch.rules.keys()].some((rule) => isAboutOffline({ rule }))) return [];
+  const all = ports.hosts();
+  const hosts = alerts.some(isAboutOffline) ? [...all.values()] : alerts.flatMap(({ host }) => all.get(host) ?? []);
   const isFading = ({ hostId, kind, state, stateSince }: HostAnswer): boolean =>
     kind !== 'target' &&
     (state === 'suspect' || (state === 'offline' && now - (stateSince ?? 0) < groupMaxMs)) &&
     !offlineAlertOf(hostId);
-  return [...ports.hosts().values()].filter(isFading).map(({ hostId }) => hostId);
+  return hosts.filter(isFading).map(({ hostId }) => hostId);
 }
 
 /** Returns the messages that are due, also those that still wait. */
@@ -108,8 +112,9 @@ function plan(ports: NotifierPorts, to: Addressee, timing: Timing): Batch[] {
   if (receiver.alertmanager)
     return receiver.routed?.isReady() === false ? only([], false) : groupBatches(to, due, endedSince);
   const news = due.filter((each) => isRaising(each) || each.occasion === 'ended').map(({ alert }) => alert);
-  const isOutage = !managesAlerts && news.some((alert) => alert.state !== 'ended' && dispatch.isAboutOffline(alert));
-  timing.gathering = gather(timing.gathering, news, isOutage ? fadingHosts(ports, dispatch) : [], timing.toldAt, at);
+  const raised = due.filter(isRaising).map(({ alert }) => alert);
+  const fading = managesAlerts || raised.length === 0 ? [] : fadingHosts(ports, dispatch, raised);
+  timing.gathering = gather(timing.gathering, news, fading, timing.toldAt, at);
   if (managesAlerts && at >= timing.againAt) {
     const alerts = new Set(due.map(({ alert }) => alert));
     due.unshift(...dispatch.knownTo(name).filter(({ alert }) => !alerts.has(alert)));

@@ -15,7 +15,7 @@ export interface Gathering {
   /** The last time at which an alert was added. */
   readonly grewAt: Millis;
   readonly ids: ReadonlySet<string>;
-  /** The hosts that the message may yet name as offline. */
+  /** The hosts whose fate changes the message: it will name them as offline, or leave out their other alerts. */
   readonly awaited: ReadonlySet<string>;
   /** False if the receiver has just had a message. */
   readonly isFirst: boolean;
