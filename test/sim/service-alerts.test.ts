@@ -332,7 +332,7 @@ test('no rule that release 0.3.0 lacks begins while it can lead, because it woul
   const { cluster, id, alerts, ask } = await watched({}, { readsFormats: [...REQUIRED_FEATURES] });
   const names = () => Array.from(alerts().rules(), ({ name }) => name);
   assert.not.ok(names().includes('mysql-down'));
-  assert.is(names().length, 68, 'a new built-in rule needs a line in FORMAT_OF_RULE');
+  assert.is(names().length, 68, 'a new built-in rule needs the field since');
   const change = () =>
     ask(
       alerts()

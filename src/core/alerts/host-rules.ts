@@ -209,7 +209,6 @@ export const HOST_RULES: Entries = {
     threshold: 0,
     recover: 0,
     means: 'killed',
-    isEvent: true,
     words: 'The kernel has killed a process for lack of memory',
     message: 'The kernel of {host} has killed a process for lack of memory',
     why: 'The host or a container has run out of memory. `journalctl -k` names the process.',

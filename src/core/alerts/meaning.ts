@@ -54,8 +54,6 @@ export interface Meaning extends Declared {
   readonly rests: boolean;
   /** A missing series is no recovery: a disk that fails may vanish. */
   readonly staysIfGone: boolean;
-  /** The failure is news even when it is over. */
-  readonly isEvent: boolean;
   /** The alert tells of the past, so only receivers that keep incidents open get its end. */
   readonly isPast: boolean;
   /** If this is not 0, an overload of the brokers breaches the rule, and may do so for this long after its end. */
@@ -86,7 +84,6 @@ export const NO_MEANING: Meaning = {
   isSparse: false,
   rests: false,
   staysIfGone: false,
-  isEvent: false,
   isPast: false,
   afterOverloadMs: 0,
 };

@@ -35,7 +35,6 @@ export const UPKEEP_RULES: Entries = {
     metric: 'vedette.cluster.unwatched',
     threshold: 0.5,
     since: 'release-0.4',
-    isEvent: true,
     isPast: true,
     words: 'The brokers are back after all were down for more than five minutes',
     message: 'Nothing was watched for {reason}',
