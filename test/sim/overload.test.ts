@@ -73,6 +73,16 @@ test('one overloaded broker of three is named, and does not hide a dead host', a
   alive.agent.stop();
 });
 
+test('an overload does not hide for long that the quorum is lost', async () => {
+  const { cluster, fired, first } = await withReceiver(3);
+  await stall(cluster, first, 2_500, 100, 20);
+  for (const id of cluster.ids.slice(1)) cluster.crash(id);
+  await stall(cluster, first, 2_500, 100, 40);
+  assert.equal(fired, ['The brokers are overloaded']);
+  await stall(cluster, first, 2_500, 100, 60);
+  assert.is(fired.at(-1), 'The cluster has no quorum');
+});
+
 test('a host that reports by remote write once a minute stays online while the broker restarts', async () => {
   const { cluster, fired, first } = await withReceiver(1);
   const labels = Object.entries({ __name__: 'node_load1', instance: 'web-1' }).map(([name, value]) => ({

@@ -6,6 +6,7 @@ import type { ControlChange } from '../../core/control/control-state.ts';
 import { describeError } from '../../core/errors.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import { labelsOfHost } from '../../core/labels.ts';
+import { limits } from '../../core/limits.ts';
 import type { TokenHosts } from '../../core/spare-room.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
@@ -98,20 +99,23 @@ function createOutageAlarms(
   const hasLeader = () => ports.control.raft.status.leader !== null;
   // Only its disk can keep the only voter from leading.
   const isAlone = () => ports.control.raft.status.configuration.configuration.voters.join() === ports.self;
+  // The alert about an overload is only a warning, so it must not hide these for long.
+  const isDue = (hasFired: boolean, lastedMs: number) =>
+    hasFired || lastedMs >= limits.alerts.inhibitions.outageMs || !isOverloadToBlame();
   const noQuorum: UnrecordedProblem = {
     rule: 'no-quorum',
     text: 'The cluster has no quorum',
     why: 'Too few brokers answer each other. Hosts keep their rows until the quorum is back.',
     isSeen: () => !hasLeader() && !isAlone(),
     // If only the link to the leader is broken, there is a quorum.
-    isConfirmed: async (hasFired) => (hasFired || !isOverloadToBlame()) && !(await ports.reachesLeader()),
+    isConfirmed: async (hasFired, lastedMs) => isDue(hasFired, lastedMs) && !(await ports.reachesLeader()),
   };
   const noWrites: UnrecordedProblem = {
     ...NO_WRITES,
     isSeen: () => (hasLeader() ? ports.unackedForMs() > UNACKED_MS : isAlone()),
     // If an empty change can be recorded, only some shards are affected, and the rules report the cause.
-    isConfirmed: async (hasFired) =>
-      (hasFired || !isOverloadToBlame()) && !(hasLeader() && (await record({ alertsChanged: { alerts: [] } }))),
+    isConfirmed: async (hasFired, lastedMs) =>
+      isDue(hasFired, lastedMs) && !(hasLeader() && (await record({ alertsChanged: { alerts: [] } }))),
   };
   return [noQuorum, noWrites].map((problem) => createUnrecordedAlarm(problem, alarmPorts));
 }

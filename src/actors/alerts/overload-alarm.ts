@@ -1,7 +1,7 @@
 // An overload can keep the cluster from recording the alert about it, or from sending it. Then a broker tells the receivers by itself.
 //
 // Invariant: receivers get either this alarm or the recorded alert. Brokers that cannot hear each other send one alarm each.
-// The alert also stands for `no-quorum` and `no-writes`, if the overload explains them.
+// For three minutes, the alert also stands for `no-quorum` and `no-writes`, if the overload explains them.
 import { type AgreedAlert, alertKey, type AlertLog } from '../../core/alerts/alert-log.ts';
 import { OVERLOAD_RULE } from '../../core/alerts/broker-rules.ts';
 import { builtInRules, OVERLOAD_METRIC } from '../../core/alerts/built-in.ts';

@@ -27,7 +27,7 @@ export interface UnrecordedProblem {
   /** True while this broker sees the problem. */
   readonly isSeen: () => boolean;
   /** Called before people are notified. Resolves to false if the cluster can still record alerts. */
-  readonly isConfirmed: (hasFired: boolean) => Promise<boolean>;
+  readonly isConfirmed: (hasFired: boolean, lastedMs: Millis) => Promise<boolean>;
   /** The time at which a recorded alert about the problem began. It is part of the id, by which receivers recognise a repeated message. */
   readonly recordedBeganMs?: () => Millis | undefined;
 }
@@ -60,8 +60,8 @@ function chosen(
 ): [string, Receiver][] {
   const all = [...receivers()];
   const duty = createDuty(receivers(), () => rule, clock.now());
-  const onDuty = all.filter(([name]) => duty.waysOf(alert, name).length > 0);
-  if (onDuty.length > 0) return onDuty.filter(([name]) => (duty.timingOf(alert, name)?.afterMs ?? 0) <= lastedMs);
+  const onDuty = all.filter(([name]) => duty.chooses(alert, name));
+  if (onDuty.length > 0) return onDuty.filter(([name]) => duty.timingOf(alert, name).afterMs <= lastedMs);
   const named = new Set(all.flatMap(([name]) => (isSentTo(rule, name) ? name : [])));
   for (const name of named) {
     const rotation = receivers().get(name)?.rotation;
@@ -132,7 +132,7 @@ export function createUnrecordedAlarm(
     seenSince ??= clock.monotonic();
     const lastedMs = clock.monotonic() - seenSince - forMs;
     if (lastedMs < 0 || !ports.hasLowestId()) return;
-    if (!(await isConfirmed(notified.size > 0))) return end();
+    if (!(await isConfirmed(notified.size > 0, lastedMs))) return end();
     if (!isSeen() || silencer(ports.silences(), clock.now())(ofCluster(rule, severity()))) return;
     if (notified.size === 0) firedMs = recordedBeganMs?.() ?? clock.now();
     const isResent = clock.monotonic() >= resendAt;

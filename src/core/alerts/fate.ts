@@ -1,6 +1,7 @@
 // Answers "Why was I not told?": for each receiver, what was sent of an alert, or which stage (stages.ts) stops it.
 import type { Millis } from '../ids.ts';
 import { type AgreedAlert, alertKey, createAlertLog } from './alert-log.ts';
+import { nextSentMs } from './alertmanager/groups.ts';
 import { createDispatch, deliveryOf, type Dispatch } from './dispatch.ts';
 
 export interface Fate {
@@ -33,7 +34,9 @@ function inOutbox(dispatch: Dispatch, alert: AgreedAlert, name: string): Pick<Fa
   if (failure !== undefined) return { reason: `The message is tried again. ${failure.textNow ?? failure.text}.` };
   if (!dispatch.duty.isOpen(alert, name))
     return { reason: 'The message waits for the hours of its receiver or route.' };
-  return { reason: 'The message is on its way.' };
+  const untilMs = nextSentMs(dispatch, name, alert);
+  if (untilMs === null) return { reason: 'The message is on its way.' };
+  return { reason: 'It waits for the next message of its group.', untilMs };
 }
 
 export function fatesOf(dispatch: Dispatch, alert: AgreedAlert): Fate[] {
@@ -47,6 +50,9 @@ export function fatesOf(dispatch: Dispatch, alert: AgreedAlert): Fate[] {
     const unsent = { name, told: false, stage: 'outbox' };
     if (refusedVersion !== 0) return { ...unsent, atMs, reason: 'The receiver has refused the message.' };
     if (alert.notified.includes(name)) return { name, told: true, atMs, reason: 'The alert was sent.' };
+    // A route records an alert that it drops in the same way.
+    if (knowsEnd && dispatch.receivers.get(name)?.alertmanager)
+      return { ...unsent, reason: 'It ended before its group was sent, or while its route was muted.' };
     if (knowsEnd) return { name, told: true, reason: 'The alert was sent after it had ended.' };
     const stage = isOver && alert.to.includes(name) ? undefined : then.stageOf(active, name);
     if (stage === undefined && isOver && !alert.to.includes(name))

@@ -14,9 +14,6 @@ import type { Rule } from './rule.ts';
 import { defaultIntervalMs } from './schedule.ts';
 import { type Selectable, selectAlerts } from './selection.ts';
 
-export { rangeOf } from './parsed-query.ts';
-export { isAboutScrape } from './replacement.ts';
-
 export type Timed = Selectable & Pick<Alert, 'beganMs' | 'firedMs' | 'waitsUntilMs'>;
 
 /** The value of `waitsUntilMs` while a pending alert replaces this one. */
