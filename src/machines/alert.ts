@@ -13,10 +13,8 @@
 // The control group keeps an acknowledgement until the alert ends or somebody undoes it. So an alert that comes back from
 // `recovering` or `silenced` is acknowledged again in the same evaluation, and so is one that a new leader takes over.
 //
-// The events are the verdicts of core/alerts/verdict.ts. While the verdict is `unknown`, the phase above does not change. A second region
-// says what the alert waits for:
-//
-//   failing ──unknown──▶ unobserved, without a value ──▶ unconfirmed, until there is evidence for the value ──▶ normal, or failing
+// The events are the verdicts of core/alerts/verdict.ts. While the verdict is `unknown`, the state does not change, and
+// alert-evidence.ts says what the alert waits for.
 import { assign, type SnapshotFrom, setup } from 'xstate';
 import type { Standing, Verdict } from '../core/alerts/verdict.ts';
 import type { Millis } from '../core/ids.ts';
@@ -25,8 +23,7 @@ export type AlertPhase = Standing['phase'];
 export type AlertSnapshot = SnapshotFrom<typeof alertMachine>;
 
 /** The control group and the API know an acknowledged alert as `firing`, because programs expect one of these states. */
-export const phaseOf = ({ value: { phase } }: AlertSnapshot): AlertPhase =>
-  phase === 'acknowledged' ? 'firing' : phase;
+export const phaseOf = ({ value }: AlertSnapshot): AlertPhase => (value === 'acknowledged' ? 'firing' : value);
 
 export interface AlertInput {
   /** The state of the alert on the broker that evaluated it before. */
@@ -41,10 +38,6 @@ interface AlertContext {
   readonly restored: AlertPhase;
   /** The time at which the condition was first met in `pending`, or no longer met in `recovering`, plus the unobserved time. */
   readonly since: Millis;
-  /** In `unobserved` and `unconfirmed`: the time at which the wait began. */
-  readonly waitsSince: Millis;
-  /** In `unconfirmed` and `normal`: the time since which the problem seems to be over. */
-  readonly overSince: Millis;
 }
 
 export type AlertEvent = { readonly at: Millis } & (
@@ -73,15 +66,12 @@ const TO_END = {
   ],
   gone: 'inactive',
 } as const;
-const TO_FAILING = { breached: 'failing', near: 'failing' } as const;
-const TO_UNOBSERVED = { guard: 'lacksValue', target: 'unobserved' } as const;
 
 export const alertMachine = setup({
   types: { context: {} as AlertContext, events: {} as AlertEvent, input: {} as AlertInput },
   guards: {
     atOnce: ({ event }: Scope) => requiredMs(event) === 0,
     longEnough: ({ context, event }: Scope) => event.at - context.since >= requiredMs(event),
-    lacksValue: ({ event }: Scope) => event.type === 'unknown' && event.awaits === 'value',
     wasPending: was('pending'),
     wasFiring: was('firing'),
     wasRecovering: was('recovering'),
@@ -89,97 +79,61 @@ export const alertMachine = setup({
   },
   actions: {
     noteTime: assign({ since: ({ event }: Scope) => event.at }),
-    noteWait: assign({ waitsSince: ({ event }: Scope) => event.at }),
-    noteOver: assign({ overSince: ({ event }: Scope) => event.at }),
     skipTime: assign({ since: ({ context, event }: Scope) => context.since + ('ms' in event ? event.ms : 0) }),
     continued: assign({ restored: 'inactive' }),
   },
 }).createMachine({
   id: 'alert',
   description: 'One rule, and one host or broker that it watches.',
-  context: ({ input }) => ({ restored: input.state, since: input.at - input.heldMs, waitsSince: 0, overSince: 0 }),
-  type: 'parallel',
+  context: ({ input }) => ({ restored: input.state, since: input.at - input.heldMs }),
+  initial: 'inactive',
   states: {
-    phase: {
-      description: 'The state that is recorded.',
-      initial: 'inactive',
-      states: {
-        inactive: {
-          description: 'The condition is not met.',
-          always: [
-            { guard: 'wasPending', target: 'pending', actions: 'continued' },
-            { guard: 'wasFiring', target: 'firing', actions: 'continued' },
-            { guard: 'wasRecovering', target: 'recovering', actions: 'continued' },
-            { guard: 'wasSilenced', target: 'silenced', actions: 'continued' },
-          ],
-          on: {
-            breached: [
-              { guard: 'atOnce', target: 'firing' },
-              { target: 'pending', actions: 'noteTime' },
-            ],
-          },
-        },
-        pending: {
-          description: 'The condition is met, but not yet for long enough.',
-          on: {
-            breached: { guard: 'longEnough', target: 'firing' },
-            unobserved: { actions: 'skipTime' },
-            near: 'inactive',
-            normal: 'inactive',
-            gone: 'inactive',
-          },
-        },
-        firing: {
-          description:
-            'The receivers are notified. Some get the alert later, or again, until somebody acknowledges it.',
-          on: { ...TO_END, acknowledged: 'acknowledged', silenced: 'silenced' },
-        },
-        acknowledged: {
-          description:
-            'The condition is met, and somebody takes care of it. There are no escalations and no reminders.',
-          on: { ...TO_END, unacknowledged: 'firing', silenced: 'silenced' },
-        },
-        recovering: {
-          description: 'The condition is no longer met, but not yet for long enough.',
-          on: {
-            normal: { guard: 'longEnough', target: 'inactive' },
-            unobserved: { actions: 'skipTime' },
-            near: 'firing',
-            breached: 'firing',
-            gone: 'inactive',
-          },
-        },
-        silenced: {
-          description: 'The condition is met, but notifications are switched off.',
-          on: { ...TO_END, unsilenced: 'firing' },
-        },
+    inactive: {
+      description: 'The condition is not met.',
+      always: [
+        { guard: 'wasPending', target: 'pending', actions: 'continued' },
+        { guard: 'wasFiring', target: 'firing', actions: 'continued' },
+        { guard: 'wasRecovering', target: 'recovering', actions: 'continued' },
+        { guard: 'wasSilenced', target: 'silenced', actions: 'continued' },
+      ],
+      on: {
+        breached: [
+          { guard: 'atOnce', target: 'firing' },
+          { target: 'pending', actions: 'noteTime' },
+        ],
       },
     },
-    evidence: {
-      description: 'What the last verdict rests on.',
-      initial: 'failing',
-      states: {
-        failing: {
-          description: 'The rule has seen the problem.',
-          exit: 'noteOver',
-          on: { normal: 'normal', unknown: [TO_UNOBSERVED, { target: 'unconfirmed' }] },
-        },
-        unobserved: {
-          description: 'The rule has no value that counts, for example because the host is offline.',
-          entry: 'noteWait',
-          exit: 'noteOver',
-          on: { ...TO_FAILING, normal: 'normal', unknown: [{ guard: 'lacksValue' }, { target: 'unconfirmed' }] },
-        },
-        unconfirmed: {
-          description: 'Missing rows could explain what the rule sees, so the alert waits for evidence.',
-          entry: 'noteWait',
-          on: { ...TO_FAILING, normal: 'normal', unknown: TO_UNOBSERVED },
-        },
-        normal: {
-          description: 'The rule has seen that the problem is over.',
-          on: { ...TO_FAILING, unknown: [TO_UNOBSERVED, { target: 'unconfirmed' }] },
-        },
+    pending: {
+      description: 'The condition is met, but not yet for long enough.',
+      on: {
+        breached: { guard: 'longEnough', target: 'firing' },
+        unobserved: { actions: 'skipTime' },
+        near: 'inactive',
+        normal: 'inactive',
+        gone: 'inactive',
       },
+    },
+    firing: {
+      description: 'The receivers are notified. Some get the alert later, or again, until somebody acknowledges it.',
+      on: { ...TO_END, acknowledged: 'acknowledged', silenced: 'silenced' },
+    },
+    acknowledged: {
+      description: 'The condition is met, and somebody takes care of it. There are no escalations and no reminders.',
+      on: { ...TO_END, unacknowledged: 'firing', silenced: 'silenced' },
+    },
+    recovering: {
+      description: 'The condition is no longer met, but not yet for long enough.',
+      on: {
+        normal: { guard: 'longEnough', target: 'inactive' },
+        unobserved: { actions: 'skipTime' },
+        near: 'firing',
+        breached: 'firing',
+        gone: 'inactive',
+      },
+    },
+    silenced: {
+      description: 'The condition is met, but notifications are switched off.',
+      on: { ...TO_END, unsilenced: 'firing' },
     },
   },
 });

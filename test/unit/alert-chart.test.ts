@@ -2,6 +2,7 @@
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type AlertEvent, type AlertInput, alertMachine } from '../../src/machines/alert.ts';
+import { type EvidenceEvent, evidenceMachine } from '../../src/machines/alert-evidence.ts';
 import { createStepper } from '../../src/streams/stepper.ts';
 
 const test = suite('the chart of an alert');
@@ -10,12 +11,12 @@ const test = suite('the chart of an alert');
 function run(story: string, forSeconds: number, from: Partial<AlertInput> = {}): string {
   const stepper = createStepper(alertMachine, { state: 'inactive', heldMs: 0, at: 0, ...from });
   let { snapshot } = stepper.initial();
-  const states = [snapshot.value.phase];
+  const states = [snapshot.value];
   for (const word of story.split(' ').filter(Boolean)) {
     const [type, seconds] = word.split('@');
     const event = { type, at: Number(seconds) * 1000, forMs: forSeconds * 1000, ms: 5_000 } as AlertEvent;
     ({ snapshot } = stepper.step(snapshot, event));
-    states.push(snapshot.value.phase);
+    states.push(snapshot.value);
   }
   return states.join(' ');
 }
@@ -132,30 +133,30 @@ test('an alert that was taken over and then ends does not begin again by itself'
 });
 
 test('an alert remembers since when it waits for evidence, and since when its problem seems to be over', () => {
-  const stepper = createStepper(alertMachine, { state: 'firing', heldMs: 0, at: 0 });
+  const stepper = createStepper(evidenceMachine, undefined);
   let { snapshot } = stepper.initial();
   // One verdict in each millisecond. `value` and `rows` are what an unknown one awaits.
   const story = [
-    ['rows', 'firing unconfirmed 1 1'],
-    ['rows', 'firing unconfirmed 1 1'],
-    ['value', 'firing unobserved 3 1'],
-    ['value', 'firing unobserved 3 1'],
-    ['rows', 'firing unconfirmed 5 5'],
-    ['normal', 'recovering normal 5 5'],
-    ['rows', 'recovering unconfirmed 7 5'],
-    ['near', 'firing failing 7 5'],
-    ['normal', 'recovering normal 7 9'],
-    ['value', 'recovering unobserved 10 9'],
-    ['normal', 'recovering normal 10 11'],
-    ['breached', 'firing failing 10 11'],
-    ['value', 'firing unobserved 13 13'],
-    ['breached', 'firing failing 13 14'],
+    ['rows', 'unconfirmed 1 1'],
+    ['rows', 'unconfirmed 1 1'],
+    ['value', 'unobserved 3 1'],
+    ['value', 'unobserved 3 1'],
+    ['rows', 'unconfirmed 5 5'],
+    ['normal', 'normal 5 5'],
+    ['rows', 'unconfirmed 7 5'],
+    ['near', 'failing 7 5'],
+    ['normal', 'normal 7 9'],
+    ['value', 'unobserved 10 9'],
+    ['normal', 'normal 10 11'],
+    ['breached', 'failing 10 11'],
+    ['value', 'unobserved 13 13'],
+    ['breached', 'failing 13 14'],
   ];
   for (const [step, [word, expected]] of story.entries()) {
     const type = word === 'value' || word === 'rows' ? 'unknown' : word;
-    ({ snapshot } = stepper.step(snapshot, { type, awaits: word, at: step + 1, forMs: 100 } as AlertEvent));
+    ({ snapshot } = stepper.step(snapshot, { type, awaits: word, at: step + 1, forMs: 100 } as EvidenceEvent));
     const { value, context } = snapshot;
-    assert.is(`${value.phase} ${value.evidence} ${context.waitsSince} ${context.overSince}`, expected);
+    assert.is(`${value} ${context.waitsSince} ${context.overSince}`, expected);
   }
 });
 

@@ -142,6 +142,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
 
   function forget(alert: WatchedAlert): void {
     alert.machine.stop();
+    alert.evidence.stop();
     watched.delete(alertKey(alert.facts));
     const others = byRule.get(alert.facts.rule);
     if (others?.delete(alert) === true && others.size === 0) byRule.delete(alert.facts.rule);

@@ -14,6 +14,7 @@ import { sameLabels, VERBATIM } from '../../core/names.ts';
 import { newSearch, type SourceSearch } from './evidence.ts';
 import type { Reading } from './readings.ts';
 import { type AlertEvent, alertMachine, type AlertPhase, type AlertSnapshot, phaseOf } from '../../machines/alert.ts';
+import { type EvidenceEvent, evidenceMachine, type EvidenceSnapshot } from '../../machines/alert-evidence.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import { runMachine, type Running } from '../../streams/run-machine.ts';
@@ -23,6 +24,7 @@ type Facts = Description &
 
 export interface WatchedAlert {
   readonly machine: Running<AlertSnapshot, AlertEvent>;
+  readonly evidence: Running<EvidenceSnapshot, EvidenceEvent>;
   readonly failing: FailingSeries;
   facts: Facts;
   /** The value for `Alert.unknown`. */
@@ -71,32 +73,33 @@ export interface Moment {
 }
 
 export function standingOf(alert: WatchedAlert, { now, at, intervalMs }: Moment): Standing {
-  const { value, context } = alert.machine.snapshot;
-  const seemsOver = value.evidence === 'unconfirmed' || value.evidence === 'normal';
+  const { value, context } = alert.evidence.snapshot;
+  const seemsOver = value === 'unconfirmed' || value === 'normal';
   return {
     phase: phaseOfAlert(alert),
-    heldMs: Math.max(0, at - context.since - missedMs(alert, at, intervalMs)),
+    heldMs: Math.max(0, at - alert.machine.snapshot.context.since - missedMs(alert, at, intervalMs)),
     overMs: seemsOver ? now - Math.round(at - context.overSince) : now,
   };
 }
 
 export function sendVerdict(alert: WatchedAlert, verdict: Verdict, { at, intervalMs }: Moment): void {
-  const { machine } = alert;
+  const { machine, evidence } = alert;
   const isUnobserved = verdict.type === 'unknown' && (verdict.awaits === 'value' || verdict.awaits === 'rows');
   const ms = isUnobserved ? at - alert.judgedAt : missedMs(alert, at, intervalMs);
   alert.judgedAt = at;
   if (ms > 0) machine.send({ type: 'unobserved', at, ms });
   machine.send({ at, ...verdict });
+  evidence.send({ at, ...verdict });
   if (verdict.type !== 'unknown') alert.unknown = '';
-  else if (at - machine.snapshot.context.waitsSince >= USUAL_WAIT_MS) alert.unknown = verdict.reason;
+  else if (at - evidence.snapshot.context.waitsSince >= USUAL_WAIT_MS) alert.unknown = verdict.reason;
 }
 
 /** Call this before the alert is recorded. A new leader reads the observed time from `sinceMs`, so that moves in a gap, or with the clock. */
 export function settleTimes(alert: WatchedAlert, clock: Clock, intervalMs: Millis): void {
   if (!isWaiting(phaseOfAlert(alert))) return;
   const at = clock.monotonic();
-  const { value, context } = alert.machine.snapshot;
-  const gapMs = value.evidence === 'unobserved' ? at - context.waitsSince : missedMs(alert, at, intervalMs);
+  const { value, context } = alert.evidence.snapshot;
+  const gapMs = value === 'unobserved' ? at - context.waitsSince : missedMs(alert, at, intervalMs);
   // Otherwise it would be recorded again and again for as long as its host is away.
   if (gapMs > unobservedMaxMs) return alert.machine.send({ type: 'near', at });
   const now = clock.now();
@@ -149,6 +152,14 @@ export function watchAlert(
         phase = phaseOf(snapshot);
         alert.facts = { ...facts, sinceMs: at, firedMs: facts.firedMs || (phase === 'firing' ? at : 0) };
       },
+    }),
+    evidence: runMachine(evidenceMachine, {
+      id: `${self}/evidence/${rule}/${subject}`,
+      kind: 'evidence',
+      input: undefined,
+      clock,
+      inspector,
+      onEffect() {},
     }),
     failing: createFailingSeries(before?.series ?? []),
     facts: {
