@@ -12,21 +12,11 @@ import type { Dispatch } from '../../core/alerts/dispatch.ts';
 import { isServiceDown } from '../../core/alerts/meaning.ts';
 import { fatesOf } from '../../core/alerts/fate.ts';
 import { ruleJson } from '../../core/alerts/rule.ts';
-import type { ControlChange } from '../../core/control/control-state.ts';
-import { type Feature, needsFormat } from '../../core/control/features.ts';
+import { needsFormat } from '../../core/control/features.ts';
 import { VedetteError } from '../../core/errors.ts';
-import type { Excerpts } from '../../core/log-lines/excerpts.ts';
 import type { vedette } from '../../core/proto.ts';
 import type { AlertJson, Alerts } from './alerts.ts';
-
-export interface ActiveAlertsPorts {
-  readonly dispatch: () => Dispatch;
-  readonly linesOf: Excerpts['linesOf'];
-  readonly features: Pick<ReadonlySet<Feature>, 'has'>;
-  /** Makes a change to the control group's state. Rejects with a VedetteError. */
-  readonly change: (change: ControlChange) => Promise<number>;
-  readonly caughtUp: () => Promise<void>;
-}
+import type { AlertContext } from './context.ts';
 
 const newestFirst = (a: AgreedAlert, b: AgreedAlert): number => b.sinceMs - a.sinceMs;
 
@@ -83,7 +73,7 @@ function firedAlert(dispatch: Dispatch, id: string): AgreedAlert {
 }
 
 export function createActiveAlerts(
-  ports: ActiveAlertsPorts,
+  ports: AlertContext,
 ): Pick<Alerts, 'list' | 'explain' | 'acknowledge' | 'unacknowledge' | 'end'> {
   /** @param isNeeded false if the change would do nothing to this alert. */
   async function record(
@@ -92,7 +82,7 @@ export function createActiveAlerts(
   ) {
     const { id, setsNote, undoes } = change;
     await ports.caughtUp();
-    if (!ports.features.has('release-0.4') && (setsNote || undoes))
+    if (!ports.hasFeature('release-0.4') && (setsNote || undoes))
       throw undoes
         ? needsFormat('release-0.4', 'id', 'undoing an acknowledgement')
         : needsFormat('release-0.4', 'note');
@@ -112,7 +102,7 @@ export function createActiveAlerts(
       const dispatch = ports.dispatch();
       const describe = describer(dispatch);
       function withLines(alert: AgreedAlert): AlertJson {
-        const logLines = ports.linesOf(alert) ?? [];
+        const logLines = ports.state.excerpts.linesOf(alert) ?? [];
         if (logLines.length === 0) return describe(alert);
         return { ...describe(alert), logLineCount: logLines.length, ...(withLogLines && { logLines }) };
       }

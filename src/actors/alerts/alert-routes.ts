@@ -37,7 +37,7 @@ export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
       remove: alerts.deleteSilence,
     }),
     ...documentRoutes(inhibitionKind, { completeness, ...alerts.inhibitions }),
-    ...documentRoutes(routeTreeKind, { ...alerts.routes, completeness }),
+    ...documentRoutes(routeTreeKind, alerts.routes),
     route('GET /api/v1/alerts', async ({ query, caller }) => {
       const wanted = { id: query.get('id'), withLogLines: asksForLogs(query, caller) };
       // A broker that has just started knows a leader before it has applied the log.

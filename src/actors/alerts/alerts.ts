@@ -1,5 +1,4 @@
 // The interface behind the HTTP routes for alerts (docs/alerts.md).
-import type { RouteTree } from '../../core/alerts/alertmanager/route-tree.ts';
 import type { Inhibition } from '../../core/alerts/inhibitions/inhibition.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
@@ -9,6 +8,7 @@ import type { Completeness } from '../control/document-store.ts';
 import type { HealthOf } from '../promql/rule-errors.ts';
 import type { RuleRuns } from '../promql/rule-runs.ts';
 import type { Json } from '../api/table/json.ts';
+import type { AlertStores } from './documents.ts';
 
 /** Only JSON turns an infinite value into null. */
 export type AlertJson = Json<'Alert'> & { readonly value: number };
@@ -71,11 +71,7 @@ export interface Alerts {
     remove(name: string): Promise<Inhibition | undefined>;
   };
   /** The routes of alertmanager.yml. */
-  readonly routes: {
-    list(): readonly Json<'RouteTree'>[];
-    put(name: string, tree: unknown, version?: number): Promise<Json<'RouteTree'>>;
-    remove(name: string): Promise<RouteTree | undefined>;
-  };
+  readonly routes: AlertStores['routes'];
   /** Sends a message that says it is a test. */
   testReceiver(name: string, draft?: ReceiverDraft): Promise<void>;
   /** Says who would be told of an imagined alert. */

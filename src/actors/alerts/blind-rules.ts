@@ -8,16 +8,14 @@ import { describeError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { nodeMetricsHint } from '../../core/prometheus/node-series.ts';
-import type { RecordingRule } from '../../core/promql/recording-rule.ts';
 import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
-import { followMetric, type LostMetricPorts, type Presence, seriesOfNeed } from './lost-metric.ts';
+import type { AlertContext } from './context.ts';
+import { followMetric, type Presence, seriesOfNeed } from './lost-metric.ts';
 import type { Reading } from './readings.ts';
-import { sourcesOf, type TrackPorts } from './source-tracks.ts';
+import { type SourcePorts, sourcesOf, type TrackPorts } from './source-tracks.ts';
 
-export interface BlindPorts extends TrackPorts {
-  readonly rules: () => ReadonlyMap<string, Rule>;
-  readonly recordingRules: { all(): readonly RecordingRule[] };
-  readonly warn: (message: string) => void;
+export interface BlindPorts extends TrackPorts, Pick<AlertContext, 'rules' | 'warn'> {
+  readonly recordingRules: Pick<AlertContext['recordingRules'], 'all'>;
 }
 
 interface Followed {
@@ -32,7 +30,7 @@ const keyOf = ({ hosts, labels }: Rule, { text, matchers }: Need): string =>
   matchers === null ? JSON.stringify([text, hosts, labels]) : text;
 
 /** Returns a function that gives the reading for `rule-blind`. The queries run beside the rounds, so that they delay no other rule. */
-export function createBlindReading(ports: BlindPorts & LostMetricPorts): (alerted: ReadonlySet<string>) => Reading {
+export function createBlindReading(ports: BlindPorts & SourcePorts): (alerted: ReadonlySet<string>) => Reading {
   const { clock } = ports;
   const report = createProblemLog('looking for the metrics of rules', ports, LASTING_MS);
   let followed = new Map<string, Followed>();
@@ -102,7 +100,7 @@ export function createBlindReading(ports: BlindPorts & LostMetricPorts): (alerte
 }
 
 /** Warns about the metrics that the query of a rule needs, but that have had no series. It never rejects. */
-export async function blindWarnings(ports: Omit<BlindPorts, 'rules' | 'warn'>, rule: Rule): Promise<string[]> {
+export async function blindWarnings(ports: BlindPorts, rule: Rule): Promise<string[]> {
   async function mayExist(need: Need, spanMs: Millis): Promise<boolean> {
     const scope = { instances: null, endMs: Math.floor(ports.clock.now()), spanMs, stepMs: 0 };
     const answer = await sourcesOf(ports, seriesOfNeed(rule, need), scope).catch(() => null);

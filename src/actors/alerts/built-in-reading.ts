@@ -1,21 +1,18 @@
 // The metrics about hosts, brokers, receivers, rules, checks and the cluster that the leader computes for alert rules (core/alerts/built-in.ts).
 import type { BuiltInMetric } from '../../core/alerts/built-in.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
-import type { StoredCheck } from '../../core/checks/stored-check.ts';
-import type { Verdict } from '../../core/checks/vote.ts';
 import type { ControlState } from '../../core/control/control-state.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { OWN_HOSTS } from '../../core/own-hosts.ts';
 import { vedette } from '../../core/proto.ts';
-import type { Clock } from '../../streams/clock.ts';
 import type { CallOptions, MonitorClient } from '../api/monitor-client.ts';
 import type { RuleRuns } from '../promql/rule-runs.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
-import type { UpkeepState } from '../upkeep/upkeep.ts';
-import { type BlindPorts, createBlindReading } from './blind-rules.ts';
+import { createBlindReading } from './blind-rules.ts';
 import { certificateReading, downReading, notRunReading } from './check-readings.ts';
+import type { AlertContext } from './context.ts';
 import type { ClusterTrouble } from './excuses.ts';
 import { followerErrors, type FollowerPorts } from './follower-errors.ts';
 import type { HostList } from './host-list.ts';
@@ -24,15 +21,13 @@ import type { Reading } from './readings.ts';
 import { createTargetReadings, selectorOf, type TargetReadingsPorts } from './target-readings.ts';
 import { backupReading, dashboardCertificateReading, dashboardReading, outageReading } from './upkeep-readings.ts';
 
-export interface BuiltInPorts extends TargetReadingsPorts, BlindPorts, FollowerPorts {
-  readonly clock: Clock;
+export interface BuiltInPorts
+  extends TargetReadingsPorts,
+    FollowerPorts,
+    Pick<AlertContext, 'leaderlessShards' | 'others' | 'verdicts' | 'checks' | 'upkeep'> {
   readonly state: Pick<ControlState, 'brokers' | 'events'>;
-  /** The number of shards whose leader this broker does not know. */
-  readonly leaderlessShards: () => number;
   readonly overloadedBrokers: () => number;
   readonly clocks: () => Pick<ClusterTrouble, 'heard' | 'doubtedClocks'>;
-  /** Clients of the brokers to which this one is connected. */
-  readonly others: () => readonly MonitorClient[];
   /** The time to add to the timeout of a call to one of them, because the links are slow. */
   readonly slackMs?: (() => Millis) | undefined;
   readonly receivers: () => ReadonlyMap<string, unknown>;
@@ -40,10 +35,6 @@ export interface BuiltInPorts extends TargetReadingsPorts, BlindPorts, FollowerP
   readonly outcomes: () => ReadonlyMap<string, string | null>;
   /** The runs of alert rules, and of recording rules. */
   readonly runs: () => readonly RuleRuns[];
-  /** The verdict about each check. */
-  readonly verdicts: () => ReadonlyMap<string, Verdict>;
-  readonly checks: () => ReadonlyMap<string, StoredCheck>;
-  readonly upkeep: UpkeepState;
 }
 
 const ELECTIONS_WITHIN_MS: Millis = 10 * 60 * 1000;

@@ -1,16 +1,17 @@
 // Rules, silences and receivers as they are stored now.
-import { routeTreeKind, TREE_NAME } from '../../core/alerts/alertmanager/route-tree.ts';
+import { type RouteTree, routeTreeKind, TREE_NAME } from '../../core/alerts/alertmanager/route-tree.ts';
 import { createRouted, type Routed } from '../../core/alerts/alertmanager/routed.ts';
 import { builtInRules } from '../../core/alerts/built-in.ts';
 import { inhibitionKind } from '../../core/alerts/inhibitions/inhibition.ts';
 import { receiverKind, ruleKind, silenceKind } from '../../core/alerts/kinds.ts';
+import type { Receivers } from '../../core/alerts/on-call/roster.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
 import { kindOf } from '../../core/alerts/receivers/all.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import type { Labels } from '../../core/alerts/selection.ts';
 import type { Silence } from '../../core/alerts/silence.ts';
 import { withQueryOfRelease } from '../../core/alerts/stored-rule.ts';
-import { cached } from '../../core/cached.ts';
+import { cached, remembered } from '../../core/cached.ts';
 import { type Feature, FEATURES } from '../../core/control/features.ts';
 import { type DocumentPorts, openDocuments } from '../control/document-store.ts';
 
@@ -47,34 +48,9 @@ export const getsAlerts = ([, receiver]: readonly [string, Receiver]): boolean =
 const withoutHeartbeats = new WeakMap<ReadonlyMap<string, Receiver>, ReadonlyMap<string, Receiver>>();
 
 /** A receiver stays the same object until it or the routes change, because senders remember things about it. */
-function joinRoutes(stores: AlertStores, externalLabels: () => Labels | null) {
-  const joined = new WeakMap<object, { readonly routed: Routed; readonly ofReceivers: WeakMap<Receiver, Receiver> }>();
-  let last: { readonly inputs: readonly unknown[]; readonly all: ReadonlyMap<string, Receiver> } | undefined;
-
-  function current() {
-    const tree = stores.routes.all().get(TREE_NAME);
-    return (
-      tree && cached(joined, tree, () => ({ routed: createRouted(tree, externalLabels), ofReceivers: new WeakMap() }))
-    );
-  }
-
-  function allReceivers(): ReadonlyMap<string, Receiver> {
-    const stored = stores.receivers.all();
-    const known = current();
-    if (known === undefined) return stored;
-    if (last?.inputs[0] === stored && last.inputs[1] === known) return last.all;
-    const withRoutes = (receiver: Receiver): Receiver =>
-      receiver.alertmanager
-        ? cached(known.ofReceivers, receiver, () => ({ ...receiver, routed: known.routed }))
-        : receiver;
-    last = {
-      inputs: [stored, known],
-      all: new Map([...stored].map(([name, receiver]) => [name, withRoutes(receiver)])),
-    };
-    return last.all;
-  }
-
-  return { allReceivers, routed: () => current()?.routed };
+function joinRoutes(routed: Routed): { readonly routed: Routed; readonly join: (stored: Receivers) => Receivers } {
+  const withRoutes = remembered((one: Receiver): Receiver => (one.alertmanager ? { ...one, routed } : one));
+  return { routed, join: remembered((stored) => new Map([...stored].map(([name, one]) => [name, withRoutes(one)]))) };
 }
 
 export function createAlertDocuments(
@@ -83,7 +59,12 @@ export function createAlertDocuments(
   externalLabels: () => Labels | null = () => ({}),
 ): AlertDocuments {
   let last: { formats: number; stored: object; all: ReadonlyMap<string, Rule> } | undefined;
-  const { allReceivers, routed } = joinRoutes(stores, externalLabels);
+  const ofTree = remembered((tree: RouteTree) => joinRoutes(createRouted(tree, externalLabels)));
+  function routes(): ReturnType<typeof joinRoutes> | undefined {
+    const tree = stores.routes.all().get(TREE_NAME);
+    return tree && ofTree(tree);
+  }
+  const allReceivers = (): Receivers => routes()?.join(stores.receivers.all()) ?? stores.receivers.all();
   return {
     rules() {
       const formats = FEATURES.filter(has).length;
@@ -94,6 +75,6 @@ export function createAlertDocuments(
     silences: stores.silences.all,
     receivers: () => cached(withoutHeartbeats, allReceivers(), (map) => new Map([...map].filter(getsAlerts))),
     allReceivers,
-    routed,
+    routed: () => routes()?.routed,
   };
 }

@@ -1,34 +1,20 @@
 // Answers the request for a drill (drill.ts): finds the host, the rule and the time that it means.
-import type { Routed } from '../../core/alerts/alertmanager/routed.ts';
-import type { Dispatch } from '../../core/alerts/dispatch.ts';
 import { NO_TIES, tiesOf } from '../../core/alerts/inhibitions/ties.ts';
 import { momentIn, nextMomentOf } from '../../core/alerts/on-call/wall-clock.ts';
 import { refuseUnclearZone } from '../../core/alerts/unclear-zones.ts';
 import { checkZone } from '../../core/alerts/weekly.ts';
 import { hostFinder } from '../../core/checks/owner.ts';
-import type { StoredCheck } from '../../core/checks/stored-check.ts';
 import { didYouMean } from '../../core/did-you-mean.ts';
 import { invalidArgument } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { labelsOfHost } from '../../core/labels.ts';
 import { namesOfHost, OWN_HOSTS } from '../../core/own-hosts.ts';
 import { durationOf } from '../../core/units.ts';
-import type { Clock } from '../../streams/clock.ts';
 import { runWork } from '../../streams/run-work.ts';
-import type { QueryPool } from '../api/query-client.ts';
 import type { Json } from '../api/table/json.ts';
-import type { Completeness } from '../control/document-store.ts';
 import { createFetchHosts } from '../queries/fetch-hosts.ts';
-import type { Alerts } from './alerts.ts';
-import type { AlertDocuments } from './documents.ts';
+import type { AlertContext } from './context.ts';
 import { runDrill } from './drill.ts';
-import type { ExternalLabels } from './external-labels.ts';
-
-export interface DrillPorts {
-  readonly pool: QueryPool;
-  readonly clock: Clock;
-  readonly checks: () => ReadonlyMap<string, StoredCheck>;
-}
 
 function momentOfDrill({ at = 'now', zone = 'UTC' }: Json<'NewDrill'>, now: Millis): Millis {
   refuseUnclearZone(checkZone(zone, 'zone'), undefined, 'zone');
@@ -48,68 +34,57 @@ function momentOfDrill({ at = 'now', zone = 'UTC' }: Json<'NewDrill'>, now: Mill
   );
 }
 
-/** Resolves to the routes of alertmanager.yml, when they know the current external labels. */
-export async function readyRoutes(
-  documents: AlertDocuments,
-  externalLabels: ExternalLabels,
-): Promise<Routed | undefined> {
-  const routed = documents.routed();
-  // The question makes the routes read the labels.
-  if (routed?.isReady() !== undefined) await externalLabels();
-  return routed;
-}
-
-export function createDrill(
-  { pool, clock, checks }: DrillPorts,
-  dispatch: () => Dispatch,
-  completeness: () => Promise<Completeness>,
-  routes: () => Promise<Routed | undefined>,
-): Alerts['drill'] {
-  return async (request, signal) => {
-    const { host: named = '', labels = {} } = request;
-    const atMs = momentOfDrill(request, clock.now());
-    const { incompleteReason } = await completeness();
-    const list = named === '' ? undefined : await createFetchHosts(pool)(['*', OWN_HOSTS]);
-    const hosts = list?.hosts ?? [];
-    const host =
-      hosts.find(({ hostId }) => hostId === named) ?? hosts.find(({ hostId }) => namesOfHost(hostId).includes(named));
-    const isCheck = checks().has(named);
-    const usual = named === '' ? 'drill' : isCheck && host === undefined ? 'check-down' : 'host-offline';
-    const name = request.rule || labels['alertname'] || usual;
-    const routed = await routes();
-    const real = dispatch();
-    // The rules of Prometheus are stored under other names if several have the same.
-    const rule = real.rules.get(name) ?? [...real.rules.values()].find(({ prometheus }) => prometheus?.name === name);
-    const ids = hosts.map(({ hostId }) => hostId);
-    const warnings = [
-      incompleteReason,
-      list?.complete === false && 'the list of hosts is incomplete, so labels may be missing',
-      named !== '' &&
-        host === undefined &&
-        !isCheck &&
-        `there is no host ${JSON.stringify(named)}, so the alert has no labels of a host${didYouMean(named, ids, '')}`,
-      rule === undefined &&
-        name !== usual &&
-        `there is no rule ${JSON.stringify(name)}, so the drill imagines one${didYouMean(name, [...real.rules.keys()], '')}`,
-      rule?.off === true && `the rule ${rule.name} is switched off, so it raises no real alert`,
-    ].filter((text) => typeof text === 'string');
-    const byId = new Map(hosts.map((each) => [each.hostId, each]));
-    const around = {
-      hosts: byId,
-      isComplete: true,
-      findHost: hostFinder(hosts),
-      checkOf: (of: string) => checks().get(of)?.check,
-    };
-    const about = { rule: rule?.name ?? name, subject: named, host: host?.hostId ?? '', severity: '', labels };
-    const ties = tiesOf(about, rule, NO_TIES, around);
-    const hostLabels = labelsOfHost(byId.get(ties.host) ?? host);
-    const imagined = { rule: about.rule, host: host?.hostId ?? named, hostLabels, ties };
-    // Routes then see these labels alone, without the name and the severity of an imagined rule.
-    const isBare = routed !== undefined && name === 'drill' && rule === undefined;
-    const given = isBare ? { alertname: '', ...labels } : labels;
-    return {
-      ...(await runWork(runDrill(real, { ...imagined, labels: given, atMs }, routed), clock, signal)),
-      warnings,
-    };
+export async function answerDrill(
+  ports: AlertContext,
+  request: Json<'NewDrill'>,
+  signal?: AbortSignal,
+): Promise<Json<'Drill'>> {
+  const { pool, clock, checks, stores, dispatch } = ports;
+  const { host: named = '', labels = {} } = request;
+  const atMs = momentOfDrill(request, clock.now());
+  const { incompleteReason } = await stores.rules.completeness();
+  const list = named === '' ? undefined : await createFetchHosts(pool)(['*', OWN_HOSTS]);
+  const hosts = list?.hosts ?? [];
+  const host =
+    hosts.find(({ hostId }) => hostId === named) ?? hosts.find(({ hostId }) => namesOfHost(hostId).includes(named));
+  const isCheck = checks().has(named);
+  const usual = named === '' ? 'drill' : isCheck && host === undefined ? 'check-down' : 'host-offline';
+  const name = request.rule || labels['alertname'] || usual;
+  const routed = ports.routed();
+  // The question makes the routes read the current external labels.
+  if (routed?.isReady() !== undefined) await ports.externalLabels();
+  const real = dispatch();
+  // The rules of Prometheus are stored under other names if several have the same.
+  const rule = real.rules.get(name) ?? [...real.rules.values()].find(({ prometheus }) => prometheus?.name === name);
+  const ids = hosts.map(({ hostId }) => hostId);
+  const warnings = [
+    incompleteReason,
+    list?.complete === false && 'the list of hosts is incomplete, so labels may be missing',
+    named !== '' &&
+      host === undefined &&
+      !isCheck &&
+      `there is no host ${JSON.stringify(named)}, so the alert has no labels of a host${didYouMean(named, ids, '')}`,
+    rule === undefined &&
+      name !== usual &&
+      `there is no rule ${JSON.stringify(name)}, so the drill imagines one${didYouMean(name, [...real.rules.keys()], '')}`,
+    rule?.off === true && `the rule ${rule.name} is switched off, so it raises no real alert`,
+  ].filter((text) => typeof text === 'string');
+  const byId = new Map(hosts.map((each) => [each.hostId, each]));
+  const around = {
+    hosts: byId,
+    isComplete: true,
+    findHost: hostFinder(hosts),
+    checkOf: (of: string) => checks().get(of)?.check,
+  };
+  const about = { rule: rule?.name ?? name, subject: named, host: host?.hostId ?? '', severity: '', labels };
+  const ties = tiesOf(about, rule, NO_TIES, around);
+  const hostLabels = labelsOfHost(byId.get(ties.host) ?? host);
+  const imagined = { rule: about.rule, host: host?.hostId ?? named, hostLabels, ties };
+  // Routes then see these labels alone, without the name and the severity of an imagined rule.
+  const isBare = routed !== undefined && name === 'drill' && rule === undefined;
+  const given = isBare ? { alertname: '', ...labels } : labels;
+  return {
+    ...(await runWork(runDrill(real, { ...imagined, labels: given, atMs }, routed), clock, signal)),
+    warnings,
   };
 }

@@ -12,7 +12,6 @@
 //   3. Each evaluation gives each alert of its rule one verdict (core/alerts/verdict.ts).
 //   4. While an alert waits for its `for`, every round is recorded. So a new leader knows until when it was observed.
 
-import type { ControlChange } from '../../core/control/control-state.ts';
 import { type Alert, alertKey, type AgreedAlert, isFromPrometheus } from '../../core/alerts/alert-log.ts';
 import { RULE_FAILING_METRIC } from '../../core/alerts/built-in.ts';
 import { hostOf } from '../../core/alerts/findings.ts';
@@ -23,7 +22,7 @@ import { VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { sameLabels } from '../../core/names.ts';
-import { createSpareRoom, type TokenHosts, withSpare } from '../../core/spare-room.ts';
+import { createSpareRoom, withSpare } from '../../core/spare-room.ts';
 import { each } from '../../core/work.ts';
 import type { AlertPhase } from '../../machines/alert.ts';
 import { during } from '../../streams/activity.ts';
@@ -32,25 +31,21 @@ import { repeat } from '../../streams/repeat.ts';
 import { runWork } from '../../streams/run-work.ts';
 import { createRuleRunner, type RuleRuns } from '../promql/rule-runs.ts';
 import { ALERT_UNITS, type ApplyPorts, applyRule } from './apply-reading.ts';
+import type { AlertContext } from './context.ts';
 import { tellsOfOverload } from './excuses.ts';
 import type { Readings } from './readings.ts';
 import { isRoutedAlike, type Router } from './routing-fields.ts';
 import type { WatchedAlert, WatchPorts } from './watched-alert.ts';
 import { isWaiting, notesOfEnd, phaseOfAlert, settleTimes, watchAlert } from './watched-alert.ts';
 
-export interface EvaluatorPorts extends WatchPorts, Pick<ApplyPorts, 'excuses' | 'evidence'> {
-  readonly isLeading: () => boolean;
+export interface EvaluatorPorts
+  extends WatchPorts,
+    Pick<ApplyPorts, 'excuses' | 'evidence'>,
+    Pick<AlertContext, 'isLeading' | 'rules' | 'tokenHosts' | 'recorded' | 'record' | 'warn'> {
   readonly readings: Pick<Readings, 'read' | 'refresh'>;
-  readonly rules: () => ReadonlyMap<string, Rule>;
   readonly router: () => Router;
-  readonly tokenHosts: TokenHosts;
-  /** The alerts in the state of the control group. */
-  readonly recorded: () => ReadonlyMap<string, AgreedAlert>;
   /** True with the format `release-0.5`. */
   readonly recordsUnknown?: () => boolean;
-  /** Resolves to false if the change was not made, or may not have been. */
-  readonly record: (change: ControlChange) => Promise<boolean>;
-  readonly warn: (message: string) => void;
 }
 
 const { readConcurrency, everyMs, activeMax, entryLengthMax, prometheus, reasonEveryMs } = limits.alerts;
@@ -186,9 +181,8 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
     }
     readPrometheusRules(rules);
     await readings.refresh();
-    const due = [...rules.values()].filter(isDue);
     // In parallel, so that neither the timeouts of a dead broker nor the round trips of a slow link add up.
-    await forEachConcurrently(due, readConcurrency, async (rule) => {
+    await forEachConcurrently([...rules.values()].filter(isDue), readConcurrency, async (rule) => {
       if (isLeading()) await evaluateRule(rule);
     });
     if (isLeading()) await finishRound(rules, () => true);

@@ -32,14 +32,12 @@ import type { Millis } from '../../core/ids.ts';
 import { hostIdFrom, instanceName } from '../../core/instances.ts';
 import { limits } from '../../core/limits.ts';
 import { LOOKBACK_MS } from '../../core/promql/evaluate.ts';
-import type { RecordingRule } from '../../core/promql/recording-rule.ts';
 import { labelKey, type Labels } from '../../core/promql/samples.ts';
 import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
-import type { RuleRuns } from '../promql/rule-runs.ts';
+import type { AlertContext } from './context.ts';
 import { needsWatching, newAgentsOf } from './new-agents.ts';
-import type { HostList } from './host-list.ts';
 import { createSourceStates, guessSources, type SourceStates } from './source-states.ts';
-import { type Grouped, type Scope, type Source, sourcesOf, type TrackPorts, tracksOf } from './source-tracks.ts';
+import { type Grouped, type Scope, type Source, type SourcePorts, sourcesOf, tracksOf } from './source-tracks.ts';
 
 /** What has been found out about the sources of one alert. It is replaced whenever the rule sees the problem. */
 export interface SourceSearch {
@@ -75,11 +73,7 @@ export interface Evidence {
   confirm(rule: Rule, claims: readonly Claim[]): AsyncIterable<readonly Claim[]>;
 }
 
-export interface EvidencePorts extends TrackPorts {
-  readonly list: HostList;
-  readonly recordingRules: { all(): readonly RecordingRule[]; readonly runs: RuleRuns };
-  readonly warn: (message: string) => void;
-}
+export type EvidencePorts = SourcePorts & Pick<AlertContext, 'recordingRules' | 'warn'>;
 
 /** Claims whose alerts are tied to an input by the same labels. */
 interface Batch extends Grouped {

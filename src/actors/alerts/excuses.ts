@@ -10,7 +10,7 @@ import type { Rule } from '../../core/alerts/rule.ts';
 import { remembered } from '../../core/cached.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
+import type { AlertContext } from './context.ts';
 
 /** The trouble of the brokers, as one of them sees it. Times are monotonic. */
 export interface ClusterTrouble {
@@ -39,20 +39,13 @@ export interface Excuses {
   mayLackRows(rule: Rule, isPartial: boolean): boolean;
 }
 
-export interface ExcusesPorts {
-  readonly trouble: () => ClusterTrouble;
-  readonly leaderlessShards: () => number;
-  readonly rules: () => ReadonlyMap<string, Rule>;
-  readonly clock: Clock;
-}
-
 const { rowsLateMs, excusedMaxMs } = limits.alerts;
 const needsAllRows = remembered((rule: Rule) => firesOnMissingRows(rule));
 
 export const tellsOfOverload = ({ metric, isBuiltIn, off }: Rule): boolean =>
   metric === OVERLOAD_METRIC && isBuiltIn && !off;
 
-export function createExcuses({ trouble, leaderlessShards, rules, clock }: ExcusesPorts): Excuses {
+export function createExcuses({ trouble, leaderlessShards, rules, clock }: AlertContext): Excuses {
   /** For each rule, the time since which it has been in doubt without interruption. */
   const doubtedSince = new Map<string, Millis>();
   let isOverloadTold = false;

@@ -3,42 +3,18 @@
 // Invariant: an alert is recorded and sent without it. The work fits into the time for which a message waits for more alerts anyway, and
 // the notifier adds at most `waitMs`.
 import { type AgreedAlert, alertId, explanationToProto } from '../../core/alerts/alert-log.ts';
-import {
-  explanationOf,
-  type HostTimes,
-  isExplainable,
-  questionAbout,
-  withChange,
-  withWaits,
-} from '../../core/alerts/explanation.ts';
+import { explanationOf, isExplainable, questionAbout, withChange, withWaits } from '../../core/alerts/explanation.ts';
 import { changeSourcesOf, concernedHost, recentChangeText } from '../../core/alerts/recent-change.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { cached } from '../../core/cached.ts';
-import type { ControlChange, ControlState } from '../../core/control/control-state.ts';
 import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
 import type { FoundWaits } from '../../core/waits/waited.ts';
-import type { Clock } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
 import { withDeadline } from '../../streams/run-work.ts';
-import type { Explain } from '../explain/explain.ts';
+import type { AlertContext } from './context.ts';
 import type { Waits } from './waits.ts';
-
-export interface ExplainerPorts {
-  /** True if this broker leads the control group, and the cluster can record explanations. */
-  readonly isOn: () => boolean;
-  readonly recorded: () => ReadonlyMap<string, AgreedAlert>;
-  readonly rules: () => ReadonlyMap<string, Rule>;
-  readonly hosts: () => ReadonlyMap<string, HostTimes>;
-  readonly explain: Pick<Explain, 'find'>;
-  readonly waits: Waits;
-  readonly state: Pick<ControlState, 'documents'>;
-  /** Resolves to false if the change was not made, or may not have been. */
-  readonly record: (change: ControlChange) => Promise<boolean>;
-  readonly clock: Clock;
-  readonly warn: (message: string) => void;
-}
 
 export interface Explainer {
   /** Looks for alerts that have fired. It also does so every second. */
@@ -59,18 +35,18 @@ const CHECK_EVERY_MS = 1_000;
 
 /** Says what the alert waits for, then what was changed, and then which series have moved. */
 function wholeExplanation(
-  ports: ExplainerPorts,
+  ports: AlertContext,
   { alert, rule }: Task,
   answer: vedette.v1.IExplainResponse,
   waits: FoundWaits | null,
 ) {
-  const sources = changeSourcesOf(ports.state.documents, (host) => ports.hosts().get(host));
+  const sources = changeSourcesOf(ports.state.documents, (host) => ports.list.hosts().get(host));
   const found = explanationOf(alert, rule, answer, sources.hostOf(alert.host));
   const change = recentChangeText(alert, rule, found, waits?.waitsFor ?? [], sources);
   return withWaits(withChange(found, change, alert), waits, alert);
 }
 
-export function createExplainer(ports: ExplainerPorts): Explainer {
+export function createExplainer(ports: AlertContext, chains: Waits): Explainer {
   const { clock } = ports;
   /** The alerts that have fired within `freshMs` and have no explanation, by id. */
   const tasks = new Map<string, Task>();
@@ -78,7 +54,7 @@ export function createExplainer(ports: ExplainerPorts): Explainer {
   let workers = 0;
   let isRecording = false;
   let isStopped = false;
-  const isOn = () => !isStopped && ports.isOn();
+  const isOn = () => !isStopped && ports.isLeading();
 
   const fail = (task: Task) => {
     task.state = ++task.attempts < attemptsMax ? 'failed' : 'done';
@@ -103,11 +79,11 @@ export function createExplainer(ports: ExplainerPorts): Explainer {
     task.state = 'asked';
     const deadline = { timeoutMs: deadlineMs, timedOut: () => unavailable('no answer in time') };
     try {
-      const question = questionAbout(alert, rule, ports.hosts().get(alert.host));
+      const question = questionAbout(alert, rule, ports.list.hosts().get(alert.host));
       const [answer, waits] = await withDeadline(clock, deadline, (signal) =>
         Promise.all([
           isExplainable(alert, rule) ? ports.explain.find(question, signal) : { complete: true },
-          ports.waits.find(alert, rule, signal),
+          chains.find(alert, rule, signal),
         ]),
       );
       const explanation = wholeExplanation(ports, task, answer, waits);
@@ -143,7 +119,7 @@ export function createExplainer(ports: ExplainerPorts): Explainer {
     for (const alert of fresh) {
       const rule = rules.get(alert.rule);
       if (ids.size >= room || rule === undefined) continue;
-      if (concernedHost(alert) === '' && !ports.waits.mayWait(alert, rule)) continue;
+      if (concernedHost(alert) === '' && !chains.mayWait(alert, rule)) continue;
       ids.add(alertId(alert));
       const task = cached(tasks, alertId(alert), (): Task => ({ alert, rule, state: 'waiting', attempts: 0 }));
       if (task.state === 'failed') task.state = 'waiting';

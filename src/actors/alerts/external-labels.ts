@@ -4,10 +4,9 @@ import { isFromPrometheus } from '../../core/alerts/alert-log.ts';
 import { kindOf } from '../../core/alerts/receivers/all.ts';
 import { cached } from '../../core/cached.ts';
 import type { Millis } from '../../core/ids.ts';
-import { isMissingData } from '../../core/promql/warnings.ts';
 import { CONFIG_ERROR, EXTERNAL_LABEL } from '../../core/scrape-targets/config-series.ts';
 import type { Clock } from '../../streams/clock.ts';
-import { resultSeries, type RuleQueries } from './promql-values.ts';
+import { type RuleQueries, seriesAt } from './promql-values.ts';
 import type { SendAlerts } from './sender.ts';
 
 type Labels = Readonly<Record<string, string>>;
@@ -23,15 +22,14 @@ export function createExternalLabels(promql: RuleQueries, clock: Clock): Externa
   let last = { labels: Promise.resolve<Labels>({}), at: Number.NEGATIVE_INFINITY };
 
   async function read(before: Labels): Promise<Labels> {
-    const now = clock.now();
-    const { value, warnings } = await promql.query(QUERY, { startMs: now, endMs: now, stepMs: 0 }, { isRule: true });
+    const { series, complete } = await seriesAt(promql, QUERY, clock.now());
     const values = new Map<string, string[]>();
-    for (const { labels, has } of resultSeries(value))
+    for (const { labels, has } of series)
       if (has[0] === 1) cached(values, labels['name'] ?? '', () => []).push(labels['value'] ?? '');
     const agreed = [...values].flatMap(([name, [one, other]]) =>
       one && other === undefined ? [[name, one] as const] : [],
     );
-    return { ...(warnings.some(isMissingData) && before), ...Object.fromEntries(agreed) };
+    return { ...(!complete && before), ...Object.fromEntries(agreed) };
   }
 
   return () => {

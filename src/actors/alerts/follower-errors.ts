@@ -1,11 +1,9 @@
 // What `rule-failing` says about the PrometheusRules of a cluster. Their rules may be missing or out of date, so no evaluation fails.
 import { FOLLOWER_HOST, objectBehind } from '../../core/kubernetes/rule-source.ts';
 import type { BlindPorts } from './blind-rules.ts';
+import type { AlertContext } from './context.ts';
 
-export interface FollowerPorts extends Pick<BlindPorts, 'rules' | 'recordingRules'> {
-  /** The problems that `vedette alerts follow` reports, or null if it is silent. */
-  readonly followerProblems: () => readonly string[] | null;
-}
+export type FollowerPorts = BlindPorts & Pick<AlertContext, 'followerProblems'>;
 
 const SILENT = '"vedette alerts follow" is silent, so new and changed PrometheusRules are not applied';
 /** Matches the problems of provisioning/cluster-rules.ts. */

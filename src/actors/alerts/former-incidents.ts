@@ -9,8 +9,7 @@ import { maskedUrl, type Receiver } from '../../core/alerts/receiver.ts';
 import { cached } from '../../core/cached.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { SendAlerts } from './sender.ts';
+import type { AlertContext } from './context.ts';
 
 export interface FormerIncidents {
   /** @param alerts those that the receiver has got. Resolves after the first attempt. */
@@ -19,11 +18,7 @@ export interface FormerIncidents {
   retry(): void;
 }
 
-export interface FormerIncidentsPorts {
-  readonly send: SendAlerts;
-  readonly clock: Clock;
-  readonly warn: (message: string) => void;
-}
+export type FormerIncidentsPorts = Pick<AlertContext, 'send' | 'clock' | 'warn'>;
 
 /** The open incidents of one key. Times are monotonic. */
 interface Open {

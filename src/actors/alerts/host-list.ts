@@ -3,10 +3,9 @@
 import { describeError, unavailable } from '../../core/errors.ts';
 import { isLeaving, LEAVING_LABEL } from '../../core/kubernetes/leaving.ts';
 import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
 import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
-import type { QueryPool } from '../api/query-client.ts';
 import { createFetchHosts, type HostAnswer } from '../queries/fetch-hosts.ts';
+import type { AlertContext } from './context.ts';
 
 type Hosts = ReadonlyMap<string, HostAnswer>;
 
@@ -41,11 +40,7 @@ function withLeavingNodes(hosts: readonly HostAnswer[]): readonly HostAnswer[] {
   }));
 }
 
-export function createHostList(ports: {
-  readonly pool: QueryPool;
-  readonly clock: Clock;
-  readonly warn: (message: string) => void;
-}): HostList {
+export function createHostList(ports: Pick<AlertContext, 'pool' | 'clock' | 'warn'>): HostList {
   const fetchHosts = createFetchHosts(ports.pool);
   const report = createProblemLog('listing the hosts for alerts', ports, LASTING_MS);
   let hosts: Hosts = new Map();

@@ -2,17 +2,9 @@
 import { BUILT_IN_ROWS } from '../../core/alerts/inhibitions/built-in.ts';
 import type { Inhibition } from '../../core/alerts/inhibitions/inhibition.ts';
 import { equalWarnings, selectorWarnings } from '../../core/alerts/selection-warnings.ts';
-import { type KnownNames, NOT_CHECKED } from '../../core/alerts/warnings.ts';
-import type { ControlState } from '../../core/control/control-state.ts';
+import { NOT_CHECKED } from '../../core/alerts/warnings.ts';
 import type { Alerts } from './alerts.ts';
-import type { AlertDocuments, AlertStores } from './documents.ts';
-
-export interface InhibitionsPorts {
-  readonly state: Pick<ControlState, 'alerts'>;
-  readonly documents: AlertDocuments;
-  readonly store: AlertStores['inhibitions'];
-  readonly readNames: () => Promise<KnownNames | null>;
-}
+import type { AlertContext } from './context.ts';
 
 /** No user's name can have a colon. */
 const BUILT_IN = Object.entries(BUILT_IN_ROWS).map(([name, { shown }]) => ({
@@ -22,12 +14,12 @@ const BUILT_IN = Object.entries(BUILT_IN_ROWS).map(([name, { shown }]) => ({
   ...shown,
 }));
 
-export function createInhibitions(ports: InhibitionsPorts): Alerts['inhibitions'] {
-  const { state, documents, store } = ports;
+export function createInhibitions(ports: AlertContext): Alerts['inhibitions'] {
+  const store = ports.stores.inhibitions;
 
   async function warningsAbout({ source, target, equal }: Inhibition): Promise<string[]> {
-    const names = await ports.readNames();
-    const known = { names, rules: [...documents.rules().values()], alerts: [...state.alerts.active.values()] };
+    const names = await ports.names.read();
+    const known = { names, rules: [...ports.rules().values()], alerts: [...ports.recorded().values()] };
     return [
       ...(names === null ? [NOT_CHECKED] : []),
       ...selectorWarnings({ matchers: source }, known).map((warning) => `source: ${warning}`),

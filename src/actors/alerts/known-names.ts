@@ -3,7 +3,6 @@ import { BUILT_IN_METRICS } from '../../core/alerts/built-in.ts';
 import type { KnownNames } from '../../core/alerts/warnings.ts';
 import { cached } from '../../core/cached.ts';
 import { checkKind } from '../../core/checks/stored-check.ts';
-import type { ControlState } from '../../core/control/control-state.ts';
 import { describeError } from '../../core/errors.ts';
 import type { SeriesDefinition } from '../../core/frame.ts';
 import type { Millis } from '../../core/ids.ts';
@@ -11,20 +10,14 @@ import { joinLabels, labelsOfHost } from '../../core/labels.ts';
 import { NO_HOST, OWN_HOSTS, ownHostOf } from '../../core/own-hosts.ts';
 import { vedette } from '../../core/proto.ts';
 import { each } from '../../core/work.ts';
-import type { Clock } from '../../streams/clock.ts';
 import { createQueryQueue } from '../../streams/concurrency.ts';
 import { runWork } from '../../streams/run-work.ts';
 import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
-import type { QueryPool } from '../api/query-client.ts';
 import { createFetchHosts } from '../queries/fetch-hosts.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
+import type { AlertContext } from './context.ts';
 
-export interface NamesPorts {
-  readonly pool: QueryPool;
-  readonly state: Pick<ControlState, 'brokers' | 'documents'>;
-  readonly clock: Clock;
-  readonly warn: (message: string) => void;
-}
+type NamesPorts = Pick<AlertContext, 'pool' | 'state' | 'clock' | 'warn'>;
 
 const RECENT_MS: Millis = 60_000;
 const NAMES_WITHIN_MS: Millis = 5 * 60 * 1000;

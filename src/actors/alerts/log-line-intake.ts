@@ -1,25 +1,21 @@
 // Takes the journal's lines from agents, and has the control group store them (core/log-lines/excerpts.ts).
 //
 // Invariant: the changes of a broker wait in one queue, with those that record alerts. So only a few calls may be in it, and none waits.
-import type { ControlChange, ControlState } from '../../core/control/control-state.ts';
+import type { ControlState } from '../../core/control/control-state.ts';
 import type { Feature } from '../../core/control/features.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { type Millis, parseHostId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { lastLines, OF_CONTAINER, plainText } from '../../core/log-lines/lines.ts';
 import type { vedette } from '../../core/proto.ts';
-import { createSpareRoom, type TokenHosts, withSpare } from '../../core/spare-room.ts';
-import type { Clock } from '../../streams/clock.ts';
+import { createSpareRoom, withSpare } from '../../core/spare-room.ts';
 import { hostCheck } from '../access/tokens.ts';
 import type { MonitorService } from '../api/monitor-service.ts';
+import type { AlertContext } from './context.ts';
 
-export interface LogLineIntakePorts {
+export interface LogLineIntakePorts extends Pick<AlertContext, 'change' | 'caughtUp' | 'tokenHosts' | 'clock'> {
   readonly state: Pick<ControlState, 'excerpts'>;
   readonly features: () => ReadonlySet<Feature>;
-  readonly change: (change: ControlChange) => Promise<number>;
-  readonly caughtUp: () => Promise<void>;
-  readonly tokenHosts: TokenHosts;
-  readonly clock: Clock;
 }
 
 const { perHostMax, max, callGapMs, callsAtOnce } = limits.logLines;

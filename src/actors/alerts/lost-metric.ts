@@ -8,21 +8,16 @@ import type { Rule } from '../../core/alerts/rule.ts';
 import type { Millis } from '../../core/ids.ts';
 import { hostIdFrom } from '../../core/instances.ts';
 import { limits } from '../../core/limits.ts';
-import type { HostList } from './host-list.ts';
 import { createSourceStates } from './source-states.ts';
 import {
   type Grouped,
   type Scope,
   type Source,
+  type SourcePorts,
   sourcesOf,
-  type TrackPorts,
   tracksOf,
   valueRangeOf,
 } from './source-tracks.ts';
-
-export interface LostMetricPorts extends TrackPorts {
-  readonly list: HostList;
-}
 
 /** `missing`: it has no series, but it may never have had one, may be rare, or its sources may be down. */
 export type Presence = 'present' | 'missing' | { readonly lost: Past };
@@ -41,7 +36,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 const instancesOf = (sources: readonly Source[]): string[] => sources.map(({ labels }) => labels['instance'] ?? '');
 const lastOf = (tracks: readonly Track[]): Millis => Math.max(...tracks.map(({ times }) => times.at(-1) ?? 0));
 
-async function originOf(ports: LostMetricPorts, { labels, times }: Track, scope: Scope): Promise<Origin> {
+async function originOf(ports: SourcePorts, { labels, times }: Track, scope: Scope): Promise<Origin> {
   // A step has its newest sample, so the first one may be up to a step earlier.
   const endMs = (times[0] ?? 0) - pastStepMs;
   if (endMs <= scope.endMs - scope.spanMs) return 'unknown';
@@ -57,7 +52,7 @@ async function originOf(ports: LostMetricPorts, { labels, times }: Track, scope:
 }
 
 /** Null if the sources have had no sample of it. */
-async function absenceOf(ports: LostMetricPorts, series: Grouped, sources: readonly Source[]): Promise<Absence | null> {
+async function absenceOf(ports: SourcePorts, series: Grouped, sources: readonly Source[]): Promise<Absence | null> {
   const endMs = Math.floor(ports.clock.now());
   const scope: Scope = { instances: instancesOf(sources), endMs, spanMs: pastMs, stepMs: pastStepMs };
   const tracks = sources.length === 0 ? [] : await tracksOf(ports, series, scope);
@@ -79,7 +74,7 @@ async function absenceOf(ports: LostMetricPorts, series: Grouped, sources: reado
 }
 
 /** True if a source has reported since the last sample, or was removed from a host that has. */
-async function isLeftOut(ports: LostMetricPorts, { sources, lastMs, graceMs }: Absence): Promise<boolean> {
+async function isLeftOut(ports: SourcePorts, { sources, lastMs, graceMs }: Absence): Promise<boolean> {
   const nowMs = Math.floor(ports.clock.now());
   const states = createSourceStates(ports, sources, (instances, rhythmMs) => {
     const spanMs = graceMs + rhythmMs;
@@ -105,7 +100,7 @@ export const seriesOfNeed = (rule: Rule, { metric, matchers }: Need): Grouped =>
 });
 
 /** Returns a function that looks once. It gives null if a shard cannot be read, and rejects with a VedetteError. */
-export function followMetric(ports: LostMetricPorts, series: Grouped): () => Promise<Presence | null> {
+export function followMetric(ports: SourcePorts, series: Grouped): () => Promise<Presence | null> {
   let known: readonly Source[] | null = null;
   /** Undefined until the metric has been missed. */
   let absence: Absence | null | undefined;

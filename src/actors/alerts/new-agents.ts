@@ -5,10 +5,9 @@ import { parseRule, type Rule } from '../../core/alerts/rule.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { parseSelector, splitSelectors } from '../../core/names.ts';
-import type { HostList } from './host-list.ts';
 import { lastRange, narrowed, ruleSamples } from './rule-samples.ts';
 import { lastPoint } from './series-values.ts';
-import type { TrackPorts } from './source-tracks.ts';
+import type { SourcePorts } from './source-tracks.ts';
 
 const { newAgentMs } = limits.alerts;
 const UPTIME = parseRule('uptime', { metric: 'vedette.agent.uptime', fn: 'last', threshold: 0 });
@@ -29,7 +28,7 @@ export function needsWatching(rule: Rule, isMissing: boolean): boolean {
 
 /** The times at which the new agents of these hosts have started. @throws VedetteError */
 export async function newAgentsOf(
-  { pool, clock, list }: TrackPorts & { readonly list: HostList },
+  { pool, clock, list }: SourcePorts,
   hosts: readonly string[],
 ): Promise<ReadonlyMap<string | undefined, Millis>> {
   const listed = [...new Set(hosts)].filter((id) => list.hosts().get(id)?.kind === 'host');

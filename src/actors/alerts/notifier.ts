@@ -16,8 +16,6 @@ import type { NotifiedAlert } from '../../core/alerts/notification.ts';
 import { maskedUrl, type Receiver } from '../../core/alerts/receiver.ts';
 import { kindOf } from '../../core/alerts/receivers/all.ts';
 import { cached } from '../../core/cached.ts';
-import type { ControlChange } from '../../core/control/control-state.ts';
-import type { Feature } from '../../core/control/features.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { type Excerpts, isAboutFailure } from '../../core/log-lines/excerpts.ts';
@@ -25,32 +23,26 @@ import { type OutboxEffect, type OutboxEvent, outboxMachine } from '../../machin
 import { during } from '../../streams/activity.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
 import { timeRange } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import type { Random } from '../../streams/random.ts';
 import { repeat } from '../../streams/repeat.ts';
 import { runMachine, type Untimed } from '../../streams/run-machine.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
+import type { AlertContext } from './context.ts';
 import { createFormerIncidents, type FormerIncidents, type FormerIncidentsPorts } from './former-incidents.ts';
 import type { Outcome } from './sender.ts';
 
-export interface NotifierPorts extends FormerIncidentsPorts {
+export interface NotifierPorts
+  extends FormerIncidentsPorts,
+    Pick<AlertContext, 'isLeading' | 'dispatch' | 'hasFeature' | 'record' | 'random' | 'inspector'> {
   readonly self: string;
-  readonly isLeading: () => boolean;
-  readonly dispatch: () => Dispatch;
   /** Includes those that get no alerts. */
   readonly receivers: () => ReadonlyMap<string, Receiver>;
   /** The hosts, as the last evaluation saw them. */
   readonly hosts: () => ReadonlyMap<string, HostAnswer>;
-  readonly hasFeature: (feature: Feature) => boolean;
   /** True if the receivers were told of this alert in another way. */
   readonly isAnnounced: (alert: AgreedAlert) => boolean;
   /** True while the broker is finding out what has changed on the alert's host. */
   readonly isExplaining: (alert: AgreedAlert) => boolean;
   readonly linesOf: Excerpts['linesOf'];
-  /** Resolves to false if the change was not made, or may not have been. */
-  readonly record: (change: ControlChange) => Promise<boolean>;
-  readonly random: Random;
-  readonly inspector: Inspector;
 }
 
 export interface Notifier {

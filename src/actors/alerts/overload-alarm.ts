@@ -2,15 +2,14 @@
 //
 // Invariant: receivers get either this alarm or the recorded alert. Brokers that cannot hear each other send one alarm each.
 // For three minutes, the alert also stands for `no-quorum` and `no-writes`, if the overload explains them.
-import { type AgreedAlert, alertKey, type AlertLog } from '../../core/alerts/alert-log.ts';
+import { type AgreedAlert, alertKey } from '../../core/alerts/alert-log.ts';
 import { OVERLOAD_RULE } from '../../core/alerts/broker-rules.ts';
 import { builtInRules, OVERLOAD_METRIC } from '../../core/alerts/built-in.ts';
 import { levelOf } from '../../core/alerts/level.ts';
 import { DEFAULT_SEVERITY, type Rule } from '../../core/alerts/rule.ts';
-import type { BrokerId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import type { ClusterTrouble } from './excuses.ts';
-import { createUnrecordedAlarm, type UnrecordedAlarmPorts } from './unrecorded-alarm.ts';
+import type { AlertContext } from './context.ts';
+import { createUnrecordedAlarm } from './unrecorded-alarm.ts';
 
 export interface OverloadAlarm {
   hasFired(): boolean;
@@ -21,20 +20,11 @@ export interface OverloadAlarm {
   stop(): void;
 }
 
-export interface OverloadAlarmPorts extends Omit<UnrecordedAlarmPorts, 'hasLowestId'> {
-  readonly self: BrokerId;
-  /** True if the control group has a leader, as far as this broker knows. */
-  readonly hasLeader: () => boolean;
-  readonly trouble: () => ClusterTrouble;
-  readonly rules: () => ReadonlyMap<string, Rule>;
-  readonly recorded: () => Pick<AlertLog, 'active'>;
-}
-
 const KEY = alertKey({ rule: OVERLOAD_RULE, subject: 'cluster' });
 
-export function createOverloadAlarm(ports: OverloadAlarmPorts): OverloadAlarm {
+export function createOverloadAlarm(ports: AlertContext): OverloadAlarm {
   const { self, trouble, clock } = ports;
-  const recorded = () => ports.recorded().active.get(KEY);
+  const recorded = () => ports.recorded().get(KEY);
   const sinceAnnouncedMs = () => clock.monotonic() - trouble().announcedAt;
 
   /** Undefined if a user has switched the rule off, or replaced it. */

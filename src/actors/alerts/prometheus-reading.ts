@@ -12,13 +12,11 @@ import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { labelKey, type Labels, labelUnits } from '../../core/promql/samples.ts';
-import { isMissingData } from '../../core/promql/warnings.ts';
 import { sampleOf, templateError, type Value } from '../../core/templates/values.ts';
 import { mapped, type Work } from '../../core/work.ts';
-import type { Clock } from '../../streams/clock.ts';
 import { runWork } from '../../streams/run-work.ts';
-import type { ExternalLabels } from './external-labels.ts';
-import { placeOf, resultSeries, type RuleQueries } from './promql-values.ts';
+import type { AlertContext } from './context.ts';
+import { placeOf, seriesAt } from './promql-values.ts';
 import type { Reading } from './readings.ts';
 
 interface Sample {
@@ -38,17 +36,16 @@ class UnknownQuery extends Error {}
 const { queriesMax, querySeriesMax, refreshMs, activePerRuleMax } = limits.alerts.prometheus;
 
 export function createPrometheusReading(
-  promql: RuleQueries,
-  clock: Clock,
-  externalLabels: ExternalLabels,
+  ports: Pick<AlertContext, 'promql' | 'clock' | 'externalLabels'>,
 ): (rule: Rule, fields: PrometheusFields) => Promise<Reading> {
+  const { promql, clock, externalLabels } = ports;
   const kept = new WeakMap<Rule, Answers>();
 
   async function samplesOf(query: string, atMs: Millis) {
-    const { value, warnings } = await promql.query(query, { startMs: atMs, endMs: atMs, stepMs: 0 }, { isRule: true });
-    const present = resultSeries(value).filter(({ has }) => has[0] === 1);
+    const { series, complete } = await seriesAt(promql, query, atMs);
+    const present = series.filter(({ has }) => has[0] === 1);
     const samples = present.map(({ labels, values }): Sample => ({ labels, value: values[0] ?? Number.NaN }));
-    return { samples, complete: !warnings.some(isMissingData) };
+    return { samples, complete };
   }
 
   async function answerTo(query: string, atMs: Millis): Promise<readonly Value[] | VedetteError> {

@@ -32,6 +32,12 @@ export function resultSeries(result: QueryValue): readonly StepSeries[] {
   throw invalidArgument('promql', notVector(result.type));
 }
 
+/** Runs a query at one time. It is not `complete` if a shard cannot be read. @throws VedetteError */
+export async function seriesAt(promql: RuleQueries, query: string, atMs: Millis) {
+  const { value, warnings } = await promql.query(query, { startMs: atMs, endMs: atMs, stepMs: 0 }, { isRule: true });
+  return { series: resultSeries(value), complete: !warnings.some(isMissingData) };
+}
+
 /** Returns the subject of a series, and the key that tells it from the other series of this subject. */
 export function placeOf({ __name__: _, instance, ...others }: Labels): {
   readonly owner: string;

@@ -14,12 +14,11 @@ import { isOwnHost, matchHosts, ownHostOf, shownName } from '../../core/own-host
 import type { vedette } from '../../core/proto.ts';
 import { each } from '../../core/work.ts';
 import { runWork } from '../../streams/run-work.ts';
-import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import { type BuiltInPorts, createBuiltInReading } from './built-in-reading.ts';
+import type { AlertContext } from './context.ts';
 import { createHostList, type HostList } from './host-list.ts';
-import type { ExternalLabels } from './external-labels.ts';
 import { createPrometheusReading } from './prometheus-reading.ts';
-import { promqlValues, type RuleQueries } from './promql-values.ts';
+import { promqlValues } from './promql-values.ts';
 import { isReadBySeries, lastRange, ownerOf, screenedSamples } from './rule-samples.ts';
 import { createSeriesDetails, lastPoint, seriesByHost } from './series-values.ts';
 import { createMetricLooks } from './metric-presence.ts';
@@ -50,15 +49,7 @@ export interface Readings {
   read(rule: Rule, alerted?: ReadonlySet<string>): Promise<Reading>;
   /** Fetches the list of hosts. Call it before each round of `read`. */
   refresh(): Promise<void>;
-  /** The hosts, as they were at the start of this round. */
-  hosts(): ReadonlyMap<string, HostAnswer>;
   readonly list: HostList;
-}
-
-export interface ReadingsPorts extends BuiltInPorts {
-  readonly promql: RuleQueries;
-  readonly externalLabels: ExternalLabels;
-  readonly warn: (message: string) => void;
 }
 
 const { rowsLateMs } = limits.alerts;
@@ -68,12 +59,12 @@ const valuesFor =
   (entry: vedette.v1.IAggregateSeries): number | null =>
     aheadMs === 0 ? lastPoint(entry) : valueAhead(entry.timestampsMs ?? [], entry.values ?? [], windowMs, aheadMs);
 
-export function createReadings(ports: ReadingsPorts): Readings {
+export function createReadings(ports: BuiltInPorts & Pick<AlertContext, 'externalLabels'>): Readings {
   const { pool, clock, state } = ports;
   const list = createHostList(ports);
   const looks = createMetricLooks(pool, clock);
   const withDetails = createSeriesDetails(ports, list);
-  const prometheusReading = createPrometheusReading(ports.promql, clock, ports.externalLabels);
+  const prometheusReading = createPrometheusReading(ports);
 
   /** @param hasValue false if the rows have no value for the subject. */
   function arrivedUntil(subject: string, hasValue: boolean): Millis | string {
@@ -150,7 +141,6 @@ export function createReadings(ports: ReadingsPorts): Readings {
 
   return {
     list,
-    hosts: list.hosts,
     refresh() {
       for (const look of looks) look.refresh(ports.rules().values());
       return list.refresh();

@@ -6,46 +6,32 @@ import { deletionWarnings, onCallWarnings, refuseCycle } from '../../core/alerts
 import { isRotation, parseReceiver, type Receiver } from '../../core/alerts/receiver.ts';
 import { isRoutedTo } from '../../core/alerts/routing.ts';
 import { selectorWarnings } from '../../core/alerts/selection-warnings.ts';
-import {
-  foreignNameWarnings,
-  hostWarnings,
-  type KnownNames,
-  NOT_CHECKED,
-  USE_MATCHERS,
-} from '../../core/alerts/warnings.ts';
+import { foreignNameWarnings, hostWarnings, NOT_CHECKED, USE_MATCHERS } from '../../core/alerts/warnings.ts';
 import { kindOf } from '../../core/alerts/receivers/all.ts';
 import { warningsAboutReceiver } from '../../core/alerts/receiver-fields.ts';
-import type { ControlState } from '../../core/control/control-state.ts';
 import { didYouMean } from '../../core/did-you-mean.ts';
 import { foreignHint } from '../../core/foreign-patterns.ts';
 import { instanceName } from '../../core/instances.ts';
 import { matchNames } from '../../core/names.ts';
 import { shownName } from '../../core/own-hosts.ts';
-import type { Clock } from '../../streams/clock.ts';
 import type { Entry } from '../control/document-store.ts';
 import type { Alerts, ReceiverAnswer } from './alerts.ts';
-import { type AlertDocuments, type AlertStores, getsAlerts } from './documents.ts';
+import type { AlertContext } from './context.ts';
+import { getsAlerts } from './documents.ts';
 import { matching } from './matching.ts';
-
-export interface ReceiversPorts {
-  readonly state: Pick<ControlState, 'alerts'>;
-  readonly documents: AlertDocuments;
-  readonly store: AlertStores['receivers'];
-  readonly readNames: () => Promise<KnownNames | null>;
-  readonly clock: Clock;
-}
 
 const NO_ROUTES = 'it gets no alerts, because the cluster has no routes: apply alertmanager.yml again';
 
 export function createReceivers(
-  ports: ReceiversPorts,
+  ports: AlertContext,
 ): Pick<Alerts, 'receivers' | 'putReceiver' | 'deleteReceiver' | 'usesOfReceiver'> {
-  const { documents, store, clock } = ports;
-  const activeAlerts = () => [...ports.state.alerts.active.values()];
+  const { clock } = ports;
+  const store = ports.stores.receivers;
+  const activeAlerts = () => [...ports.recorded().values()];
 
   function warningsAbout({ match }: Receiver): string[] {
     if (match?.severity === undefined) return [];
-    const rules = [...documents.rules().values()];
+    const rules = [...ports.rules().values()];
     // A template can give any severity.
     if (rules.some(({ prometheus }) => prometheus?.labels['severity']?.includes('{{')))
       return foreignNameWarnings('severity', match.severity, USE_MATCHERS);
@@ -60,10 +46,10 @@ export function createReceivers(
 
   async function selectionWarnings({ match = {} }: Receiver): Promise<string[]> {
     if ((match.hosts ?? match.labels ?? match.matchers) === undefined) return [];
-    const names = await ports.readNames();
-    const [alerts, rules] = [activeAlerts(), [...documents.rules().values()]];
+    const names = await ports.names.read();
+    const [alerts, rules] = [activeAlerts(), [...ports.rules().values()]];
     // Alerts are also about brokers, receivers and rules.
-    const others = [...documents.allReceivers().keys(), ...alerts.map(hostOrSubject), 'cluster'];
+    const others = [...ports.allReceivers().keys(), ...alerts.map(hostOrSubject), 'cluster'];
     const hosts = names?.hosts?.flatMap((id) => [id, shownName(id), instanceName(id)]).concat(others);
     return [
       ...(names === null ? [NOT_CHECKED] : []),
@@ -82,10 +68,10 @@ export function createReceivers(
 
   /** A receiver counts as on duty, because the answer is about its `match`. */
   function matchingOf({ name, value }: Entry<Receiver>, all: Receivers) {
-    const rules = documents.rules();
+    const rules = ports.rules();
     const rosters = rostersOf(all);
     const { onDuty, choosing } = rosters.at(clock.now());
-    const routed = (value.alertmanager && documents.receivers().get(name)) ?? value;
+    const routed = (value.alertmanager && ports.receivers().get(name)) ?? value;
     function isSelected(alert: AgreedAlert): boolean {
       const rule = rules.get(alert.rule);
       if (rosters.onlyMembers.has(name) && !rule?.to.includes(name)) return false;
@@ -101,23 +87,23 @@ export function createReceivers(
       ...warningsAboutReceiver(entry.value),
       ...warningsAbout(entry.value),
       ...fallbackWarnings(entry.value, all),
-      ...onCallWarnings(entry.name, all, documents.rules().values(), clock.now()),
+      ...onCallWarnings(entry.name, all, ports.rules().values(), clock.now()),
     ],
   });
 
   return {
     receivers: () =>
       store.entries().map((entry) => {
-        const answer = answerOf(entry, documents.receivers());
+        const answer = answerOf(entry, ports.receivers());
         // Saving does not warn of this, because the routes are stored last.
-        const isCutOff = entry.value.alertmanager !== undefined && documents.routed() === undefined;
+        const isCutOff = entry.value.alertmanager !== undefined && ports.routed() === undefined;
         return isCutOff ? { ...answer, warnings: [...answer.warnings, NO_ROUTES] } : answer;
       }),
     async putReceiver(name, written, version) {
-      if (isRotation(written)) refuseCycle(name, new Map(documents.receivers()).set(name, parseReceiver(written)));
+      if (isRotation(written)) refuseCycle(name, new Map(ports.receivers()).set(name, parseReceiver(written)));
       const saved = await store.save(name, written, version);
       // This broker may not have applied the change yet.
-      const all = new Map([...documents.receivers(), [name, saved.value] as const].filter(getsAlerts));
+      const all = new Map([...ports.receivers(), [name, saved.value] as const].filter(getsAlerts));
       const { warnings, ...answer } = answerOf(saved, all);
       return {
         ...answer,
@@ -126,6 +112,6 @@ export function createReceivers(
       };
     },
     deleteReceiver: store.remove,
-    usesOfReceiver: (name) => deletionWarnings(name, documents.receivers(), documents.rules().values()),
+    usesOfReceiver: (name) => deletionWarnings(name, ports.receivers(), ports.rules().values()),
   };
 }

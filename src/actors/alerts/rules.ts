@@ -8,25 +8,11 @@ import { VedetteError } from '../../core/errors.ts';
 import { isObject } from '../../core/is-object.ts';
 import { matchSeries } from '../../core/names.ts';
 import { inStoredSpelling } from '../../core/other-spelling.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { QueryPool } from '../api/query-client.ts';
 import type { Alerts, RuleAnswer } from './alerts.ts';
-import { type BlindPorts, blindWarnings } from './blind-rules.ts';
-import type { AlertDocuments, AlertStores } from './documents.ts';
-import type { createKnownNames } from './known-names.ts';
-import { queryWarnings, type RuleQueries } from './promql-values.ts';
+import { blindWarnings } from './blind-rules.ts';
+import type { AlertContext } from './context.ts';
+import { queryWarnings } from './promql-values.ts';
 import { createRuleTester } from './test-rule.ts';
-
-export interface RulesPorts {
-  readonly documents: AlertDocuments;
-  readonly store: AlertStores['rules'];
-  readonly names: ReturnType<typeof createKnownNames>;
-  readonly caughtUp: () => Promise<void>;
-  readonly pool: QueryPool;
-  readonly promql: RuleQueries;
-  readonly recordingRules: BlindPorts['recordingRules'];
-  readonly clock: Clock;
-}
 
 function answerOf(rule: Rule, version: number, warnings: readonly string[]): RuleAnswer {
   const description = builtInWords(rule);
@@ -40,14 +26,15 @@ function answerOf(rule: Rule, version: number, warnings: readonly string[]): Rul
   };
 }
 
-export function createRules(ports: RulesPorts): Pick<Alerts, 'rules' | 'putRule' | 'deleteRule' | 'test'> {
-  const { documents, store, names, promql, clock } = ports;
+export function createRules(ports: AlertContext): Pick<Alerts, 'rules' | 'putRule' | 'deleteRule' | 'test'> {
+  const { names, promql, clock } = ports;
+  const store = ports.stores.rules;
   const testRule = createRuleTester(ports);
 
   const warningsAbout = (rule: Rule, known: KnownNames | null): string[] => [
     ...ruleWarnings(rule, known),
     // Finding the receivers goes through all documents, which is too slow for each of a thousand rules.
-    ...(rule.to.length === 0 ? [] : receiverWarnings(rule, [...documents.receivers().keys()])),
+    ...(rule.to.length === 0 ? [] : receiverWarnings(rule, [...ports.receivers().keys()])),
   ];
 
   /** Reads the names that exist, and spells the metric of a rule as it is stored. */
@@ -67,7 +54,7 @@ export function createRules(ports: RulesPorts): Pick<Alerts, 'rules' | 'putRule'
 
   return {
     rules: () =>
-      [...documents.rules().values()].map((rule) => {
+      [...ports.rules().values()].map((rule) => {
         // Built-in rules also watch metrics that not every cluster has.
         const known = rule.isBuiltIn || rule.promql !== '' ? null : names.recent();
         return answerOf(rule, store.versionOf(rule.name), warningsAbout(rule, known));

@@ -5,35 +5,23 @@ import { silenceKind } from '../../core/alerts/kinds.ts';
 import { selectorWarnings } from '../../core/alerts/selection-warnings.ts';
 import { isInEffect, selectionOf, type Silence, windowOf } from '../../core/alerts/silence.ts';
 import { zoneWarnings } from '../../core/alerts/unclear-zones.ts';
-import { type KnownNames, namesakeWarnings, NOT_CHECKED, silenceWarnings } from '../../core/alerts/warnings.ts';
-import type { ControlChange, ControlState } from '../../core/control/control-state.ts';
+import { namesakeWarnings, NOT_CHECKED, silenceWarnings } from '../../core/alerts/warnings.ts';
 import type { Millis } from '../../core/ids.ts';
-import { type Clock, timeRange } from '../../streams/clock.ts';
-import type { Random } from '../../streams/random.ts';
+import { timeRange } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
 import type { Entry } from '../control/document-store.ts';
 import type { Alerts, SilenceAnswer } from './alerts.ts';
-import type { AlertDocuments, AlertStores } from './documents.ts';
+import type { AlertContext } from './context.ts';
 import { matching } from './matching.ts';
 
 const CLEAN_EVERY_MS: Millis = 10_000;
 const CLEANED_AT_ONCE = 20;
 
-export interface SilencesPorts {
-  readonly state: Pick<ControlState, 'alerts' | 'brokers'>;
-  readonly documents: AlertDocuments;
-  readonly store: AlertStores['silences'];
-  readonly readNames: () => Promise<KnownNames | null>;
-  readonly isLeading: () => boolean;
-  readonly record: (change: ControlChange) => Promise<boolean>;
-  readonly clock: Clock;
-  readonly random: Random;
-}
-
 export function createSilences(
-  ports: SilencesPorts,
+  ports: AlertContext,
 ): Pick<Alerts, 'silences' | 'putSilence' | 'deleteSilence' | 'stop'> {
-  const { state, documents, store, clock } = ports;
+  const { state, clock } = ports;
+  const store = ports.stores.silences;
 
   function answerOf({ name: id, version, value: silence }: Entry<Silence>): SilenceAnswer {
     const now = clock.now();
@@ -53,15 +41,15 @@ export function createSilences(
 
   async function warningsAbout(silence: Silence): Promise<string[]> {
     const never = windowOf(silence, clock.now()) === null ? ['the silence ends before its first weekly time'] : [];
-    const names = await ports.readNames();
-    const [alerts, rules] = [[...state.alerts.active.values()], [...documents.rules().values()]];
+    const names = await ports.names.read();
+    const [alerts, rules] = [[...state.alerts.active.values()], [...ports.rules().values()]];
     // Alerts are also about brokers, receivers and sets of labels.
     const hosts = names?.hosts && [...names.hosts, ...state.brokers.keys(), ...alerts.map(hostOrSubject), 'cluster'];
     return [
       ...never,
       ...zoneWarnings(silence.weekly?.zone, 'weekly.zone'),
       ...(names === null ? [NOT_CHECKED] : []),
-      ...silenceWarnings(silence, { hosts, rules: [...documents.rules().keys(), ...builtInAlerts] }),
+      ...silenceWarnings(silence, { hosts, rules: [...ports.rules().keys(), ...builtInAlerts] }),
       ...namesakeWarnings(silence, rules),
       ...selectorWarnings(silence, { names, rules, alerts }),
     ];

@@ -11,7 +11,7 @@ import type { Labels } from '../../core/promql/samples.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import type { HostList } from './host-list.ts';
 import { goingOn, hasAgent, isReporting } from './silent-jobs.ts';
-import { failedAt, jobTracksOf, type Scope, type Source, type TrackPorts, upTracksOf } from './source-tracks.ts';
+import { failedAt, jobTracksOf, type Scope, type Source, type SourcePorts, upTracksOf } from './source-tracks.ts';
 
 export interface SourceStates {
   /** Long enough to show the rhythm of every source. */
@@ -77,7 +77,7 @@ export function guessSources(list: HostList, alert: Pick<Alert, 'host' | 'labels
 }
 
 export function createSourceStates(
-  ports: TrackPorts & { readonly list: HostList },
+  ports: SourcePorts,
   sources: readonly Source[],
   scopeOf: (instances: readonly string[], rhythmMs: Millis) => Scope,
 ): SourceStates {

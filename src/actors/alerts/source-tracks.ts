@@ -11,19 +11,14 @@ import { matchHosts } from '../../core/own-hosts.ts';
 import { LOOKBACK_MS } from '../../core/promql/evaluate.ts';
 import { labelKey, type Labels, type StepSeries } from '../../core/promql/samples.ts';
 import type { Matcher } from '../../core/promql/syntax.ts';
-import { isMissingData } from '../../core/promql/warnings.ts';
 import { mapped } from '../../core/work.ts';
-import type { Clock } from '../../streams/clock.ts';
 import { runWork } from '../../streams/run-work.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import { resultSeries, type RuleQueries } from './promql-values.ts';
+import type { AlertContext } from './context.ts';
+import { resultSeries, seriesAt } from './promql-values.ts';
 import { ruleSamples, samplesBySeries } from './rule-samples.ts';
 
-export interface TrackPorts {
-  readonly promql: RuleQueries;
-  readonly pool: QueryPool;
-  readonly clock: Clock;
-}
+export type TrackPorts = Pick<AlertContext, 'promql' | 'pool' | 'clock'>;
+export type SourcePorts = TrackPorts & Pick<AlertContext, 'list'>;
 
 export interface Scope {
   /** Null for all. The answer may have others, too. */
@@ -157,10 +152,8 @@ export async function sourcesOf(
   }
   const samples = `${selectorText(input.matchers, scope)}[${Math.ceil(scope.spanMs / 1000)}s]`;
   const text = `max by (${groupText(by)}) (count_over_time(${samples}))`;
-  const range = { startMs: scope.endMs, endMs: scope.endMs, stepMs: 0 };
-  const { value, warnings } = await ports.promql.query(text, range, { isRule: true });
-  const sources = resultSeries(value).map(({ labels, values }) => sourceOf(labels, values[0]));
-  return { sources, complete: !warnings.some(isMissingData) };
+  const { series, complete } = await seriesAt(ports.promql, text, scope.endMs);
+  return { sources: series.map(({ labels, values }) => sourceOf(labels, values[0])), complete };
 }
 
 export function tracksOf(ports: TrackPorts, { rule, input, by }: Grouped, scope: Scope): Promise<Track[]> {
@@ -179,8 +172,8 @@ export async function valueRangeOf(ports: TrackPorts, { rule, input }: Grouped, 
       return series[0]?.values?.[0] ?? 0;
     }
     const text = `${fn}(${fn}_over_time(${selectorText(input.matchers, scope)}[${Math.ceil(spanMs / 1000)}s]))`;
-    const { value } = await ports.promql.query(text, { startMs: endMs, endMs, stepMs: 0 }, { isRule: true });
-    return resultSeries(value)[0]?.values[0] ?? 0;
+    const { series } = await seriesAt(ports.promql, text, endMs);
+    return series[0]?.values[0] ?? 0;
   }
   return { lowest: await extreme('min'), highest: await extreme('max') };
 }
@@ -194,10 +187,8 @@ export function upTracksOf(ports: TrackPorts, scope: Scope): Promise<Track[]> {
 
 /** The targets whose first failed scrape was within a second of this time. The stale markers of such a scrape have its time. */
 export async function failedAt(ports: TrackPorts, atMs: Millis): Promise<Labels[]> {
-  const endMs = Math.ceil(atMs) + 1_000;
-  const text = 'up == 0 and up offset 2s == 1';
-  const { value } = await ports.promql.query(text, { startMs: endMs, endMs, stepMs: 0 }, { isRule: true });
-  return resultSeries(value).map(({ labels }) => labels);
+  const { series } = await seriesAt(ports.promql, 'up == 0 and up offset 2s == 1', Math.ceil(atMs) + 1_000);
+  return series.map(({ labels }) => labels);
 }
 
 /** The tracks of all series of each job. Use it only for named instances. */

@@ -7,21 +7,10 @@ import type { Selectable } from '../../core/alerts/selection.ts';
 import type { Timed } from '../../core/alerts/stand-ins.ts';
 import { cached } from '../../core/cached.ts';
 import { type FindHost, hostFinder } from '../../core/checks/owner.ts';
-import type { StoredCheck } from '../../core/checks/stored-check.ts';
 import type { Verdict } from '../../core/checks/vote.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { HostList } from './host-list.ts';
-
-export interface SurroundingsPorts {
-  readonly list: Pick<HostList, 'hosts' | 'isComplete'>;
-  readonly checks: () => ReadonlyMap<string, StoredCheck>;
-  readonly verdicts: () => ReadonlyMap<string, Verdict>;
-  /** The term of the control group. */
-  readonly term: () => number;
-  readonly clock: Clock;
-}
+import type { AlertContext } from './context.ts';
 
 /** Holds for one dispatch. */
 export interface AlertTies {
@@ -34,14 +23,15 @@ export interface AlertTies {
 /** In `awaits`, while the list of hosts lacks some that might be the cause. */
 const THE_HOSTS = 'the list of hosts';
 
-export function createSurroundings(ports: SurroundingsPorts): (dispatch: Dispatch) => AlertTies {
+export function createSurroundings(ports: AlertContext): (dispatch: Dispatch) => AlertTies | undefined {
   const { list, clock } = ports;
   const finders = new WeakMap<object, FindHost>();
   const byDispatch = new WeakMap<Dispatch, AlertTies>();
   let led = { term: -1, sinceAt: 0 };
 
   function ledMs(): Millis {
-    if (led.term !== ports.term()) led = { term: ports.term(), sinceAt: clock.monotonic() };
+    const { term } = ports.control.raft.status;
+    if (led.term !== term) led = { term, sinceAt: clock.monotonic() };
     return clock.monotonic() - led.sinceAt;
   }
 
@@ -81,5 +71,5 @@ export function createSurroundings(ports: SurroundingsPorts): (dispatch: Dispatc
     };
   }
 
-  return (dispatch) => cached(byDispatch, dispatch, alertTiesOf);
+  return (dispatch) => (ports.hasFeature('release-0.4') ? cached(byDispatch, dispatch, alertTiesOf) : undefined);
 }

@@ -12,15 +12,13 @@ import { formerHostId, instanceName } from '../../core/instances.ts';
 import { joinLabels, type Labels, labelsOfHost, matchLabels, SEPARATOR } from '../../core/labels.ts';
 import { limits } from '../../core/limits.ts';
 import { matchHosts } from '../../core/own-hosts.ts';
-import type { Clock } from '../../streams/clock.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
+import type { AlertContext } from './context.ts';
 import type { HostList } from './host-list.ts';
 import type { Reading } from './readings.ts';
 import { goingOn, hasAgent, isReporting, type Jobs, jobsOf, silentReading } from './silent-jobs.ts';
 
-export interface TargetReadingsPorts {
-  readonly clock: Clock;
-  readonly rules: () => ReadonlyMap<string, Rule>;
+export interface TargetReadingsPorts extends Pick<AlertContext, 'clock' | 'rules'> {
   readonly alerts: () => Pick<AlertLog, 'active' | 'past'>;
 }
 

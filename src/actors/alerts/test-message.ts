@@ -9,18 +9,10 @@ import { DEFAULT_SEVERITY } from '../../core/alerts/rule.ts';
 import { parseDocument } from '../../core/control/document-kind.ts';
 import { unavailable, VedetteError } from '../../core/errors.ts';
 import { finish } from '../../core/work.ts';
-import type { Clock } from '../../streams/clock.ts';
 import { missingDocument } from '../control/document-store.ts';
 import type { ReceiverDraft } from './alerts.ts';
-import { type AlertDocuments, getsAlerts } from './documents.ts';
-import type { SendAlerts } from './sender.ts';
-
-export interface TestMessagePorts {
-  readonly caughtUp: () => Promise<void>;
-  readonly documents: AlertDocuments;
-  readonly send: SendAlerts;
-  readonly clock: Clock;
-}
+import type { AlertContext } from './context.ts';
+import { getsAlerts } from './documents.ts';
 
 /** The same rules as in saving decide which stored secrets a draft gets. With the version 0, it is new, and gets none. */
 function parseDraft(
@@ -34,36 +26,34 @@ function parseDraft(
   return finish(parseDocument(receiverKind, name, whole, { now, ...(before && { before }) }));
 }
 
-export const createTestMessage =
-  ({ caughtUp, documents, send, clock }: TestMessagePorts) =>
-  async (name: string, draft?: ReceiverDraft): Promise<void> => {
-    await caughtUp();
-    const now = clock.now();
-    const all = new Map(documents.allReceivers());
-    if (draft !== undefined) all.set(name, parseDraft(name, draft, all.get(name), now));
-    if (draft !== undefined) refuseCycle(name, all);
-    const onDuty =
-      rostersOf(new Map([...all].filter(getsAlerts)))
-        .at(now)
-        .ways.get(name)?.receiver ?? name;
-    const receiver = all.get(onDuty);
-    if (receiver === undefined) throw missingDocument(receiverKind, name);
-    if (receiver.rotation !== undefined)
-      throw new VedetteError('FAILED_PRECONDITION', `nobody is on duty for ${name} now: test one of its receivers`);
-    const alert: NotifiedAlert = {
-      id: `test/${name}/${now}`,
-      rule: 'notify-test',
-      isTest: true,
-      ...ABOUT_CLUSTER,
-      severity: DEFAULT_SEVERITY,
-      severityLabel: DEFAULT_SEVERITY,
-      value: 0,
-      text: `This is a test of the receiver ${name}. Nothing is wrong.`,
-      why: '',
-      firedMs: now,
-      endedMs: null,
-    };
-    const outcome = await send(receiver, [alert]);
-    if (outcome.type !== 'sent')
-      throw unavailable(`${onDuty} (${maskedUrl(receiver.url)}) did not accept the message: ${outcome.reason}`);
+export async function sendTestMessage(ports: AlertContext, name: string, draft?: ReceiverDraft): Promise<void> {
+  await ports.caughtUp();
+  const now = ports.clock.now();
+  const all = new Map(ports.allReceivers());
+  if (draft !== undefined) all.set(name, parseDraft(name, draft, all.get(name), now));
+  if (draft !== undefined) refuseCycle(name, all);
+  const onDuty =
+    rostersOf(new Map([...all].filter(getsAlerts)))
+      .at(now)
+      .ways.get(name)?.receiver ?? name;
+  const receiver = all.get(onDuty);
+  if (receiver === undefined) throw missingDocument(receiverKind, name);
+  if (receiver.rotation !== undefined)
+    throw new VedetteError('FAILED_PRECONDITION', `nobody is on duty for ${name} now: test one of its receivers`);
+  const alert: NotifiedAlert = {
+    id: `test/${name}/${now}`,
+    rule: 'notify-test',
+    isTest: true,
+    ...ABOUT_CLUSTER,
+    severity: DEFAULT_SEVERITY,
+    severityLabel: DEFAULT_SEVERITY,
+    value: 0,
+    text: `This is a test of the receiver ${name}. Nothing is wrong.`,
+    why: '',
+    firedMs: now,
+    endedMs: null,
   };
+  const outcome = await ports.send(receiver, [alert]);
+  if (outcome.type !== 'sent')
+    throw unavailable(`${onDuty} (${maskedUrl(receiver.url)}) did not accept the message: ${outcome.reason}`);
+}

@@ -9,12 +9,11 @@ import { kindOf } from '../../core/alerts/receivers/all.ts';
 import { routeOf } from '../../core/alerts/routing.ts';
 import { isSentTo, type Rule } from '../../core/alerts/rule.ts';
 import { ofCluster, type Selectable } from '../../core/alerts/selection.ts';
-import { type Silence, silencer } from '../../core/alerts/silence.ts';
+import { silencer } from '../../core/alerts/silence.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
-import type { SendAlerts } from './sender.ts';
+import type { AlertContext } from './context.ts';
 
 export interface UnrecordedProblem {
   /** The name of the alert, as if it had a rule. */
@@ -32,15 +31,7 @@ export interface UnrecordedProblem {
   readonly recordedBeganMs?: () => Millis | undefined;
 }
 
-export interface UnrecordedAlarmPorts {
-  /** True if this broker has the lowest id among those that it reaches, so that only one of them notifies. */
-  readonly hasLowestId: () => boolean;
-  readonly silences: () => readonly Silence[];
-  readonly receivers: () => ReadonlyMap<string, Receiver>;
-  readonly send: SendAlerts;
-  readonly clock: Clock;
-  readonly warn: (message: string) => void;
-}
+type UnrecordedAlarmPorts = Pick<AlertContext, 'hasLowestId' | 'silences' | 'receivers' | 'send' | 'clock' | 'warn'>;
 
 export const NO_WRITES = {
   rule: 'no-writes',
@@ -133,7 +124,7 @@ export function createUnrecordedAlarm(
     const lastedMs = clock.monotonic() - seenSince - forMs;
     if (lastedMs < 0 || !ports.hasLowestId()) return;
     if (!(await isConfirmed(notified.size > 0, lastedMs))) return end();
-    if (!isSeen() || silencer(ports.silences(), clock.now())(ofCluster(rule, severity()))) return;
+    if (!isSeen() || silencer([...ports.silences().values()], clock.now())(ofCluster(rule, severity()))) return;
     if (notified.size === 0) firedMs = recordedBeganMs?.() ?? clock.now();
     const isResent = clock.monotonic() >= resendAt;
     if (isResent) resendAt = clock.monotonic() + resendMs;

@@ -17,25 +17,14 @@ import { type Fleet, followCheck, type Following, followProgram, type Hop, serve
 import { type HostWaits, hostWaitsOf, waitsQuery } from '../../core/waits/host-waits.ts';
 import { describeChain } from '../../core/waits/sentence.ts';
 import type { FoundWaits } from '../../core/waits/waited.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { ControlGroup } from '../control/control-group.ts';
 import type { PromqlRange } from '../promql/promql.ts';
-import type { HostList } from './host-list.ts';
-import type { RuleQueries } from './promql-values.ts';
-import type { SurroundingsPorts } from './surroundings.ts';
+import type { AlertContext } from './context.ts';
 
 export interface Waits {
   /** False if `find` would find nothing, whatever the agents report. It may be true for an alert without a host. */
   mayWait(alert: AgreedAlert, rule: Rule): boolean;
   /** Resolves to null if nothing waits, or if it is unclear for what. Never rejects. */
   find(alert: AgreedAlert, rule: Rule, signal: AbortSignal): Promise<FoundWaits | null>;
-}
-
-interface WaitsPorts extends Pick<SurroundingsPorts, 'checks'> {
-  readonly control: Pick<ControlGroup, 'features'>;
-  readonly promql: RuleQueries;
-  readonly clock: Clock;
-  readonly warn: (message: string) => void;
 }
 
 type Chain = readonly Hop[] | null;
@@ -72,26 +61,28 @@ function* fromAlert(fleet: Fleet, alert: AgreedAlert): Following<Chain> {
   return yield* followProgram(fleet, { host, program }, seen);
 }
 
-export function createWaits(ports: WaitsPorts, listHosts: HostList['hosts']): Waits {
+export function createWaits(ports: AlertContext): Waits {
   const fleets = new WeakMap<object, Fleet>();
-  const fleetNow = (hosts = listHosts()) =>
+  const fleetNow = (hosts = ports.list.hosts()) =>
     cached(fleets, hosts, () => ({ hosts, findHost: hostFinder(hosts.values()) }));
 
   const checkOf = ({ subject }: AgreedAlert, { metric }: Rule): Check | undefined =>
     metric === 'vedette.check.down' ? ports.checks().get(subject)?.check : undefined;
 
   function mayWait(alert: AgreedAlert, rule: Rule): boolean {
-    if (!ports.control.features.has('release-0.4')) return false;
+    if (!ports.hasFeature('release-0.4')) return false;
     const check = checkOf(alert, rule);
     if (check !== undefined) return endpointOf(check).port > 0 && ownerOf(check, fleetNow().findHost) !== '';
     const subjects = subjectsOf(alert);
     // Only an agent reports addresses.
-    return subjects.names.length + subjects.ports.length > 0 && listHosts().get(alert.host)?.addresses !== undefined;
+    return (
+      subjects.names.length + subjects.ports.length > 0 && ports.list.hosts().get(alert.host)?.addresses !== undefined
+    );
   }
 
   const query = async (text: string, range: PromqlRange, signal: AbortSignal) =>
     (await ports.promql.query(text, range, { signal, isRule: true })).value;
-  const skewOf = (host: string): Millis => Math.round(listHosts().get(host)?.clockSkewMs ?? 0);
+  const skewOf = (host: string): Millis => Math.round(ports.list.hosts().get(host)?.clockSkewMs ?? 0);
 
   async function readHost(host: string, fromMs: Millis, nowMs: Millis, signal: AbortSignal): Promise<HostWaits | null> {
     const steps = stepsBetween(nowMs - stepMs * Math.ceil((nowMs - fromMs + beforeMs) / stepMs), nowMs, stepMs);

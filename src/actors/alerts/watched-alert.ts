@@ -7,16 +7,16 @@ import { levelOf } from '../../core/alerts/level.ts';
 import { DEFAULT_SEVERITY, type Rule } from '../../core/alerts/rule.ts';
 import { hasReason } from '../../core/alerts/text.ts';
 import type { Standing, Verdict } from '../../core/alerts/verdict.ts';
-import type { BrokerId, Millis } from '../../core/ids.ts';
+import type { Millis } from '../../core/ids.ts';
 import { joinLabels, type Labels, SEPARATOR } from '../../core/labels.ts';
 import { limits } from '../../core/limits.ts';
 import { sameLabels, VERBATIM } from '../../core/names.ts';
+import type { AlertContext } from './context.ts';
 import { newSearch, type SourceSearch } from './evidence.ts';
 import type { Reading } from './readings.ts';
 import { type AlertEvent, alertMachine, type AlertPhase, type AlertSnapshot, phaseOf } from '../../machines/alert.ts';
 import { type EvidenceEvent, evidenceMachine, type EvidenceSnapshot } from '../../machines/alert-evidence.ts';
 import type { Clock } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
 import { runMachine, type Running } from '../../streams/run-machine.ts';
 
 type Facts = Description &
@@ -38,10 +38,7 @@ export interface WatchedAlert {
   recordedMs: Millis;
 }
 
-export interface WatchPorts {
-  readonly self: BrokerId;
-  readonly clock: Clock;
-  readonly inspector: Inspector;
+export interface WatchPorts extends Pick<AlertContext, 'self' | 'clock' | 'inspector'> {
   /** The time at which alerts were last recorded, by any leader. */
   readonly recordedMs: () => Millis;
 }

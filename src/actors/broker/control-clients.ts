@@ -118,7 +118,7 @@ export function createControlClients(ports: ControlClientPorts) {
     trouble: ports.trouble,
     unackedForMs: () => parts.ingest.unackedForMs,
     hasLowestId: () => !peers.views.some((peer) => peer.state === 'up' && peer.id < id),
-    send: broker.sendMessage,
+    sendMessage: broker.sendMessage,
     random: random.fork('alerts'),
   });
   stops.add(alerts);

@@ -35,7 +35,7 @@ export function startAlarm(known: Required<SignOfLife>, isSeen: () => boolean): 
       return createAlertDocuments(stores, () => true);
     });
   const isConfirmed = async () => !(await Promise.any(known.others.map(reach)).catch(() => false));
-  const silences = () => [...documents().silences().values()];
+  const silences = () => documents().silences();
   const receivers = () => documents().receivers();
   const ports = { hasLowestId: () => true, silences, receivers, send: createSender(sendMessage, clock), clock, warn };
   createUnrecordedAlarm({ ...NO_WRITES, isSeen, isConfirmed }, ports, 0);

@@ -1,0 +1,78 @@
+// What the parts of the alerts get from their broker, and from each other (create-alerts.ts).
+import type { AgreedAlert } from '../../core/alerts/alert-log.ts';
+import type { Dispatch } from '../../core/alerts/dispatch.ts';
+import type { StoredCheck } from '../../core/checks/stored-check.ts';
+import type { Verdict } from '../../core/checks/vote.ts';
+import type { ControlChange, ControlState } from '../../core/control/control-state.ts';
+import type { Feature } from '../../core/control/features.ts';
+import type { BrokerId, Millis } from '../../core/ids.ts';
+import type { RecordingRule } from '../../core/promql/recording-rule.ts';
+import type { TokenHosts } from '../../core/spare-room.ts';
+import type { Inspector } from '../../streams/inspector.ts';
+import type { Random } from '../../streams/random.ts';
+import type { MonitorClient } from '../api/monitor-client.ts';
+import type { QueryPool } from '../api/query-client.ts';
+import type { ControlGroup } from '../control/control-group.ts';
+import type { DocumentPorts } from '../control/document-store.ts';
+import type { Explain } from '../explain/explain.ts';
+import type { AskRuleErrors } from '../promql/rule-errors.ts';
+import type { RuleRuns } from '../promql/rule-runs.ts';
+import type { UpkeepState } from '../upkeep/upkeep.ts';
+import type { AlertDocuments, AlertStores } from './documents.ts';
+import type { ClusterTrouble } from './excuses.ts';
+import type { ExternalLabels } from './external-labels.ts';
+import type { HostList } from './host-list.ts';
+import type { createKnownNames } from './known-names.ts';
+import type { RuleQueries } from './promql-values.ts';
+import type { SendMessage } from './send-message.ts';
+import type { SendAlerts } from './sender.ts';
+
+export interface AlertsPorts extends DocumentPorts {
+  readonly self: BrokerId;
+  readonly control: Pick<ControlGroup, 'raft' | 'state' | 'features' | 'work'>;
+  readonly pool: QueryPool;
+  readonly promql: RuleQueries;
+  readonly explain: Pick<Explain, 'find'>;
+  readonly recordingRules: { all(): readonly RecordingRule[]; readonly runs: RuleRuns };
+  readonly ruleErrors: AskRuleErrors;
+  /** The problems that `vedette alerts follow` reports, or null if it is silent. */
+  readonly followerProblems: () => readonly string[] | null;
+  readonly checks: () => ReadonlyMap<string, StoredCheck>;
+  /** The verdict about each check. */
+  readonly verdicts: () => ReadonlyMap<string, Verdict>;
+  readonly upkeep: UpkeepState;
+  readonly tokenHosts: TokenHosts;
+  readonly trouble: () => ClusterTrouble;
+  /** The number of shards whose leader this broker does not know. */
+  readonly leaderlessShards: () => number;
+  /** The time for which agents have been sending batches to this broker, but none was acknowledged. */
+  readonly unackedForMs: () => Millis;
+  /** Clients of the brokers to which this one is connected. */
+  readonly others: () => readonly MonitorClient[];
+  /** True if the leader of the control group has a quorum, and answers this broker or another one. */
+  readonly reachesLeader: () => Promise<boolean>;
+  /** True if this broker has the lowest id among those that it reaches, so that only one of them notifies. */
+  readonly hasLowestId: () => boolean;
+  readonly sendMessage: SendMessage;
+  readonly random: Random;
+  readonly inspector: Inspector;
+}
+
+/** A part that also runs without a broker picks the fields that it needs. */
+export interface AlertContext extends AlertsPorts, AlertDocuments {
+  readonly state: ControlState;
+  readonly stores: AlertStores;
+  readonly list: HostList;
+  readonly names: ReturnType<typeof createKnownNames>;
+  readonly externalLabels: ExternalLabels;
+  readonly hasFeature: (feature: Feature) => boolean;
+  /** True if the control group has a leader, as far as this broker knows. */
+  readonly hasLeader: () => boolean;
+  readonly isLeading: () => boolean;
+  /** The active alerts in the state of the control group. */
+  readonly recorded: () => ReadonlyMap<string, AgreedAlert>;
+  /** Resolves to false if the change was not made, or may not have been. Its callers try again. */
+  readonly record: (change: ControlChange) => Promise<boolean>;
+  readonly dispatch: () => Dispatch;
+  readonly send: SendAlerts;
+}
