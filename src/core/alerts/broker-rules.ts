@@ -1,18 +1,17 @@
 // The built-in rules about the brokers and their work: the cluster, its storage, its rules and its receivers.
-import type { Millis } from '../ids.ts';
-import type { Entries } from './things/entry.ts';
+import { MINUTE_MS } from '../units.ts';
+import { type Entries, type Entry, isTrue } from './things/entry.ts';
 
 /** Selects the hosts under which the brokers report their own metrics (core/own-hosts.ts). */
-const OWN = ['vedette/*'];
+const ofEachBroker = (metric: string): Entry => ({ metric, hosts: ['vedette/*'] });
+const ofAllBrokers = (metric: string): Entry => ({ ...ofEachBroker(metric), together: true });
+const SURGE = { window: '1h', threshold: 3, recover: 1.5 };
 
 export const OVERLOAD_RULE = 'brokers-overloaded';
 
-const MINUTE: Millis = 60_000;
-
 export const BROKER_RULES: Entries = {
   'broker-down': {
-    metric: 'vedette.broker.down',
-    threshold: 0.5,
+    ...isTrue('vedette.broker.down'),
     for: '1m',
     about: 'broker',
     words: 'A broker does not answer',
@@ -20,8 +19,7 @@ export const BROKER_RULES: Entries = {
     why: 'The cluster works without it, but tolerates one failure less.',
   },
   'broker-clock-in-doubt': {
-    metric: 'vedette.broker.clock_in_doubt',
-    threshold: 0.5,
+    ...isTrue('vedette.broker.clock_in_doubt'),
     about: 'broker',
     words: 'The clock of a broker has jumped, or the broker was stopped for long',
     message: 'The clock of broker {host} may be wrong: check it within a day',
@@ -30,32 +28,28 @@ export const BROKER_RULES: Entries = {
   [OVERLOAD_RULE]: {
     metric: 'vedette.cluster.overloaded_brokers',
     threshold: 0,
-    recover: 0,
     words: 'The work of a broker keeps waiting for the processor',
     message: 'The brokers are overloaded',
     why: 'Their work waits for the processor, so rows are late, and so are alerts about silent hosts. `vedette cluster status` names the brokers. Give them more processor time, or add brokers.',
   },
   'receiver-failing': {
-    metric: 'vedette.receiver.failing',
-    threshold: 0.5,
+    ...isTrue('vedette.receiver.failing'),
     for: '30s',
     words: 'A receiver accepts no messages',
     message: 'Alerts do not reach {host}: {reason}',
     why: 'People who rely on this receiver get no alerts. Messages are sent again until it accepts them.',
   },
   'rule-failing': {
-    metric: 'vedette.rule.failing',
-    threshold: 0.5,
+    ...isTrue('vedette.rule.failing'),
     // A failover fails some evaluations.
     for: '1m',
-    afterOverloadMs: MINUTE,
+    afterOverloadMs: MINUTE_MS,
     words: 'A rule cannot be evaluated',
     message: 'Rule {host} fails: {reason}',
     why: 'While an alert rule fails, its alerts may neither begin nor end. A recording rule stores nothing. Repair the rule, or switch it off.',
   },
   'rule-blind': {
-    metric: 'vedette.rule.blind',
-    threshold: 0.5,
+    ...isTrue('vedette.rule.blind'),
     // After a restart, a program may report some metrics only once it has had work.
     for: '10m',
     since: 'release-0.4',
@@ -67,7 +61,7 @@ export const BROKER_RULES: Entries = {
     metric: 'vedette.cluster.elections',
     threshold: 3,
     recover: 1,
-    afterOverloadMs: 10 * MINUTE,
+    afterOverloadMs: 10 * MINUTE_MS,
     words: 'The brokers have elected more than {n} leaders within 10 min',
     message: 'Leaders that the brokers elected within 10 minutes: {value}',
     why: 'Their network, their disks or their processors are too slow for the heartbeats.',
@@ -76,43 +70,38 @@ export const BROKER_RULES: Entries = {
     severity: 'critical',
     metric: 'vedette.cluster.leaderless_shards',
     threshold: 0,
-    recover: 0,
     for: '15s',
-    afterOverloadMs: MINUTE / 4,
+    afterOverloadMs: MINUTE_MS / 4,
     words: 'A shard has no leader',
     message: 'Shards without a leader: {value}',
     why: 'Too few of their replicas are up. Rows of their hosts wait at the agents, and cannot be read.',
   },
   'broker-cut-off': {
-    metric: 'vedette_peers_lost',
-    hosts: OWN,
+    ...ofEachBroker('vedette_peers_lost'),
     fn: 'min',
     window: '30s',
     // After an outage, old samples arrive first. `for` gives the current ones time to arrive.
     for: '30s',
     threshold: 0,
-    recover: 0,
-    afterOverloadMs: MINUTE,
+    afterOverloadMs: MINUTE_MS,
     words: 'A broker cannot reach another one that is up',
     message: 'Brokers that {host} cannot reach, though they are up: {value}',
     why: 'The network between them is broken, or a firewall blocks one direction. Other brokers forward their messages.',
   },
   'slow-writes': {
-    metric: 'vedette_write_duration_seconds{quantile=0.5}',
-    hosts: OWN,
+    ...ofEachBroker('vedette_write_duration_seconds{quantile=0.5}'),
     fn: 'p50',
     window: '5m',
     for: '2m',
     threshold: 1,
     recover: 0.5,
-    afterOverloadMs: 5 * MINUTE,
+    afterOverloadMs: 5 * MINUTE_MS,
     words: 'Half of the writes take a broker longer than {n} s',
     message: 'Broker {host} takes {value} to acknowledge rows',
     why: 'Its disk, its processor or the network is too slow. Charts lag, and agents begin to keep rows.',
   },
   'slow-queries': {
-    metric: 'vedette_query_duration_seconds{quantile=0.5}',
-    hosts: OWN,
+    ...ofEachBroker('vedette_query_duration_seconds{quantile=0.5}'),
     fn: 'p50',
     // Only times with queries have a value. So a few slow ones must leave the window before the alert fires.
     window: '1m',
@@ -120,21 +109,19 @@ export const BROKER_RULES: Entries = {
     // Most queries give up after 1.8 s, so a threshold above that would hardly ever be reached.
     threshold: 1,
     recover: 0.5,
-    afterOverloadMs: MINUTE,
+    afterOverloadMs: MINUTE_MS,
     words: 'Half of the queries take a broker longer than {n} s',
     message: 'Queries to broker {host} take {value}',
     why: 'Pages load slowly. Look for a slow connection between brokers, or for a program that asks for too much.',
   },
   timeouts: {
-    metric: 'vedette_failed_operations_total',
-    hosts: OWN,
+    ...ofEachBroker('vedette_failed_operations_total'),
     fn: 'increase',
     window: '1m',
     // A failover fails some queries at once. These leave the window before the alert fires.
     for: '90s',
     threshold: 0,
-    recover: 0,
-    afterOverloadMs: MINUTE,
+    afterOverloadMs: MINUTE_MS,
     words: 'Queries, or commands to Redis, keep failing at a broker',
     message: 'Queries or Redis commands of broker {host} keep timing out or failing',
     why: 'Pages and programs get errors instead of data. Look for a slow or lost broker, a slow Redis, or queries that ask for too much.',
@@ -145,48 +132,40 @@ export const BROKER_RULES: Entries = {
     when: 'below',
     threshold: 0.5,
     recover: 0.7,
-    afterOverloadMs: 10 * MINUTE,
+    afterOverloadMs: 10 * MINUTE_MS,
     words: "Rows arrive at less than {share} of the last hour's lowest rate",
     message: 'The cluster receives rows at {value} of the usual rate',
     why: 'Many hosts have stopped reporting: look for a broken network, or a faulty update of the agents.',
   },
   'more-rows': {
     metric: 'vedette.cluster.rows_change',
-    window: '1h',
-    threshold: 3,
-    recover: 1.5,
-    afterOverloadMs: 10 * MINUTE,
+    ...SURGE,
+    afterOverloadMs: 10 * MINUTE_MS,
     words: "Rows arrive at more than {n} times the last hour's highest rate",
     message: 'The cluster receives rows at {value} of the usual rate',
     why: 'If nobody has added hosts, something reports too often, and fills memory and disks.',
   },
   'more-queries': {
     metric: 'vedette.cluster.queries_change',
-    window: '1h',
-    threshold: 3,
-    recover: 1.5,
+    ...SURGE,
     words: "Queries arrive at more than {n} times the last hour's highest rate",
     message: 'The cluster answers queries at {value} of the usual rate',
     why: 'A program may ask in a loop. It uses processor time that is needed to store rows.',
   },
   'redis-away': {
-    metric: 'vedette_storage_ready{kind=redis}',
-    hosts: OWN,
-    together: true,
+    ...ofAllBrokers('vedette_storage_ready{kind=redis}'),
     fn: 'min',
     window: '30s',
     when: 'below',
     threshold: 0.5,
     for: '1m',
-    afterOverloadMs: MINUTE,
+    afterOverloadMs: MINUTE_MS,
     words: "The brokers' Redis accepts no rows",
     message: 'Redis does not accept rows',
     why: 'It is down, refuses commands or is too slow. The brokers keep the rows, and write them when it is back.',
   },
   'remote-write-failing': {
-    metric: 'vedette_remote_write_failing',
-    hosts: OWN,
-    together: true,
+    ...ofAllBrokers('vedette_remote_write_failing'),
     fn: 'max',
     window: '1m',
     threshold: 0.5,
@@ -199,9 +178,7 @@ export const BROKER_RULES: Entries = {
     why: "It is down, or refuses them. Samples that it refuses as invalid are not sent again. The brokers' logs have its answer.",
   },
   'redis-full': {
-    metric: 'vedette_storage_memory_ratio',
-    hosts: OWN,
-    together: true,
+    ...ofAllBrokers('vedette_storage_memory_ratio'),
     fn: 'max',
     threshold: 0.9,
     recover: 0.8,
@@ -210,20 +187,16 @@ export const BROKER_RULES: Entries = {
     why: 'When it is full, Redis refuses rows or removes keys. Raise maxmemory, or keep rows for a shorter time.',
   },
   'too-many-series': {
-    metric: 'vedette_refused_samples_total',
-    hosts: OWN,
-    together: true,
+    ...ofAllBrokers('vedette_refused_samples_total'),
     fn: 'rate',
     window: '5m',
     threshold: 0,
-    recover: 0,
     words: 'A broker refuses samples because of a limit on series',
     message: 'The brokers refuse samples of new series',
     why: 'A host or a broker is at its limit of active series. /prometheus/api/v1/status/tsdb shows what has the most. Send fewer, or raise series.perHostMax or series.perBrokerMax.',
   },
   'history-fills-disk': {
-    metric: 'vedette_history_days_until_full',
-    hosts: OWN,
+    ...ofEachBroker('vedette_history_days_until_full'),
     fn: 'max',
     when: 'below',
     threshold: 7,
@@ -233,8 +206,7 @@ export const BROKER_RULES: Entries = {
     why: 'A broker with a full disk refuses rows, and replicas grow alike. Limit the history with --retention-bytes, such as 50%, shorten --retention or --retention-rollups, or add space.',
   },
   'history-removed-early': {
-    metric: 'vedette_history_removed_early',
-    hosts: OWN,
+    ...ofEachBroker('vedette_history_removed_early'),
     fn: 'max',
     threshold: 0.5,
     since: 'release-0.4',
@@ -243,11 +215,9 @@ export const BROKER_RULES: Entries = {
     why: 'The oldest samples are lost, and queries of their time give estimates or nothing. Raise --retention-bytes, or shorten --retention or --retention-rollups to what fits.',
   },
   'history-missing': {
-    metric: 'vedette_history_damaged_files',
-    hosts: OWN,
+    ...ofEachBroker('vedette_history_damaged_files'),
     fn: 'min',
     threshold: 0,
-    recover: 0,
     // A copy from another broker usually arrives within a minute.
     for: '5m',
     words: 'A broker lacks files of its history',
@@ -256,8 +226,7 @@ export const BROKER_RULES: Entries = {
   },
   'broker-disk-full': {
     severity: 'critical',
-    metric: 'vedette_disk_free_bytes',
-    hosts: OWN,
+    ...ofEachBroker('vedette_disk_free_bytes'),
     fn: 'min',
     when: 'below',
     threshold: 1024 ** 3,

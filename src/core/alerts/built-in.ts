@@ -6,7 +6,7 @@ import { type Meaning, NO_MEANING } from './meaning.ts';
 import { parseStoredRule, type Rule, type RuleJson } from './rule.ts';
 import { OF_CONTAINERS } from './things/containers.ts';
 import { OF_DISKS } from './things/disks.ts';
-import { type Entries, type Entry, sharing } from './things/entry.ts';
+import { type Entries, type Entry, isTrue, sharing } from './things/entry.ts';
 import { OF_MYSQL } from './things/mysql.ts';
 import { OF_NGINX } from './things/nginx.ts';
 import { OF_POSTGRESQL } from './things/postgresql.ts';
@@ -58,22 +58,28 @@ export const RULE_FAILING_METRIC: BuiltInMetric = 'vedette.rule.failing';
 export const RULE_BLIND_METRIC: BuiltInMetric = 'vedette.rule.blind';
 
 /** For the things that an agent watches itself. */
-const OF_THING: Entry = { since: 'release-0.4', rests: true, isSparse: true, needsWatching: true, knowsCause: true };
+const OF_THING: Entry = {
+  each: 'series',
+  fn: 'last',
+  since: 'release-0.4',
+  rests: true,
+  isSparse: true,
+  needsWatching: true,
+  knowsCause: true,
+};
 
 const RULES: Entries = {
   'host-offline': {
     severity: 'critical',
-    metric: MACHINE_OFFLINE_METRIC,
-    threshold: 0.5,
+    ...isTrue(MACHINE_OFFLINE_METRIC),
     words: 'A host has missed three heartbeats, or its exporters fail',
     message: '{host} is offline',
     why: 'Its agent has missed three heartbeats, or its exporters cannot be scraped or have fallen silent. The host or its network may be down.',
   },
   'target-down': {
     severity: 'critical',
-    metric: TARGET_DOWN_METRIC,
+    ...isTrue(TARGET_DOWN_METRIC),
     each: 'series',
-    threshold: 0.5,
     means: 'down',
     words: 'The scrape of a target fails',
     message: 'A scrape of {host} fails{reason}',
@@ -81,8 +87,7 @@ const RULES: Entries = {
   },
   'job-silent': {
     severity: 'critical',
-    metric: JOB_SILENT_METRIC,
-    threshold: 0.5,
+    ...isTrue(JOB_SILENT_METRIC),
     words: 'A scrape job has stopped reporting',
     message: 'No samples arrive from the {reason}',
     why: 'The sender, such as Prometheus, is down or cut off, so no other alert about these scrape jobs can fire. If a job is gone on purpose, end this alert.',
@@ -95,16 +100,14 @@ const RULES: Entries = {
   ...OF_NGINX,
   'check-down': {
     severity: 'critical',
-    metric: 'vedette.check.down',
-    threshold: 0.5,
+    ...isTrue('vedette.check.down'),
     means: 'down',
     words: 'A check is down, or a scheduled job has not called in time',
     message: 'Check {host} is down: {reason}',
     why: 'Whoever relies on it is affected. The page Checks has its current state and its earlier outages.',
   },
   'check-not-run': {
-    metric: 'vedette.check.not_run',
-    threshold: 0.5,
+    ...isTrue('vedette.check.not_run'),
     for: '5m',
     words: 'No agent can run a check',
     message: 'Check {host} does not run: {reason}',
@@ -138,8 +141,7 @@ const RULES: Entries = {
     why: 'Most likely a host was cloned. The charts mix the rows of all clones: give each its own --host-id.',
   },
   'rows-rejected': {
-    metric: 'vedette.host.rejected',
-    threshold: 0.5,
+    ...isTrue('vedette.host.rejected'),
     for: '30s',
     words: 'The brokers reject rows of a host',
     message: 'The brokers reject rows of {host}: {reason}',

@@ -1,11 +1,14 @@
-// Reads the fields of rules, silences and receivers. Each function throws a VedetteError INVALID_ARGUMENT that names the field.
+// Reads the fields of rules, silences and receivers. Each reader throws a VedetteError INVALID_ARGUMENT that names the field.
 import { didYouMean } from '../did-you-mean.ts';
-import { invalidArgument } from '../errors.ts';
+import { invalidArgument, VedetteError } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { isObject } from '../is-object.ts';
 import { durationOf, durationText } from '../units.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
+
+export const wrongValue = (field: string, value: unknown, right: string): VedetteError =>
+  invalidArgument(field, `${field} is ${JSON.stringify(value)}; it must be ${right}`);
 
 /** The error for an unknown field names the nearest right one. */
 export function checkFields(written: unknown, known: readonly string[], what: string): Fields {
@@ -19,8 +22,7 @@ export function checkFields(written: unknown, known: readonly string[], what: st
 
 export function textOf(json: Fields, field: string, preset = ''): string {
   const value = json[field] ?? preset;
-  if (typeof value !== 'string')
-    throw invalidArgument(field, `${field} is ${JSON.stringify(value)}; it must be a string`);
+  if (typeof value !== 'string') throw wrongValue(field, value, 'a string');
   return value;
 }
 
@@ -30,8 +32,14 @@ export function listOf(json: Fields, field: string): string[] {
   const list: unknown[] = Array.isArray(value) ? value : [value];
   return list.map((item) => {
     if (typeof item === 'string' && item !== '') return item;
-    throw invalidArgument(field, `${field} is ${JSON.stringify(value)}; it must be a list of names`);
+    throw wrongValue(field, value, 'a list of names');
   });
+}
+
+export function switchOf(json: Fields, field: string): boolean {
+  const value = json[field] ?? false;
+  if (typeof value === 'boolean') return value;
+  throw wrongValue(field, value, 'true or false, without quotes');
 }
 
 export function spanOf(json: Fields, field: string, preset: Millis): Millis {
@@ -40,26 +48,39 @@ export function spanOf(json: Fields, field: string, preset: Millis): Millis {
   // A plain number has no unit, so only 0 is accepted.
   const ms = typeof value === 'string' ? durationOf(value) : value === 0 ? 0 : null;
   if (ms !== null) return ms;
-  throw invalidArgument(field, `${field} is ${JSON.stringify(value)}; it must be a duration such as 30s, 2m or 6h`);
+  throw wrongValue(field, value, 'a duration such as 30s, 2m or 6h');
 }
 
 export function spanWithin(json: Fields, field: string, preset: Millis, least: Millis, most: Millis): Millis {
   const ms = Math.round(spanOf(json, field, preset));
   if (ms >= least && ms <= most) return ms;
-  throw invalidArgument(
-    field,
-    `${field} is ${JSON.stringify(json[field])}; it must be ${durationText(least)} to ${durationText(most)}`,
-  );
+  throw wrongValue(field, json[field], `${durationText(least)} to ${durationText(most)}`);
 }
 
 export function labelsOf(value: unknown, field = 'labels'): Record<string, string> {
   if (value === undefined) return {};
-  if (!isObject(value))
-    throw invalidArgument(field, `${field} is ${JSON.stringify(value)}; it must be an object such as {"role": "web"}`);
+  if (!isObject(value)) throw wrongValue(field, value, 'an object such as {"role": "web"}');
   return Object.fromEntries(
     Object.entries(value).map(([name, text]: [string, unknown]) => {
       if (['string', 'number', 'boolean'].includes(typeof text)) return [name, String(text)];
       throw invalidArgument(field, `the ${field.slice(0, -1)} ${name} is ${JSON.stringify(text)}; it must be a string`);
     }),
   );
+}
+
+/** Other errors are bugs, and pass through. */
+export function orError<T>(run: () => T): T | VedetteError {
+  try {
+    return run();
+  } catch (error) {
+    if (error instanceof VedetteError) return error;
+    throw error;
+  }
+}
+
+/** Reads a field that has fields of its own. An error names the outer one. */
+export function inside<T>(field: string, read: () => T): T {
+  const result = orError(read);
+  if (result instanceof VedetteError) throw invalidArgument(field, `${field}: ${result.message}`);
+  return result;
 }

@@ -7,12 +7,11 @@
 // Invariant: an alert that began for a whole host keeps its id when its rule changes to `each: series`, as built-in rules do in an upgrade.
 // It goes on for the series that were failing then. Other series get alerts of their own.
 import { hash32 } from '../hash.ts';
+import type { Labels } from '../labels.ts';
 import { seriesKey } from '../names.ts';
 import { levelOf } from './level.ts';
 import type { Rule } from './rule.ts';
 import { cutText } from './text.ts';
-
-type Labels = Readonly<Record<string, string>>;
 
 export interface SeriesValue {
   /** Tells the series of a subject apart (`keyOf`). */

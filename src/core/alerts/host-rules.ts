@@ -2,7 +2,7 @@
 //
 // Invariant: a selector also matches the series of release 0.1.0, and a message can be read without the labels that these lack.
 import { CONFIG_ERROR } from '../scrape-targets/config-series.ts';
-import { type Entries, IS_SET } from './things/entry.ts';
+import { type Entries, type Entry, IS_SET } from './things/entry.ts';
 
 const MOUNT = '{labels.system.filesystem.mountpoint}';
 const DEVICE = '{labels.system.device}';
@@ -17,19 +17,21 @@ const SPACE = {
 };
 const INODES = { metric: 'system.filesystem.inodes.utilization', each: 'series', related: { unless } };
 /** The window holds a sample even if an exporter is scraped once a minute. */
-const FULL = {
+const FULL: Entry = {
   fn: 'last',
   window: '2m',
   threshold: 0.95,
   recover: 0.93,
   for: '1m',
   severity: 'critical',
+  about: 'disk',
   usedUpAt: 0.999,
 };
 const FULL_SOON = { fn: 'max', window: '1h', ahead: '1d', threshold: 1, recover: 0.95, for: '10m' };
 /** A rate needs two samples, also of a host that reports once a minute. */
-const RATE = { each: 'series', fn: 'rate', window: '3m' };
+const RATE = { each: 'series', fn: 'rate', window: '3m', for: '15m' };
 const STAYS_SET = { ...IS_SET, for: '1m' };
+const DEGRADED = { ...STAYS_SET, severity: 'critical', staysIfGone: true };
 
 export const HOST_RULES: Entries = {
   'cpu-high': {
@@ -53,7 +55,6 @@ export const HOST_RULES: Entries = {
   'disk-full': {
     ...SPACE,
     ...FULL,
-    about: 'disk',
     words: 'A file system is more than {share} full',
     message: `Disk ${MOUNT} of {host} is {value} full, with {related.free} free`,
     why: 'When it is full, programs fail to write, and databases stop. `du -xh --max-depth=2` shows what takes the space.',
@@ -68,7 +69,6 @@ export const HOST_RULES: Entries = {
   'inodes-full': {
     ...INODES,
     ...FULL,
-    about: 'disk',
     words: 'A file system uses more than {share} of its inodes',
     message: `Disk ${MOUNT} of {host} uses {value} of its inodes`,
     why: 'Without inodes no file can be created, however much space is free. `du -x --inodes` shows where the files are.',
@@ -113,17 +113,14 @@ export const HOST_RULES: Entries = {
     ...RATE,
     threshold: 10,
     recover: 5,
-    for: '15m',
     words: 'More than {n} requests wait for a disk',
     message: `Requests are piling up at disk ${DEVICE} of {host}`,
     why: 'The disk cannot keep up, so everything that reads or writes is slow.',
   },
   'raid-degraded': {
-    ...STAYS_SET,
+    ...DEGRADED,
     // `degraded` or `failed`.
     metric: 'hw.status{hw.id=md*,hw.state=*ed}',
-    severity: 'critical',
-    staysIfGone: true,
     words: 'A software RAID is degraded or has failed',
     message: 'RAID {labels.hw.id} of {host} is not healthy: {labels.hw.state}',
     why: 'The array lacks a disk, so another failure may lose its data. /proc/mdstat shows which one.',
@@ -136,10 +133,8 @@ export const HOST_RULES: Entries = {
     why: 'Replace the disk, even if a spare one has taken over. /proc/mdstat marks it with (F).',
   },
   'zfs-pool-degraded': {
-    ...STAYS_SET,
+    ...DEGRADED,
     metric: 'hw.status{hw.id=zfs/*,hw.state=*ed}',
-    severity: 'critical',
-    staysIfGone: true,
     words: 'A ZFS pool is degraded or has failed',
     message: 'Pool {labels.hw.id} of {host} is not healthy: {labels.hw.state}',
     why: 'The pool lacks a disk, so another failure may lose its data. `zpool status` shows which one.',
@@ -149,7 +144,6 @@ export const HOST_RULES: Entries = {
     ...RATE,
     threshold: 500,
     recover: 250,
-    for: '15m',
     words: 'There are more than {n} major page faults a second',
     message: 'Programs on {host} wait for pages from disk: {value}',
     why: 'Memory is too small for what is in use, so the kernel keeps dropping pages and reading them again.',
@@ -159,7 +153,6 @@ export const HOST_RULES: Entries = {
     ...RATE,
     threshold: 1,
     recover: 0.1,
-    for: '15m',
     words: 'The errors of a network interface exceed {n} a second',
     message: `Interface ${INTERFACE} of {host} has {labels.network.io.direction} errors: {value}`,
     why: 'Packets are damaged or lost, which slows connections down. Check the cable, the port of the switch, and the MTU.',
@@ -207,7 +200,6 @@ export const HOST_RULES: Entries = {
     fn: 'increase',
     window: '5m',
     threshold: 0,
-    recover: 0,
     means: 'killed',
     words: 'The kernel has killed a process for lack of memory',
     message: 'The kernel of {host} has killed a process for lack of memory',

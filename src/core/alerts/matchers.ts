@@ -4,7 +4,7 @@
 //
 // Invariant: a matcher that was accepted never throws, whatever the value of a label. It decides who is told of an alert.
 import { RE2JS } from 're2js';
-import { cached } from '../cached.ts';
+import { cached, remembered } from '../cached.ts';
 import { describeError, invalidArgument } from '../errors.ts';
 import { limits } from '../limits.ts';
 import { choicesOf } from '../promql/matchers.ts';
@@ -76,31 +76,24 @@ function compile(matcher: Matcher): LabelMatcher {
   return { ...matcher, matches: (value) => test(value) === isWanted };
 }
 
-const sizes = new WeakMap<readonly Matcher[], number>();
-
 /** The instructions in the regular expressions. A plain list needs none. */
-export const regexSizeOf = (matchers: readonly Matcher[]): number =>
-  cached(sizes, matchers, () =>
-    matchers
-      .filter((matcher) => isRegex(matcher) && choicesOf(matcher.value) === null)
-      .reduce((sum, { value }) => sum + regexSize(value), 0),
-  );
-
-const compiled = new WeakMap<readonly string[], readonly LabelMatcher[]>();
+export const regexSizeOf = remembered((matchers: readonly Matcher[]): number =>
+  matchers
+    .filter((matcher) => isRegex(matcher) && choicesOf(matcher.value) === null)
+    .reduce((sum, { value }) => sum + regexSize(value), 0),
+);
 
 /** An alert must fit them all. @throws VedetteError INVALID_ARGUMENT naming `matchers`. */
-export const parseMatchers = (texts: readonly string[]): readonly LabelMatcher[] =>
-  cached(compiled, texts, () => {
-    const check = (what: string, amount: number, most: number) => {
-      if (amount > most)
-        throw invalidArgument('matchers', `matchers has ${amount} ${what}; at most ${most} are allowed`);
-    };
-    check('characters', texts.join('').length, lengthMax);
-    const matchers = texts.flatMap(matchersIn);
-    check('items', matchers.length, max);
-    check('instructions in its regular expressions', regexSizeOf(matchers), regexSizeMax);
-    return matchers.map(compile);
-  });
+export const parseMatchers = remembered((texts: readonly string[]): readonly LabelMatcher[] => {
+  const check = (what: string, amount: number, most: number) => {
+    if (amount > most) throw invalidArgument('matchers', `matchers has ${amount} ${what}; at most ${most} are allowed`);
+  };
+  check('characters', texts.join('').length, lengthMax);
+  const matchers = texts.flatMap(matchersIn);
+  check('items', matchers.length, max);
+  check('instructions in its regular expressions', regexSizeOf(matchers), regexSizeMax);
+  return matchers.map(compile);
+});
 
 /** Reads the field `matchers`: a list of texts, or one. @throws VedetteError INVALID_ARGUMENT naming it. */
 export function matchersOf({ matchers }: Readonly<Record<string, unknown>>): readonly string[] {

@@ -1,24 +1,17 @@
 // The query of a rule is parsed here, once. No other code looks at its text.
-import { cached, remembered } from '../cached.ts';
+import { remembered } from '../cached.ts';
 import { VedetteError } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { parsePromql } from '../promql/parse.ts';
 import type { Expr, Matcher } from '../promql/syntax.ts';
+import { orError } from './fields.ts';
 import type { Rule } from './rule.ts';
 
-const parsed = new WeakMap<object, { readonly expr: Expr | null }>();
-
 /** Null without a query, and for a stored one that this release refuses. Its rule fails. */
-export function exprOf(rule: Pick<Rule, 'promql'>): Expr | null {
-  return cached(parsed, rule, () => {
-    try {
-      return { expr: rule.promql === '' ? null : parsePromql(rule.promql) };
-    } catch (error) {
-      if (error instanceof VedetteError) return { expr: null };
-      throw error;
-    }
-  }).expr;
-}
+export const exprOf = remembered(({ promql }: Pick<Rule, 'promql'>): Expr | null => {
+  const expr = promql === '' ? null : orError(() => parsePromql(promql));
+  return expr instanceof VedetteError ? null : expr;
+});
 
 /** The expression and all that it contains, from left to right. */
 function partsOf(expr: Expr | null): Expr[] {

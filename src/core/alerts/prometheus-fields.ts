@@ -2,7 +2,7 @@
 import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { durationText } from '../units.ts';
-import { checkFields, labelsOf, spanOf, textOf } from './fields.ts';
+import { checkFields, labelsOf, spanOf, textOf, wrongValue } from './fields.ts';
 
 type Texts = Readonly<Record<string, string>>;
 
@@ -35,7 +35,7 @@ export function parsePrometheusFields(written: unknown, kind: keyof typeof FIELD
   function countOf(field: string): number {
     const value = json[field] ?? 0;
     if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
-    throw invalidArgument(field, `${field} is ${JSON.stringify(value)}; it must be a whole number, 0 or more`);
+    throw wrongValue(field, value, 'a whole number, 0 or more');
   }
   return {
     name,

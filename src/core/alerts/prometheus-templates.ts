@@ -1,11 +1,12 @@
 // The labels and annotations of an alert, as Prometheus makes them from a series and the templates of a rule.
-import { cached } from '../cached.ts';
+import { remembered } from '../cached.ts';
 import { VedetteError } from '../errors.ts';
 import { limits } from '../limits.ts';
 import { labelOf, sortedLabels } from '../names.ts';
 import type { Surroundings } from '../templates/functions.ts';
 import { parseTemplate, type Template } from '../templates/parse.ts';
 import { alertData, renderTemplate } from '../templates/render.ts';
+import { orError } from './fields.ts';
 import type { PrometheusFields } from './prometheus-fields.ts';
 import type { Rule } from './rule.ts';
 import { cutText } from './text.ts';
@@ -16,20 +17,10 @@ type Parsed = readonly (readonly [name: string, template: Template | VedetteErro
 /** Prometheus puts this, and the reason, in the place of a template that fails. The alert is still sent. */
 export const TEMPLATE_ERROR = '<error expanding template';
 
-function orError<T>(run: () => T): T | VedetteError {
-  try {
-    return run();
-  } catch (error) {
-    if (error instanceof VedetteError) return error;
-    throw error;
-  }
-}
-
-const parsedTexts = new WeakMap<Texts, Parsed>();
-const parsed = (texts: Texts): Parsed =>
-  cached(parsedTexts, texts, () =>
+const parsed = remembered(
+  (texts: Texts): Parsed =>
     Object.entries(texts).map(([name, text]) => [name, orError(() => parseTemplate(text))] as const),
-  );
+);
 
 /** The templates that can never be filled in, and why. */
 export const templateProblems = (fields: PrometheusFields) =>

@@ -10,7 +10,7 @@ import { parseIntegration } from './alertmanager/integration.ts';
 import { parseRotation, type Rotation } from './on-call/rotation.ts';
 import { kindAt, kindOf, RECEIVER_KINDS, type ReceiverKind } from './receivers/all.ts';
 import { parseRouting, type Routing, ROUTING_FIELDS } from './routing.ts';
-import { checkFields, textOf } from './fields.ts';
+import { checkFields, switchOf, textOf } from './fields.ts';
 import { isUrl, toUrl } from '../url.ts';
 
 export interface Receiver extends Routing {
@@ -121,16 +121,11 @@ export function parseReceiver(written: unknown): Receiver {
     dashboard,
     ...routing,
     ...parseIntegration(json['alertmanager'], kind),
-    ...parseLogLines(json['logLines'] ?? false),
+    ...(switchOf(json, 'logLines') && { logLines: true }),
     ...parseConnection(textOf(json, 'proxy').trim(), textOf(json, 'ca').trim()),
   };
   check?.(receiver, url);
   return receiver;
-}
-
-function parseLogLines(value: unknown): Pick<Receiver, 'logLines'> {
-  if (typeof value === 'boolean') return value ? { logLines: true } : {};
-  throw invalidArgument('logLines', `logLines is ${JSON.stringify(value)}; it must be true or false, without quotes`);
 }
 
 export function parseConnection(proxy: string, ca: string): Pick<Receiver, 'proxy' | 'ca'> {

@@ -1,5 +1,5 @@
 // Finds the built-in rules that a user's rule replaces: those that it names, and those whose comparison it makes (conditions.ts).
-import { cached } from '../cached.ts';
+import { remembered } from '../cached.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { builtInRules, HOST_OFFLINE_METRIC, TARGET_DOWN_METRIC } from './built-in.ts';
@@ -33,19 +33,19 @@ function sameAs(rule: Rule): string[] {
   return [...builtInRules].flatMap(([name, other]) => (other.service !== '' && tellsSame(rule, other) ? name : []));
 }
 
-const known = new WeakMap<Rule, Replacement>();
+const replacedBy = remembered((rule: Rule): Replacement => {
+  const jobs = new Set(conditionsOf(rule).map(({ matchers }) => exactValue(matchers, 'job')));
+  return {
+    rules: [...new Set([...rule.replaces, ...sameAs(rule)])].filter((name) => name !== rule.name),
+    // A rule that names others may read the series of any job.
+    job: jobs.size === 1 && rule.replaces.length === 0 ? [...jobs][0] : undefined,
+    rangeMs: rangeOf(rule),
+  };
+});
 
 /** Null if the rule replaces none. */
 export function replacementOf(rule: Rule | undefined): Replacement | null {
   if (rule === undefined || rule.off || rule.hidesNothing) return null;
-  const found = cached(known, rule, () => {
-    const jobs = new Set(conditionsOf(rule).map(({ matchers }) => exactValue(matchers, 'job')));
-    return {
-      rules: [...new Set([...rule.replaces, ...sameAs(rule)])].filter((name) => name !== rule.name),
-      // A rule that names others may read the series of any job.
-      job: jobs.size === 1 && rule.replaces.length === 0 ? [...jobs][0] : undefined,
-      rangeMs: rangeOf(rule),
-    };
-  });
+  const found = replacedBy(rule);
   return found.rules.length > 0 ? found : null;
 }

@@ -1,15 +1,15 @@
 // The fields with which a receiver chooses its alerts, and the times at which it gets them:
 //
 //   { "match": { "severity": ["critical"], "hosts": ["db-*"], "labels": { "team": "storage" } }, "after": "15m", "repeat": "4h" }
-import { cached } from '../cached.ts';
-import { invalidArgument, VedetteError } from '../errors.ts';
+import { remembered } from '../cached.ts';
+import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { matchNames } from '../names.ts';
 import { durationOf, durationText } from '../units.ts';
 import type { Integration } from './alertmanager/integration.ts';
 import type { Routed } from './alertmanager/routed.ts';
-import { checkFields, labelsOf, listOf } from './fields.ts';
+import { checkFields, inside, labelsOf, listOf, switchOf, wrongValue } from './fields.ts';
 import { matchersOf } from './matchers.ts';
 import { parseDuring } from './on-call/hours.ts';
 import { isSentTo, type Rule, type RuleJson } from './rule.ts';
@@ -48,16 +48,11 @@ export const ROUTING_FIELDS = ['match', 'fallback', 'after', 'repeat', 'during',
 
 /** @throws VedetteError INVALID_ARGUMENT naming the field. */
 export function parseRouting(json: RuleJson): Routing {
-  const match = parseMatch(json['match'] ?? {});
+  const match = inside('match', () => parseMatch(json['match'] ?? {}));
   const [afterMs, repeatMs] = [spanOf(json, 'after'), spanOf(json, 'repeat')];
   const during = parseDuring(json['during'] ?? []);
   const groupBy = parseGroupBy(json);
-  const fallback = json['fallback'] ?? false;
-  if (typeof fallback !== 'boolean')
-    throw invalidArgument(
-      'fallback',
-      `fallback is ${JSON.stringify(fallback)}; it must be true or false, without quotes`,
-    );
+  const fallback = switchOf(json, 'fallback');
   return {
     ...(Object.keys(match).length > 0 && { match }),
     ...(fallback && { fallback }),
@@ -80,19 +75,15 @@ function parseGroupBy(json: RuleJson): readonly string[] {
 }
 
 function parseMatch(written: unknown): Match {
-  try {
-    const json = checkFields(written, ['severity', 'hosts', 'labels', 'matchers'], 'match');
-    const matchers = matchersOf(json);
-    const [severity, hosts, labels] = [listOf(json, 'severity'), listOf(json, 'hosts'), labelsOf(json['labels'] ?? {})];
-    return {
-      ...(severity.length > 0 && { severity }),
-      ...(hosts.length > 0 && { hosts }),
-      ...(Object.keys(labels).length > 0 && { labels }),
-      ...(matchers.length > 0 && { matchers }),
-    };
-  } catch (error) {
-    throw error instanceof VedetteError ? invalidArgument('match', `match: ${error.message}`) : error;
-  }
+  const json = checkFields(written, ['severity', 'hosts', 'labels', 'matchers'], 'match');
+  const matchers = matchersOf(json);
+  const [severity, hosts, labels] = [listOf(json, 'severity'), listOf(json, 'hosts'), labelsOf(json['labels'] ?? {})];
+  return {
+    ...(severity.length > 0 && { severity }),
+    ...(hosts.length > 0 && { hosts }),
+    ...(Object.keys(labels).length > 0 && { labels }),
+    ...(matchers.length > 0 && { matchers }),
+  };
 }
 
 function spanOf(json: RuleJson, field: 'after' | 'repeat'): Millis {
@@ -100,10 +91,7 @@ function spanOf(json: RuleJson, field: 'after' | 'repeat'): Millis {
   const ms = value === 0 || value === '' ? 0 : typeof value === 'string' ? durationOf(value) : null;
   const { routingMaxMs } = limits.alerts;
   if (ms === 0 || (ms !== null && ms >= 1_000 && ms <= routingMaxMs)) return Math.round(ms);
-  throw invalidArgument(
-    field,
-    `${field} is ${JSON.stringify(value)}; it must be a duration from 1s to ${durationText(routingMaxMs)}, such as 15m or 4h`,
-  );
+  throw wrongValue(field, value, `a duration from 1s to ${durationText(routingMaxMs)}, such as 15m or 4h`);
 }
 
 export interface Route {
@@ -113,22 +101,19 @@ export interface Route {
   readonly repeatMs: Millis;
 }
 
-const routes = new WeakMap<Routing, Route>();
-
-export const routeOf = (routing: Routing): Route =>
-  cached(routes, routing, ({ match = {}, after = '', repeat = '', alertmanager, routed }) => {
-    const { severity = [], hosts = [], labels = {}, matchers = [] } = match;
-    const hasSeverity = matchNames(severity.map((word) => word.toLowerCase()));
-    const isSelected = selectAlerts(hosts, labels, matchers, 'some');
-    const isOnRoute = (alert: Selectable): boolean =>
-      alertmanager === undefined ||
-      routed?.routesOf(alert).some(({ receiver }) => receiver === alertmanager.receiver) === true;
-    return {
-      matches: (alert) => isOnRoute(alert) && hasSeverity(alert.severity.toLowerCase()) && isSelected(alert),
-      afterMs: durationOf(after) ?? 0,
-      repeatMs: durationOf(repeat) ?? 0,
-    };
-  });
+export const routeOf = remembered(({ match = {}, after = '', repeat = '', alertmanager, routed }: Routing): Route => {
+  const { severity = [], hosts = [], labels = {}, matchers = [] } = match;
+  const hasSeverity = matchNames(severity.map((word) => word.toLowerCase()));
+  const isSelected = selectAlerts(hosts, labels, matchers, 'some');
+  const isOnRoute = (alert: Selectable): boolean =>
+    alertmanager === undefined ||
+    routed?.routesOf(alert).some(({ receiver }) => receiver === alertmanager.receiver) === true;
+  return {
+    matches: (alert) => isOnRoute(alert) && hasSeverity(alert.severity.toLowerCase()) && isSelected(alert),
+    afterMs: durationOf(after) ?? 0,
+    repeatMs: durationOf(repeat) ?? 0,
+  };
+});
 
 /**
  * True if the rule's `to` and the receiver's `match` give the alert to this receiver. A fallback gets it if the rule names the fallback, or

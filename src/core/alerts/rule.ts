@@ -14,7 +14,7 @@ import { matchSeries } from '../names.ts';
 import { typeOf } from '../promql/check.ts';
 import { parsePromql } from '../promql/parse.ts';
 import { durationText, sizeOf } from '../units.ts';
-import { checkFields, labelsOf, listOf, spanOf, textOf } from './fields.ts';
+import { checkFields, labelsOf, listOf, spanOf, switchOf, textOf, wrongValue } from './fields.ts';
 import { type Declared, MEANS, type Meaning, NO_MEANING } from './meaning.ts';
 import { type PrometheusFields, parsePrometheusFields, prometheusJson } from './prometheus-fields.ts';
 import { checkTemplate } from './text.ts';
@@ -162,8 +162,7 @@ export function parseStoredRule(name: string, written: unknown): Rule {
   if (metric === '') throw invalidArgument('metric', 'metric is missing: for example system.cpu.utilization');
   matchSeries([metric], 'metric');
   const when = textOf(json, 'when', 'above');
-  if (when !== 'above' && when !== 'below')
-    throw invalidArgument('when', `when is ${JSON.stringify(when)}; it must be above or below`);
+  if (when !== 'above' && when !== 'below') throw wrongValue('when', when, 'above or below');
   const hasThreshold = json['threshold'] !== undefined;
   if (!hasThreshold && promql === '')
     throw invalidArgument('threshold', 'threshold is missing: a number, or a share such as "90 %"');
@@ -175,12 +174,7 @@ export function parseStoredRule(name: string, written: unknown): Rule {
       );
   const threshold = hasThreshold ? numberOf(json, 'threshold') : THRESHOLD_NONE;
   const step = Math.abs(threshold) * RECOVER_SHARE * (when === 'above' ? -1 : 1);
-  const recover =
-    json['recover'] !== undefined
-      ? numberOf(json, 'recover')
-      : hasThreshold
-        ? Number((threshold + step).toPrecision(6))
-        : threshold;
+  const recover = json['recover'] === undefined ? Number((threshold + step).toPrecision(6)) : numberOf(json, 'recover');
   if (when === 'above' ? recover > threshold : recover < threshold)
     throw invalidArgument(
       'recover',
@@ -193,8 +187,7 @@ export function parseStoredRule(name: string, written: unknown): Rule {
   const prometheus = parsePrometheusFields(json['prometheus'], 'alert');
   if (prometheus !== null && promql === '') throw invalidArgument('promql', 'a rule with prometheus needs promql');
   const each = prometheus === null ? textOf(json, 'each', 'host') : 'series';
-  if (each !== 'host' && each !== 'series')
-    throw invalidArgument('each', `each is ${JSON.stringify(each)}; it must be host or series`);
+  if (each !== 'host' && each !== 'series') throw wrongValue('each', each, 'host or series');
   if (each === 'series' && together && promql === '')
     throw invalidArgument('each', 'together gives one value for all hosts, so there is no alert for each series');
   const { windowMaxMs } = limits.alerts;
@@ -288,13 +281,7 @@ export function ruleJson(whole: Rule) {
 function meansOf(json: RuleJson, field: string): Declared['means'] {
   const found = MEANS.find((means) => means === json[field]);
   if (found !== undefined) return found;
-  throw invalidArgument(field, `${field} is ${JSON.stringify(json[field])}; it must be one of ${MEANS.join(', ')}`);
-}
-
-function switchOf(json: RuleJson, field: string): boolean {
-  const value = json[field] ?? false;
-  if (typeof value === 'boolean') return value;
-  throw invalidArgument(field, `${field} is ${JSON.stringify(value)}; it must be true or false, without quotes`);
+  throw wrongValue(field, json[field], `one of ${MEANS.join(', ')}`);
 }
 
 /** The length is limited, because services refuse long messages. */
@@ -311,10 +298,7 @@ function numberOf(json: RuleJson, field: string): number {
   if (share !== null) return Number(share[1]) / 100;
   const number = typeof value === 'string' && value.endsWith('iB') ? sizeOf(value) : value;
   if (typeof number === 'number' && Number.isFinite(number)) return number;
-  throw invalidArgument(
-    field,
-    `${field} is ${JSON.stringify(value)}; it must be a number, a share such as "90 %", or a size such as "4 GiB"`,
-  );
+  throw wrongValue(field, value, 'a number, a share such as "90 %", or a size such as "4 GiB"');
 }
 
 function relatedOf(value: unknown): Record<string, string> {

@@ -5,7 +5,7 @@
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import type { Rule } from './rule.ts';
-import { USED_UP_MS } from './used-up.ts';
+import { USED_UP_MS } from './verdict.ts';
 
 /** The least time between two evaluations. */
 const restOf = ({ rests, usedUpAt, forMs }: Rule): Millis =>

@@ -23,8 +23,9 @@ export interface LabelSources {
 }
 
 /** The values that alerts have, or may get, in a label. Null if a template can give it any value, or if the hosts are not known. */
-function valuesOf({ names, rules, alerts }: LabelSources, isLabel: (name: string) => boolean): string[] | null {
+function valuesOf({ names, rules, alerts }: LabelSources, label: string): string[] | null {
   if (rules === null) return null;
+  const isLabel = (name: string): boolean => promqlLabel(name) === promqlLabel(label);
   const within = (labels: Labels) => Object.entries(labels).flatMap(([name, value]) => (isLabel(name) ? value : []));
   const ofRules = rules.flatMap(({ name, severity, prometheus }) =>
     within({ alertname: prometheus?.name ?? name, severity, ...prometheus?.labels }),
@@ -48,7 +49,7 @@ const labelNamesOf = ({ names, alerts }: LabelSources): string[] => [
 ];
 
 function labelWarning(name: string, pattern: string, sources: LabelSources): string[] {
-  const values = valuesOf(sources, (other) => promqlLabel(other) === promqlLabel(name));
+  const values = valuesOf(sources, name);
   const hint = foreignLabelHint(name, pattern, USE_MATCHERS);
   if (values === null) return hint === '' ? [] : [`labels has ${name}=${pattern}: ${hint}`];
   if (hint === '' && pattern === '') return [];
@@ -72,7 +73,7 @@ function matcherHint({ op, value }: LabelMatcher): string {
 
 function matcherWarning(matcher: LabelMatcher, sources: LabelSources): string[] {
   const { label, op, value, matches } = matcher;
-  const values = valuesOf(sources, (name) => promqlLabel(name) === promqlLabel(label));
+  const values = valuesOf(sources, label);
   const [text, hint] = [matcherText(matcher), matcherHint(matcher)];
   if (values === null) return hint === '' ? [] : [`matchers has ${text}: ${hint}`];
   // To exclude a label or a value that does not exist yet is usual. It is worth a warning only if it looks misread or misspelt.
@@ -115,7 +116,7 @@ export function selectorWarnings(
 /** A label that no alert has is equal in all of them. So a misspelt one makes an inhibition hold back too much. */
 export const equalWarnings = (equal: readonly string[], sources: LabelSources): string[] =>
   equal
-    .filter((label) => valuesOf(sources, (name) => promqlLabel(name) === promqlLabel(label))?.length === 0)
+    .filter((label) => valuesOf(sources, label)?.length === 0)
     .map(
       (label) =>
         `equal: no host and no active alert has the label ${label}, and alerts that both lack it count as equal${didYouMean(label, labelNamesOf(sources), '')}`,

@@ -1,11 +1,11 @@
 // Silences: while one is in effect, the alerts that it selects cause no notifications.
-import { cached } from '../cached.ts';
+import { remembered } from '../cached.ts';
 import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { matchNames } from '../names.ts';
 import { durationOf, durationText, parseDate } from '../units.ts';
-import { checkFields, labelsOf, listOf, textOf } from './fields.ts';
+import { checkFields, labelsOf, listOf, textOf, wrongValue } from './fields.ts';
 import { matchersOf } from './matchers.ts';
 import { type RuleJson } from './rule.ts';
 import { type Labels, type Selectable, rulesOf, selectAlerts } from './selection.ts';
@@ -111,16 +111,13 @@ function timeOf(json: RuleJson, field: 'from' | 'until'): Millis | null {
   const value = json[field] ?? null;
   const time = typeof value === 'string' ? (/^\d{4}-/.test(value) || field === 'until') && parseDate(value) : value;
   if (time === null || (typeof time === 'number' && Math.abs(time) <= NO_END)) return time;
-  throw invalidArgument(
-    field,
-    `${field} is ${JSON.stringify(value)}; it must be a time in RFC 3339, such as 2030-01-31T22:00:00Z, or milliseconds since 1970`,
-  );
+  throw wrongValue(field, value, 'a time in RFC 3339, such as 2030-01-31T22:00:00Z, or milliseconds since 1970');
 }
 
 function spanOf({ for: span }: RuleJson): Millis | null {
   const ms = typeof span === 'string' ? durationOf(span) : null;
   if (span === undefined || ms !== null) return ms;
-  throw invalidArgument('for', `for is ${JSON.stringify(span)}; it must be a duration such as 30m, 2h or 7d`);
+  throw wrongValue('for', span, 'a duration such as 30m, 2h or 7d');
 }
 
 export const isInEffect = ({ from = 0, until, weekly }: Silence, now: Millis): boolean =>
@@ -134,13 +131,12 @@ export function windowOf({ from = 0, until, weekly }: Silence, now: Millis): { f
   return { from: begin, until: weekly === undefined ? until : Math.min(until, nextChange(weekly, begin)) };
 }
 
-const selections = new WeakMap<Silence, (alert: Selectable) => boolean>();
-
-export const selectionOf = (silence: Silence): ((alert: Selectable) => boolean) =>
-  cached(selections, silence, ({ hosts, rules, labels = {}, matchers = [] }) => {
+export const selectionOf = remembered(
+  ({ hosts, rules, labels = {}, matchers = [] }: Silence): ((alert: Selectable) => boolean) => {
     const [isRule, isSelected] = [matchNames(rules), selectAlerts(hosts, labels, matchers, 'every')];
     return (alert) => rulesOf(alert).some(isRule) && isSelected(alert);
-  });
+  },
+);
 
 /** Returns a function that tells whether an alert is silenced at that time. */
 export function silencer(silences: readonly Silence[], now: Millis): (alert: Selectable) => boolean {

@@ -8,7 +8,6 @@ import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { levelOf } from './level.ts';
 import { recoveryMs, type Rule } from './rule.ts';
-import { USED_UP_MS } from './used-up.ts';
 
 export type Verdict =
   /** `forMs` is the time for which the verdict must last before the alert fires, or ends. */
@@ -43,6 +42,8 @@ export interface Standing {
 const { everyMs, rowsLateMs } = limits.alerts;
 /** Queries take varying times. Without this, `for: 1m` with an interval of 1m would often take two minutes. */
 const JITTER_MS: Millis = 500;
+/** A rule's `for` keeps a short peak quiet. But once nothing of a limit is left, work is refused now, so the alert fires sooner. */
+export const USED_UP_MS: Millis = 15_000;
 const NO_ALERT: Standing = { phase: 'inactive', heldMs: 0, overMs: 0 };
 export const SHARD_MISSING = 'a shard cannot be read';
 const EXCUSE = 'the brokers are in trouble, so rows may be late';

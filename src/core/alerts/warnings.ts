@@ -69,13 +69,13 @@ export function ruleWarnings(rule: Rule, known: KnownNames | null): string[] {
   const { promql, metric, fn } = rule;
   const templates = rule.prometheus === null ? [] : templateProblems(rule.prometheus);
   if (promql !== '') return [...unusedWarnings(rule), ...templates.map(({ warning }) => warning)];
-  const warnings = [...unitWarnings(rule), ...reachWarnings(rule)];
+  const [name = ''] = metric.split('{');
+  const warnings = [...unitWarnings(name, rule), ...reachWarnings(name, rule)];
   try {
     parseFunction(fn);
   } catch (error) {
     if (error instanceof Error) warnings.push(error.message);
   }
-  const [name = ''] = metric.split('{');
   if (fn === 'avg' && (AGENT_COUNTERS.includes(name) || known?.counters?.includes(name) === true))
     warnings.push(`${name} is a counter, which only grows; add "fn": "rate" to compare its growth per second`);
   if (known?.hosts === undefined) warnings.push(...foreignWarnings(rule));
@@ -187,8 +187,7 @@ export const receiverWarnings = ({ to }: Rule, receivers: readonly string[], wha
  * Warns if the threshold is never or always crossed. Predictions are not checked, because they can have any value. For a share, a threshold
  * of 2 or more is left to `unitWarnings`.
  */
-function reachWarnings({ metric, fn, when, threshold, aheadMs }: Rule): string[] {
-  const [name = ''] = metric.split('{');
+function reachWarnings(name: string, { fn, when, threshold, aheadMs }: Rule): string[] {
   const unit = unitOf(name);
   if (aheadMs > 0 || !['share', 'By'].includes(unit) || ['count', 'sum'].includes(fn)) return [];
   const highest = unit === 'share' ? 1 : Number.POSITIVE_INFINITY;
@@ -202,8 +201,7 @@ function reachWarnings({ metric, fn, when, threshold, aheadMs }: Rule): string[]
 }
 
 /** Warns about a threshold in the wrong unit, such as 60 for a share, or 90 % for bytes. */
-function unitWarnings({ metric, fn, threshold }: Rule): string[] {
-  const [name = ''] = metric.split('{');
+function unitWarnings(name: string, { fn, threshold }: Rule): string[] {
   const unit = unitOf(name);
   const percent = `${(threshold * 100).toLocaleString('en', { maximumSignificantDigits: 14 })} %`;
   if (unit === 'share' && threshold >= 2 && !['count', 'sum'].includes(fn)) {

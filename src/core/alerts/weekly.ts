@@ -5,7 +5,7 @@ import { didYouMean } from '../did-you-mean.ts';
 import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../units.ts';
-import { checkFields, listOf, textOf } from './fields.ts';
+import { checkFields, listOf, textOf, wrongValue } from './fields.ts';
 import { adviceAboutZone } from './unclear-zones.ts';
 
 export const DAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] as const;
@@ -61,10 +61,7 @@ function clockTime(value: unknown, field: 'from' | 'to'): string {
   const time = typeof value === 'string' ? value.trim().padStart(5, '0') : '';
   if (/^([01]\d|2[0-3]):[0-5]\d$/.test(time) && /\d:/.test(String(value))) return time;
   if (field === 'to' && time === '24:00') return time;
-  throw invalidArgument(
-    `weekly.${field}`,
-    `weekly.${field} is ${JSON.stringify(value)}; it must be a time of day such as "02:00" or "23:30"`,
-  );
+  throw wrongValue(`weekly.${field}`, value, 'a time of day such as "02:00" or "23:30"');
 }
 
 export function checkZone(zone: string, field = 'weekly.zone'): string {

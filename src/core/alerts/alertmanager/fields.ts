@@ -3,20 +3,17 @@ import { invalidArgument, VedetteError } from '../../errors.ts';
 import type { Millis } from '../../ids.ts';
 import { isObject } from '../../is-object.ts';
 import { promqlDuration } from '../../promql/literals.ts';
-import { checkFields } from '../fields.ts';
+import { checkFields, orError, wrongValue } from '../fields.ts';
 import { type LabelMatcher, parseMatchers } from '../matchers.ts';
 
 export type Json = Readonly<Record<string, unknown>>;
 
 /** Puts a key before the field of an error. */
 export function within<T>(key: string | number, read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    if (!(error instanceof VedetteError)) throw error;
-    const inner = error.field === undefined || error.field === 'body' ? '' : `.${error.field}`;
-    throw invalidArgument(`${key}${inner}`, error.message);
-  }
+  const result = orError(read);
+  if (!(result instanceof VedetteError)) return result;
+  const inner = result.field === undefined || result.field === 'body' ? '' : `.${result.field}`;
+  throw invalidArgument(`${key}${inner}`, result.message);
 }
 
 /** The reader of YAML keeps most numbers and switches as they were typed, and JSON does not. */
@@ -34,20 +31,20 @@ export function flagIn(json: Json, field: string, preset: boolean): boolean {
   if (text === '') return preset;
   if (/^(?:true|y|yes|on)$/i.test(text)) return true;
   if (/^(?:false|n|no|off)$/i.test(text)) return false;
-  throw invalidArgument(field, `${field} is ${JSON.stringify(text)}; it must be true or false`);
+  throw wrongValue(field, text, 'true or false');
 }
 
 export function countIn(json: Json, field: string): number {
   const text = textIn(json, field);
   if (/^\d{0,15}$/.test(text)) return Number(text);
-  throw invalidArgument(field, `${field} is ${JSON.stringify(text)}; it must be a whole number`);
+  throw wrongValue(field, text, 'a whole number');
 }
 
 export function spanIn(json: Json, field: string, preset: Millis): Millis {
   const text = textIn(json, field);
   const ms = text === '' ? preset : text === '0' ? 0 : promqlDuration(text);
   if (ms !== null && Number.isSafeInteger(ms)) return ms;
-  throw invalidArgument(field, `${field} is ${JSON.stringify(text)}; it must be a duration such as 30s, 5m or 1h30m`);
+  throw wrongValue(field, text, 'a duration such as 30s, 5m or 1h30m');
 }
 
 export function itemsIn<T>(json: Json, field: string, read: (item: unknown, at: number) => T): T[] {
@@ -64,6 +61,9 @@ export function mapIn(json: Json, field: string): Json {
   throw invalidArgument(field, `${field} must have keys and values, such as "name: value"`);
 }
 
+export const pairsIn = (json: Json, field: string): [name: string, text: string][] =>
+  Object.entries(mapIn(json, field)).map(([name, value]) => [name, within(field, () => scalarOf(value, name))]);
+
 /** An item of a list may be empty. */
 export const fieldsIn = (written: unknown, known: readonly string[], what: string): Json =>
   checkFields(written ?? {}, known, what);
@@ -78,13 +78,8 @@ export interface Conditions {
 
 /** Reads `match`, `match_re` and `matchers`. @param prefix such as `source_`. */
 export function conditionsIn(json: Json, prefix = ''): Conditions {
-  function ofMap(field: string, op: string): string[] {
-    const map = mapIn(json, field);
-    return Object.keys(map).map((name) => {
-      const value = within(field, () => textIn(map, name));
-      return `${/^\w+$/.test(name) ? name : quoted(name)}${op}${quoted(value)}`;
-    });
-  }
+  const ofMap = (field: string, op: string): string[] =>
+    pairsIn(json, field).map(([name, value]) => `${/^\w+$/.test(name) ? name : quoted(name)}${op}${quoted(value)}`);
   const parts = {
     match: ofMap(`${prefix}match`, '='),
     match_re: ofMap(`${prefix}match_re`, '=~'),

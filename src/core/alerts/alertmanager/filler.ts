@@ -3,13 +3,13 @@
 // Invariant: a template that fails costs only its own field. That gets its default, and the message says what has failed.
 import { VedetteError } from '../../errors.ts';
 import type { Millis } from '../../ids.ts';
-import { isObject } from '../../is-object.ts';
 import { parseTemplate, type Template } from '../../templates/parse.ts';
 import { renderTemplate } from '../../templates/render.ts';
 import type { Struct } from '../../templates/values.ts';
 import { defaultTemplates } from './default-templates.ts';
 import { ALERTMANAGER } from './dialect.ts';
 import type { Json } from './fields.ts';
+import { mapTexts } from './hidden-settings.ts';
 
 export interface Filler {
   /** @param preset the template for a setting that is missing, or fails. */
@@ -47,12 +47,7 @@ export function createFiller({ settings, data, templates = defaultTemplates(), i
     }
   }
 
-  function deep(field: string, value: unknown): unknown {
-    if (typeof value === 'string') return fill(field, value, templates) ?? '';
-    if (Array.isArray(value)) return value.map((item) => deep(field, item));
-    if (!isObject(value)) return value;
-    return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, deep(field, item)]));
-  }
+  const of = (field: string, source: string): string => fill(field, source, templates) ?? '';
 
   return {
     text(field, preset = '', isHtml = false) {
@@ -60,8 +55,8 @@ export function createFiller({ settings, data, templates = defaultTemplates(), i
       const own = isPlain ? null : fill(field, typeof source === 'string' ? source : preset, templates, isHtml);
       return own ?? fill(field, preset, defaultTemplates(), isHtml) ?? '';
     },
-    nested: (field) => (isPlain ? undefined : deep(field, settings[field])),
-    of: (field, source) => fill(field, source, templates) ?? '',
+    nested: (field) => (isPlain ? undefined : mapTexts(settings[field], field, (text) => of(field, text))),
+    of,
     failure: () => failure,
   };
 }

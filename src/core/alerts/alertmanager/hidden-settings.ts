@@ -17,7 +17,7 @@ function hiddenText(text: string, path: string): string {
   return text.replace(PARAMETER, `$1${HIDDEN}`).replace(LOGIN, `://${HIDDEN}@`);
 }
 
-function mapTexts(value: unknown, path: string, change: (text: string, path: string) => string): unknown {
+export function mapTexts(value: unknown, path: string, change: (text: string, path: string) => string): unknown {
   if (typeof value === 'string') return change(value, path);
   if (Array.isArray(value)) return value.map((item, at) => mapTexts(item, `${path}.${at}`, change));
   if (!isObject(value)) return value;

@@ -3,10 +3,10 @@
 //
 //   { "receiver": "team X", "type": "slack", "send_resolved": true, "channel": "#ops", "title": "{{ .CommonLabels.alertname }}" }
 import { didYouMean } from '../../did-you-mean.ts';
-import { invalidArgument, VedetteError } from '../../errors.ts';
+import { invalidArgument } from '../../errors.ts';
 import type { ReceiverKind } from '../receivers/all.ts';
-import { checkFields } from '../fields.ts';
-import { countIn, fieldsIn, flagIn, itemsIn, type Json, mapIn, textIn, within } from './fields.ts';
+import { checkFields, inside } from '../fields.ts';
+import { countIn, fieldsIn, flagIn, itemsIn, type Json, mapIn, pairsIn, textIn, within } from './fields.ts';
 
 /** A `text` is a template, and `texts` are templates by name. An array is a list of such items. */
 type Shape = 'text' | 'texts' | 'flag' | 'count' | Shapes | readonly ['text' | Shapes];
@@ -72,10 +72,7 @@ function settingIn(json: Json, field: string, shape: Shape): unknown {
   if (shape === 'text') return textIn(json, field);
   if (shape === 'flag') return flagIn(json, field, false);
   if (shape === 'count') return countIn(json, field);
-  if (shape === 'texts') {
-    const map = mapIn(json, field);
-    return Object.fromEntries(Object.keys(map).map((name) => [name, within(field, () => textIn(map, name))]));
-  }
+  if (shape === 'texts') return Object.fromEntries(pairsIn(json, field));
   const objectOf = (written: unknown, shapes: Shapes): Json =>
     settingsIn(fieldsIn(written, Object.keys(shapes), `item of ${field}`), shapes);
   if (!Array.isArray(shape)) return within(field, () => objectOf(json[field], shape as Shapes));
@@ -112,10 +109,5 @@ function readIntegration(written: unknown, kind: ReceiverKind): Integration {
 }
 
 /** @throws VedetteError INVALID_ARGUMENT naming `alertmanager`. */
-export function parseIntegration(written: unknown, kind: ReceiverKind): { readonly alertmanager?: Integration } {
-  try {
-    return (written ?? null) === null ? {} : { alertmanager: readIntegration(written, kind) };
-  } catch (error) {
-    throw error instanceof VedetteError ? invalidArgument('alertmanager', `alertmanager: ${error.message}`) : error;
-  }
-}
+export const parseIntegration = (written: unknown, kind: ReceiverKind): { readonly alertmanager?: Integration } =>
+  (written ?? null) === null ? {} : { alertmanager: inside('alertmanager', () => readIntegration(written, kind)) };

@@ -1,5 +1,4 @@
 // The messages of the integrations of alertmanager.yml, in the form in which Alertmanager sends them.
-import type { Millis } from '../../ids.ts';
 import { isObject } from '../../is-object.ts';
 import { toUrl } from '../../url.ts';
 import { heldLines } from '../messages/held.ts';
@@ -12,7 +11,7 @@ import { slackMarkup } from '../receivers/slack.ts';
 import { card, cardMessage } from '../receivers/teams.ts';
 import { calling } from './default-templates.ts';
 import { type Json, textIn } from './fields.ts';
-import { createFiller, type Filler } from './filler.ts';
+import { createFiller, type Filler, type Filling } from './filler.ts';
 import { groupData, templateData, webhookJson } from './group-data.ts';
 import type { Integration, IntegrationType } from './integration.ts';
 
@@ -219,14 +218,8 @@ const BODIES: Readonly<Record<Exclude<IntegrationType, 'webhook' | 'email'>, (me
   pagerduty,
 };
 
-export interface Request {
-  readonly receiver: Receiver;
-  readonly settings: Integration;
+interface Request extends Pick<Message, 'receiver' | 'settings' | 'ownText'>, Pick<Filling, 'isPlain' | 'nowMs'> {
   readonly alerts: readonly NotifiedAlert[];
-  readonly ownText: string;
-  /** See filler.ts. */
-  readonly isPlain: boolean;
-  readonly nowMs: Millis;
 }
 
 export function integrationPayload({ receiver, settings, alerts, ownText, isPlain, nowMs }: Request): Payload {

@@ -2,9 +2,10 @@
 //
 // Invariant: a mistake that could send alerts to the wrong people is an error. Any other part that is not kept is named with its place.
 import { didYouMean } from '../../did-you-mean.ts';
-import { invalidArgument, VedetteError } from '../../errors.ts';
+import { invalidArgument } from '../../errors.ts';
 import { isObject } from '../../is-object.ts';
 import { calledBy, parseTemplate, type Template } from '../../templates/parse.ts';
+import { orError } from '../fields.ts';
 import { inhibitionKind } from '../inhibitions/inhibition.ts';
 import { ALERTMANAGER } from './dialect.ts';
 import { conditionsIn, fieldsIn, itemsIn, type Json, mapIn, textIn, textsIn, within } from './fields.ts';
@@ -97,17 +98,6 @@ function readInhibitions(content: Json): Json[] {
   });
 }
 
-/** Returns the reason why `run` has failed, or ''. */
-function failureOf(run: () => void): string {
-  try {
-    run();
-    return '';
-  } catch (error) {
-    if (error instanceof VedetteError) return error.message;
-    throw error;
-  }
-}
-
 /** Returns the texts of the files that can be used. */
 function readTemplates(content: Json, { findFiles, readFile, lose }: FilePorts): string[] {
   const sources: string[] = [];
@@ -116,12 +106,12 @@ function readTemplates(content: Json, { findFiles, readFile, lose }: FilePorts):
     const hint = pattern.startsWith('/') ? '. If Alertmanager runs in a container, write the path on this host' : '';
     if (paths.length === 0) lose(['templates', at], `no file on this host matches ${pattern}${hint}`);
     for (const path of paths) {
-      const failure = failureOf(() => {
+      const failure = orError(() => {
         const source = readFile(path).replace(/\r\n?/g, '\n');
         parseTemplate(source, ALERTMANAGER, new Map());
         sources.push(source);
       });
-      if (failure !== '') lose(['templates', at], `the templates of ${path} are left out: ${failure}`);
+      if (failure) lose(['templates', at], `the templates of ${path} are left out: ${failure.message}`);
     }
   }
   return sources;
@@ -145,9 +135,9 @@ function checkTemplates(value: unknown, path: Path, tree: RouteTree, lose: ReadP
   if (typeof value === 'object' && value !== null)
     for (const [key, item] of Object.entries(value)) checkTemplates(item, [...path, key], tree, lose);
   if (typeof value !== 'string') return;
-  const failure = failureOf(() => checkTemplate(value, tree.templates));
-  if (failure !== '')
-    lose(path, `${path.at(-1)} gets its default, because its template cannot be filled in: ${failure}`);
+  const failure = orError(() => checkTemplate(value, tree.templates));
+  if (failure)
+    lose(path, `${path.at(-1)} gets its default, because its template cannot be filled in: ${failure.message}`);
   else if (OWN_PAGES.test(value)) lose(path, NO_PAGES);
 }
 

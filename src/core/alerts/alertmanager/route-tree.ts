@@ -118,21 +118,16 @@ function parseRoute(
   const json = fieldsIn(written, ROUTE_FIELDS, 'route');
   const conditions = conditionsIn(json);
   count(regexSizeOf(conditions.matchers));
-  const timesIn = (field: string): TimeInterval[] =>
-    textsIn(json, field).flatMap((name) => {
-      const found = intervals.get(name);
-      if (found !== undefined) return found;
-      const hint = didYouMean(name, [...intervals.keys()], '');
-      throw invalidArgument(field, `there is no time interval ${JSON.stringify(name)}${hint}`);
-    });
+  function named(name: string, field: string): readonly TimeInterval[] {
+    const found = intervals.get(name);
+    if (found !== undefined) return found;
+    const hint = didYouMean(name, [...intervals.keys()], '');
+    throw invalidArgument(field, `there is no time interval ${JSON.stringify(name)}${hint}`);
+  }
+  const timesIn = (field: string): TimeInterval[] => textsIn(json, field).flatMap((name) => named(name, field));
+  const textOf = (times: readonly TimeInterval[]): string => times.map(({ text }) => text).join('; ');
   const wordsOf = (field: string, verb: string): string[] =>
-    textsIn(json, field).map(
-      (name) =>
-        `${verb} in ${name} (${intervals
-          .get(name)
-          ?.map(({ text }) => text)
-          .join('; ')})`,
-    );
+    textsIn(json, field).map((name) => `${verb} in ${name} (${textOf(named(name, field))})`);
   const own: Inherited = {
     receiver: textIn(json, 'receiver') || parent.receiver,
     groupBy: (json['group_by'] ?? null) === null ? parent.groupBy : textsIn(json, 'group_by'),

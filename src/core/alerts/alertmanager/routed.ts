@@ -1,7 +1,7 @@
 // Joins the tree of routes and the receivers of its integrations.
 //
 // Invariant: the tree sees the labels that an Alertmanager would get from vedette, so nothing changes when that is switched off.
-import { cached } from '../../cached.ts';
+import { remembered } from '../../cached.ts';
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
 import { isFromPrometheus } from '../alert-log.ts';
@@ -25,11 +25,10 @@ interface Known {
   readonly routes: readonly TreeRoute[];
 }
 
-const ownLabels = new WeakMap<Selectable, Labels>();
-
 /** Without the external labels. */
-export const labelsOfAlert = (alert: Selectable): Labels =>
-  cached(ownLabels, alert, () => managerLabels({ ...alert, labels: sentLabels(alert), severityLabel: alert.severity }));
+export const labelsOfAlert = remembered(
+  (alert: Selectable): Labels => managerLabels({ ...alert, labels: sentLabels(alert), severityLabel: alert.severity }),
+);
 
 /** @param externalLabels returns null until they are read. */
 export function createRouted(tree: RouteTree, externalLabels: () => Labels | null): Routed {

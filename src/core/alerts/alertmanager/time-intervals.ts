@@ -3,6 +3,7 @@
 //   { times: [{ start_time: "09:00", end_time: "17:00" }], weekdays: ["monday:friday"], days_of_month: ["1:5", "-1"], location: Europe/Berlin }
 import { invalidArgument } from '../../errors.ts';
 import type { Millis } from '../../ids.ts';
+import { wrongValue } from '../fields.ts';
 import { checkZone, offsetAt } from '../weekly.ts';
 import { fieldsIn, itemsIn, type Json, textIn } from './fields.ts';
 import { MONTHS, WEEKDAYS } from './go-time.ts';
@@ -56,7 +57,7 @@ function rangesIn(json: Json, field: keyof typeof WORDS): Range[] | null {
 function minuteIn(json: Json, field: string): number {
   const text = textIn(json, field);
   if (/^(?:(?:[01]\d|2[0-3]):[0-5]\d|24:00)$/.test(text)) return Number(text.slice(0, 2)) * 60 + Number(text.slice(3));
-  throw invalidArgument(field, `${field} is ${JSON.stringify(text)}; it must be a time from "00:00" to "24:00"`);
+  throw wrongValue(field, text, 'a time from "00:00" to "24:00"');
 }
 
 function parseTimes(written: unknown): Range {

@@ -3,8 +3,10 @@ import { hostMetrics } from '../../host-metrics.ts';
 import { limits } from '../../limits.ts';
 import { isGlob, parseSelector, splitSelectors } from '../../names.ts';
 import { fromPromqlLabels } from '../../prometheus/series.ts';
+import { OPERATORS } from '../../promql/binary.ts';
 import type { RecordingRule } from '../../promql/recording-rule.ts';
-import { type Binary, type Call, type Expr, type Matcher, type Selector, withoutParens } from '../../promql/syntax.ts';
+import type { Binary, Call, Expr, Matcher, Selector } from '../../promql/syntax.ts';
+import { COMPARISONS, withoutParens } from '../../promql/syntax.ts';
 import { isBuiltInMetric } from '../built-in.ts';
 import { levelOf } from '../level.ts';
 import { exactValue, exprOf } from '../parsed-query.ts';
@@ -34,14 +36,6 @@ interface Place {
 const { inputsMax } = limits.alerts.evidence;
 const KEEPS_VALUE = /^(?:min|max|avg|sum|topk|bottomk|(?:min|max|avg|last)_over_time|label_replace|label_join)$/;
 const COUNTS = /^(?:count|group|(?:count|present)_over_time)$/;
-const COMPARE: Readonly<Record<string, (a: number, b: number) => boolean>> = {
-  '==': (a, b) => a === b,
-  '!=': (a, b) => a !== b,
-  '<': (a, b) => a < b,
-  '<=': (a, b) => a <= b,
-  '>': (a, b) => a > b,
-  '>=': (a, b) => a >= b,
-};
 
 /** An agent reports many of its own metrics only for what is busy or broken, and never renames one. */
 const isOfAgent = (metric: string): boolean =>
@@ -73,11 +67,11 @@ function ofBinary({ op, left, right, bool }: Binary, place: Place): Alternatives
   if (op === 'unless') return ofExpr(left, place);
   if (op === 'or') return either(ofExpr(left, place), ofExpr(right, place));
   if (op === 'and') return [...ofExpr(left, place), ...ofExpr(right, { ...place, breaches: () => true })];
-  const compare = bool ? undefined : COMPARE[op];
+  const compare = COMPARISONS.has(op) && !bool ? OPERATORS[op] : undefined;
   const bound = withoutParens(right);
   const outer = place.breaches;
   if (compare !== undefined && outer !== null && bound.type === 'number')
-    return ofExpr(left, { ...place, breaches: (value) => compare(value, bound.value) && outer(value) });
+    return ofExpr(left, { ...place, breaches: (value) => compare(value, bound.value) === true && outer(value) });
   return [left, right].flatMap((side) => ofExpr(side, through(op, place)));
 }
 

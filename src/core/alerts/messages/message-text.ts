@@ -4,6 +4,7 @@
 //   md0 has 1 of 2 disks.
 //   🔴 200 hosts are offline                             … or many that differ only in their host
 //   db-1, db-2, web-1 and 197 more
+import { cached } from '../../cached.ts';
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
 import { shownName } from '../../own-hosts.ts';
@@ -22,7 +23,7 @@ import {
   runbookOf,
   safeLink,
 } from './facts.ts';
-import { URGENCIES, urgencyOf } from '../severity.ts';
+import { rankOf, URGENCIES } from '../severity.ts';
 import { heldLines } from './held.ts';
 import { clip, cut, type Markup, oneLine } from './markup.ts';
 
@@ -78,12 +79,10 @@ export function entriesOf(alerts: readonly NotifiedAlert[]): Entry[] {
   for (const alert of oldestFirst(alerts)) {
     const { id, rule, severity, endedMs, occasion, acknowledged } = alert;
     const key = JSON.stringify([rule, severity, endedMs === null, occasion, acknowledged?.by, aroundHost(alert) ?? id]);
-    const others = alike.get(key);
-    if (others === undefined) alike.set(key, [alert]);
-    else others.push(alert);
+    cached(alike, key, () => []).push(alert);
   }
-  const rank = ({ alert }: Entry): number => (alert.endedMs === null ? URGENCIES.indexOf(urgencyOf(alert)) : -1);
-  return [...alike.values()].flatMap(fold).sort((a, b) => rank(b) - rank(a));
+  const rank = ({ alert }: Entry): number => (alert.endedMs === null ? rankOf(alert.severity) : URGENCIES.length);
+  return [...alike.values()].flatMap(fold).sort((a, b) => rank(a) - rank(b));
 }
 
 const countOf = (entries: readonly Entry[]): number => entries.reduce((sum, { count }) => sum + count, 0);

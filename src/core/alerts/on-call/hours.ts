@@ -2,6 +2,7 @@
 import { invalidArgument, VedetteError } from '../../errors.ts';
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
+import { orError } from '../fields.ts';
 import { isWithin, nextChange, parseWeekly, type Weekly } from '../weekly.ts';
 
 /** A single window is accepted, too. @throws VedetteError INVALID_ARGUMENT naming `during`. */
@@ -11,31 +12,27 @@ export function parseDuring(written: unknown): Weekly[] {
   if (windows.length > windowsMax)
     throw invalidArgument('during', `during has ${windows.length} windows; the limit is ${windowsMax}`);
   return windows.map((window, at) => {
-    try {
-      return parseWeekly(window);
-    } catch (error) {
-      if (!(error instanceof VedetteError)) throw error;
-      throw invalidArgument('during', `during, window ${at + 1}: ${error.message.replaceAll('weekly.', '')}`);
-    }
+    const read = orError(() => parseWeekly(window));
+    if (!(read instanceof VedetteError)) return read;
+    throw invalidArgument('during', `during, window ${at + 1}: ${read.message.replaceAll('weekly.', '')}`);
   });
 }
 
-interface Stretch {
-  readonly from: Millis;
-  readonly until: Millis;
-  readonly isOpen: boolean;
+type Find<Key, Found> = (key: Key, at: Millis) => Found;
+
+/** Keeps each answer until it ends. A roster changes far more often than a single window or rotation does. */
+export function lasting<Key extends object, Found extends { until: Millis }>(find: Find<Key, Found>): Find<Key, Found> {
+  const latest = new WeakMap<Key, Found & { readonly from: Millis }>();
+  return (key, at) => {
+    const known = latest.get(key);
+    if (known !== undefined && known.from <= at && at < known.until) return known;
+    const found = { ...find(key, at), from: at };
+    latest.set(key, found);
+    return found;
+  };
 }
 
-/** A roster changes far more often than a single window does. */
-const latest = new WeakMap<Weekly, Stretch>();
-
-function stretchAt(window: Weekly, at: Millis): Stretch {
-  const known = latest.get(window);
-  if (known !== undefined && known.from <= at && at < known.until) return known;
-  const stretch = { from: at, until: nextChange(window, at), isOpen: isWithin(window, at) };
-  latest.set(window, stretch);
-  return stretch;
-}
+const stretchAt = lasting((window: Weekly, at) => ({ until: nextChange(window, at), isOpen: isWithin(window, at) }));
 
 export const isDuring = (during: readonly Weekly[] | undefined, at: Millis): boolean =>
   during?.some((window) => stretchAt(window, at).isOpen) ?? true;

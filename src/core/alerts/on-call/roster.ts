@@ -6,7 +6,7 @@
 //   1. The `match` and `fallback` of a member say what it gets by itself. They do not limit what it gets from a rotation.
 //   2. A member with neither gets nothing by itself, unless a rule names it.
 //   3. Rotations that contain each other lead to nobody.
-import { cached } from '../../cached.ts';
+import { cached, remembered } from '../../cached.ts';
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
 import type { Receiver } from '../receiver.ts';
@@ -88,7 +88,7 @@ const choosesItself = ({ match, fallback, alertmanager }: Routing = {}): boolean
   Boolean(match ?? fallback ?? alertmanager);
 
 function createRosters(receivers: Receivers): Rosters {
-  const members = [...receivers.values()].flatMap(({ rotation }) => (rotation ? membersOf(rotation) : []));
+  const members = [...receivers.values()].flatMap(({ rotation }) => membersOf(rotation));
   const onlyMembers = new Set(members.filter((name) => !choosesItself(receivers.get(name))));
   // Each round asks again, and about every alert.
   const known = new Map<Millis, Roster>();
@@ -117,6 +117,4 @@ function createRosters(receivers: Receivers): Rosters {
   };
 }
 
-const all = new WeakMap<Receivers, Rosters>();
-
-export const rostersOf = (receivers: Receivers): Rosters => cached(all, receivers, createRosters);
+export const rostersOf = remembered(createRosters);

@@ -7,14 +7,15 @@
 //   1. Shifts follow the clocks of the zone. So a handover stays at its hour, and a shift is shorter or longer if the clocks are set in it.
 //   2. An override moves no shift. Of several overrides at one time, the last in the list counts.
 //   3. The shifts of a receiver that does not exist go to the next one in the list.
-import { cached } from '../../cached.ts';
-import { invalidArgument, VedetteError } from '../../errors.ts';
+import { remembered } from '../../cached.ts';
+import { invalidArgument } from '../../errors.ts';
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
 import { DAY_MS, durationText } from '../../units.ts';
-import { checkFields, listOf, spanWithin, textOf } from '../fields.ts';
-import { checkName, type RuleJson } from '../rule.ts';
+import { checkFields, inside, listOf, spanWithin, textOf } from '../fields.ts';
+import { checkName } from '../rule.ts';
 import { checkZone } from '../weekly.ts';
+import { lasting } from './hours.ts';
 import { lacksOffset, momentIn, momentOf, wallAt } from './wall-clock.ts';
 
 /** Times are kept as they were written, so that an export reads like the file. `momentIn` reads them. */
@@ -41,15 +42,10 @@ const SHIFT_MAX_MS: Millis = 366 * DAY_MS;
 const LATEST: Millis = Date.UTC(9999, 0);
 
 /** @throws VedetteError INVALID_ARGUMENT naming `rotation`. */
-export function parseRotation(written: unknown): Rotation {
-  try {
-    return readRotation(checkFields(written, ['receivers', 'start', 'shift', 'zone', 'overrides'], 'rotation'));
-  } catch (error) {
-    throw error instanceof VedetteError ? invalidArgument('rotation', `rotation: ${error.message}`) : error;
-  }
-}
+export const parseRotation = (written: unknown): Rotation => inside('rotation', () => readRotation(written));
 
-function readRotation(json: RuleJson): Rotation {
+function readRotation(written: unknown): Rotation {
+  const json = checkFields(written, ['receivers', 'start', 'shift', 'zone', 'overrides'], 'rotation');
   const receivers = listOf(json, 'receivers').map((name) => checkName(name, 'the receiver'));
   if (receivers.length === 0)
     throw invalidArgument('receivers', 'receivers is missing: name them in the order of their shifts');
@@ -93,7 +89,7 @@ function timeOf(value: unknown, field: string, zone: string): Time {
 }
 
 /** Those who have shifts, and those who stand in. */
-export const membersOf = ({ receivers, overrides = [] }: Rotation): string[] => [
+export const membersOf = ({ receivers = [], overrides = [] }: Partial<Rotation> = {}): string[] => [
   ...new Set([...receivers, ...overrides.map(({ receiver }) => receiver)]),
 ];
 
@@ -103,10 +99,8 @@ interface Moments {
   readonly overrides: readonly { readonly receiver: string; readonly from: Millis; readonly until: Millis }[];
 }
 
-const moments = new WeakMap<Rotation, Moments>();
-
-const momentsOf = (rotation: Rotation): Moments =>
-  cached(moments, rotation, ({ start, shift, zone = 'UTC', overrides = [] }) => ({
+const momentsOf = remembered(
+  ({ start, shift, zone = 'UTC', overrides = [] }: Rotation): Moments => ({
     start: momentIn(zone, start),
     shiftMs: spanWithin({ shift }, 'shift', 0, 0, SHIFT_MAX_MS),
     overrides: overrides.map(({ receiver, from, until }) => ({
@@ -114,7 +108,8 @@ const momentsOf = (rotation: Rotation): Moments =>
       from: momentIn(zone, from),
       until: momentIn(zone, until),
     })),
-  }));
+  }),
+);
 
 interface Shift {
   /** -1 before the first. */
@@ -135,16 +130,7 @@ function findShift(rotation: Rotation, at: Millis): Shift {
   }
 }
 
-/** A roster changes far more often than a single rotation does. */
-const latest = new WeakMap<Rotation, Shift & { readonly from: Millis }>();
-
-function shiftAt(rotation: Rotation, at: Millis): Shift {
-  const known = latest.get(rotation);
-  if (known !== undefined && known.from <= at && at < known.until) return known;
-  const shift = { ...findShift(rotation, at), from: at };
-  latest.set(rotation, shift);
-  return shift;
-}
+const shiftAt = lasting(findShift);
 
 export interface Turn {
   readonly receiver: string | undefined;

@@ -23,9 +23,7 @@ function dutyOf(name: string, receivers: Receivers, at: Millis): NonNullable<Sta
 export function standingOf(name: string, receivers: Receivers, now: Millis): Standing {
   const { during, rotation, routed, alertmanager } = receivers.get(name) ?? {};
   const routeTimes = routed && alertmanager ? routeTimesOf(routed.tree, alertmanager.receiver) : [];
-  const memberOf = [...receivers].flatMap(([other, each]) =>
-    each.rotation !== undefined && membersOf(each.rotation).includes(name) ? other : [],
-  );
+  const memberOf = [...receivers].flatMap(([other, each]) => (membersOf(each.rotation).includes(name) ? other : []));
   return {
     ...((during ?? rotation) !== undefined && { duty: dutyOf(name, receivers, now) }),
     ...(memberOf.length > 0 && { memberOf }),

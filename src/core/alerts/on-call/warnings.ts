@@ -3,7 +3,6 @@ import { didYouMean } from '../../did-you-mean.ts';
 import { invalidArgument } from '../../errors.ts';
 import type { Millis } from '../../ids.ts';
 import { allRoutes } from '../alertmanager/route-tree.ts';
-import type { Receiver } from '../receiver.ts';
 import type { Rule } from '../rule.ts';
 import { zoneWarnings } from '../unclear-zones.ts';
 import { type Gap, gapsOf, gapsText } from './gaps.ts';
@@ -15,14 +14,12 @@ import { lacksOffset } from './wall-clock.ts';
 export const dependsOnOthers = (warning: string): boolean =>
   /^(?:nobody is on duty|the rotation names|the rotation contains)/.test(warning);
 
-const membersIn = (receiver: Receiver | undefined): string[] =>
-  receiver?.rotation === undefined ? [] : membersOf(receiver.rotation);
-
 /** The rotations through which one leads back to itself, with itself at the end; undefined if it does not. */
 function cycleOf(name: string, receivers: Receivers): string[] | undefined {
-  const paths = new Map(membersIn(receivers.get(name)).map((member) => [member, [member]]));
+  const paths = new Map(membersOf(receivers.get(name)?.rotation).map((member) => [member, [member]]));
   for (const [member, path] of paths)
-    for (const next of membersIn(receivers.get(member))) if (!paths.has(next)) paths.set(next, [...path, next]);
+    for (const next of membersOf(receivers.get(member)?.rotation))
+      if (!paths.has(next)) paths.set(next, [...path, next]);
   return paths.get(name);
 }
 
@@ -96,7 +93,7 @@ export function onCallWarnings(name: string, receivers: Receivers, rules: Iterab
 /** What leads to a receiver that is about to be deleted. */
 export function deletionWarnings(name: string, receivers: Receivers, rules: Iterable<Rule>): string[] {
   const { alertmanager, routed } = receivers.get(name) ?? {};
-  const rotations = [...receivers].filter(([, other]) => membersIn(other).includes(name));
+  const rotations = [...receivers].filter(([, other]) => membersOf(other.rotation).includes(name));
   const naming = [...rules].filter(({ to }) => to.includes(name)).map((rule) => rule.name);
   const warnings = [
     ...rotations.map(

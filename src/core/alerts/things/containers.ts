@@ -1,10 +1,10 @@
 // The built-in rules about containers. The agent tells a crash from a deliberate stop, and gives a container one problem at a time
 // (core/containers/problem.ts).
-import { type Entry, hasProblem } from './entry.ts';
+import { type Entries, hasProblem, MEMORY_FULL } from './entry.ts';
 
 const CONTAINER = 'Container {labels.container.name} on {host}';
 
-export const OF_CONTAINERS: Readonly<Record<string, Entry>> = {
+export const OF_CONTAINERS: Entries = {
   'container-failed': {
     ...hasProblem('container', 'failed'),
     for: '10s',
@@ -45,8 +45,6 @@ export const OF_CONTAINERS: Readonly<Record<string, Entry>> = {
   },
   'container-pids-full': {
     metric: 'container.pids.utilization',
-    each: 'series',
-    fn: 'last',
     threshold: 0.95,
     recover: 0.8,
     for: '20s',
@@ -56,19 +54,13 @@ export const OF_CONTAINERS: Readonly<Record<string, Entry>> = {
   },
   'container-memory-full': {
     metric: 'container.memory.utilization',
-    each: 'series',
-    fn: 'last',
-    threshold: 0.95,
-    recover: 0.9,
-    for: '2m',
+    ...MEMORY_FULL,
     words: 'A container uses more than {share} of its memory limit',
     message: `${CONTAINER} is about to run out of memory: {value} of its limit`,
     why: 'At its limit it swaps, or the kernel kills one of its processes. Look for a leak, or raise --memory.',
   },
   'container-engine-down': {
     metric: 'container.engine.ok',
-    each: 'series',
-    fn: 'last',
     when: 'below',
     threshold: 0.5,
     recover: 0.5,

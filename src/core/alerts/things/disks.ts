@@ -1,7 +1,7 @@
 // The built-in rules about what `vedette read-disks` finds. core/disks judges it.
-import { type Entry, IS_SET } from './entry.ts';
+import { type Entries, IS_SET } from './entry.ts';
 
-export const OF_DISKS: Readonly<Record<string, Entry>> = {
+export const OF_DISKS: Entries = {
   'disk-failing': {
     ...IS_SET,
     metric: 'smartctl_device_problem',
@@ -15,8 +15,6 @@ export const OF_DISKS: Readonly<Record<string, Entry>> = {
   },
   'thin-pool-full': {
     metric: 'lvm_thin_pool_used_ratio',
-    each: 'series',
-    fn: 'last',
     threshold: 0.9,
     recover: 0.85,
     for: '30s',

@@ -1,5 +1,5 @@
 // The built-in rules about MySQL and MariaDB. entry.ts has their invariants.
-import { DOWN, NEARLY_FULL, REFUSES, RESTARTS, type Entries, OF_SERVICE, sharing } from './entry.ts';
+import { down, NEARLY_FULL, REFUSES, RESTARTS, type Entries, OF_SERVICE, sharing } from './entry.ts';
 
 const MYSQL = 'MySQL {labels.port} on {host}';
 const SERVER = 'on (instance, job, port)';
@@ -42,14 +42,9 @@ const SHARED = {
 
 export const OF_MYSQL: Entries = sharing(SHARED, {
   'mysql-down': {
-    ...DOWN,
-    metric: 'mysql_up',
+    ...down('MySQL', SHARED.upMetric),
     // Some exporters could never log in, and the upgrade that brings this rule must page nobody.
     needsSeenUp: true,
-    words: 'MySQL does not answer',
-    message: `${MYSQL} is down`,
-    messageWithReason: `${MYSQL} {reason}`,
-    why: 'It has stopped, hangs, or no longer lets the agent in. Look at the page of its host, and at its log.',
   },
   'mysql-restarting': {
     ...RESTARTS,
@@ -69,7 +64,6 @@ export const OF_MYSQL: Entries = sharing(SHARED, {
   'mysql-connections-full': {
     ...NEARLY_FULL,
     promql: `(${status('threads_connected')} / ${variable('max_connections')} or mysql_account_connections_ratio) unless ${SERVER} ${REFUSING}`,
-    unit: 'share',
     words: 'MySQL uses more than {share} of its connections',
     message: `${MYSQL} uses {value} of its connections: {labels.limit}`,
     why: 'At the limit of the server or of an account, it refuses new clients. SHOW PROCESSLIST shows who holds them. Use a pool, or raise the limit.',

@@ -1,5 +1,5 @@
 // The built-in rules about nginx. entry.ts has their invariants.
-import { DOWN, REFUSES, RESTARTS, type Entries, OF_SERVICE, sharing } from './entry.ts';
+import { down, REFUSES, RESTARTS, type Entries, OF_SERVICE, sharing } from './entry.ts';
 
 const NGINX = 'nginx {labels.port} on {host}';
 const DROPS = 'rate(nginx_connections_accepted[3m]) - rate(nginx_connections_handled[3m])';
@@ -8,11 +8,7 @@ const SHARED = { ...OF_SERVICE, service: 'nginx', usualPorts: ['80', '443', '911
 
 export const OF_NGINX: Entries = sharing(SHARED, {
   'nginx-down': {
-    ...DOWN,
-    metric: 'nginx_up',
-    words: 'nginx does not answer',
-    message: `${NGINX} is down`,
-    messageWithReason: `${NGINX} {reason}`,
+    ...down('nginx', SHARED.upMetric),
     why: 'It has stopped, hangs, or no longer serves its stub_status. Its error log has the reason.',
   },
   'nginx-workers-crashing': {
@@ -20,7 +16,6 @@ export const OF_NGINX: Entries = sharing(SHARED, {
     promql: 'changes(nginx_worker_crashes_total[5m])',
     threshold: 2,
     recover: 0.5,
-    since: 'release-0.4',
     words: 'Workers of nginx have crashed more than {n} times in 5 min',
     message: `The workers of ${NGINX} crash again and again`,
     why: 'Each crash breaks the requests of a worker. The error log has the signal. Look for a lack of memory, or a faulty module.',
@@ -28,7 +23,6 @@ export const OF_NGINX: Entries = sharing(SHARED, {
   'nginx-worker-frozen': {
     ...REFUSES,
     promql: 'nginx_workers_stopped > 0',
-    since: 'release-0.4',
     means: 'stuck',
     words: 'A worker of nginx is stopped',
     message: `Some requests to ${NGINX} hang: a worker is frozen`,
@@ -37,7 +31,6 @@ export const OF_NGINX: Entries = sharing(SHARED, {
   'nginx-refuses-connections': {
     ...REFUSES,
     promql: 'nginx_refusing_connections',
-    since: 'release-0.4',
     knowsCause: true,
     stopsWork: true,
     words: 'nginx is full',
@@ -50,7 +43,6 @@ export const OF_NGINX: Entries = sharing(SHARED, {
     // An application needs longer to restart than a server.
     for: '30s',
     needsWatching: false,
-    since: 'release-0.4',
     means: 'down',
     about: 'upstream',
     words: 'An upstream on the host of nginx has stopped',

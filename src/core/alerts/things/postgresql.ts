@@ -1,5 +1,5 @@
 // The built-in rules about PostgreSQL. entry.ts has their invariants.
-import { DOWN, IS_ZERO, NEARLY_FULL, REFUSES, RESTARTS, type Entries, OF_SERVICE, sharing } from './entry.ts';
+import { down, IS_ZERO, NEARLY_FULL, REFUSES, RESTARTS, type Entries, OF_SERVICE, sharing } from './entry.ts';
 
 const POSTGRESQL = 'PostgreSQL {labels.port} on {host}';
 const CONNECTIONS = 'sum without (datid, datname) (pg_stat_database_numbackends)';
@@ -11,18 +11,10 @@ const ARCHIVING_FAILS =
 const SHARED = { ...OF_SERVICE, service: 'postgresql', usualPorts: ['5432', '9187'], upMetric: 'pg_up' };
 
 export const OF_POSTGRESQL: Entries = sharing(SHARED, {
-  'postgresql-down': {
-    ...DOWN,
-    metric: 'pg_up',
-    words: 'PostgreSQL does not answer',
-    message: `${POSTGRESQL} is down`,
-    messageWithReason: `${POSTGRESQL} {reason}`,
-    why: 'It has stopped, hangs, or no longer lets the agent in. Look at the page of its host, and at its log.',
-  },
+  'postgresql-down': down('PostgreSQL', SHARED.upMetric),
   'postgresql-restarting': {
     ...RESTARTS,
     promql: 'changes(pg_checkpointer_start_time_seconds[5m]) or changes(pg_postmaster_start_time_seconds[5m])',
-    since: 'release-0.4',
     words: 'PostgreSQL has restarted more than {n} times in 5 min',
     message: `${POSTGRESQL} restarts again and again`,
     why: 'Each restart, also after the crash of one backend, ends all sessions. Its log names the query and the signal. Look for a lack of memory, or a faulty extension.',
@@ -31,7 +23,6 @@ export const OF_POSTGRESQL: Entries = sharing(SHARED, {
     ...REFUSES,
     promql: 'pg_refusing_connections',
     holdsBack: ['postgresql-connections-full'],
-    since: 'release-0.4',
     knowsCause: true,
     words: 'PostgreSQL refuses connections',
     message: `${POSTGRESQL} refuses connections: {labels.cause}`,
@@ -41,7 +32,6 @@ export const OF_POSTGRESQL: Entries = sharing(SHARED, {
     ...REFUSES,
     promql: 'pg_refusing_writes',
     holdsBack: ['postgresql-queries-blocked', 'postgresql-connections-full'],
-    since: 'release-0.4',
     knowsCause: true,
     needsDisk: true,
     words: 'PostgreSQL takes no writes',
@@ -82,7 +72,6 @@ export const OF_POSTGRESQL: Entries = sharing(SHARED, {
       promql: `${CONNECTIONS} / (pg_settings_max_connections or min without (server) (pg_settings_max_connections) > 0)`,
       message: `${POSTGRESQL} uses {value} of its connections`,
     },
-    unit: 'share',
     usedUpAt: 1,
     words: 'PostgreSQL uses more than {share} of its connections',
     message: `${POSTGRESQL} uses {value} of its connections: {labels.limit}`,

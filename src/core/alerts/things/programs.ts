@@ -1,5 +1,5 @@
 // The built-in rules about programs, and about the limits of the kernel that stop them.
-import { type Entry, IS_SET } from './entry.ts';
+import { type Entries, type Entry, IS_SET } from './entry.ts';
 
 const LABELS = '{labels.process.executable.name}: {labels.systemd.unit.name}: {labels.container.name}';
 const PROGRAM = `Program ${LABELS} on {host}`;
@@ -12,11 +12,11 @@ const ofProgram = (...names: string[]) => oneOf('process.limit.utilization', 'pr
 const ofKernel = (...names: string[]) => oneOf('system.limit.utilization', 'system.limit.name', ...names);
 const inState = (state: string) => oneOf('process.stuck', 'process.state', state);
 
-const EACH = { each: 'series', fn: 'last' };
 /** Counts of files, tasks and ports waver just below their limits. */
-const NEAR_LIMIT: Entry = { ...EACH, threshold: 0.9, recover: 0.8, for: '2m', means: 'full', usedUpAt: 0.97 };
+const NEAR_LIMIT: Entry = { threshold: 0.9, recover: 0.8, for: '2m', means: 'full', usedUpAt: 0.97 };
+const STUCK: Entry = { ...IS_SET, means: 'stuck', about: 'program' };
 
-export const OF_PROGRAMS: Readonly<Record<string, Entry>> = {
+export const OF_PROGRAMS: Entries = {
   'program-files-full': {
     ...NEAR_LIMIT,
     metric: ofProgram('RLIMIT_NOFILE'),
@@ -33,27 +33,22 @@ export const OF_PROGRAMS: Readonly<Record<string, Entry>> = {
     why: 'At its limit, every fork and every new thread fails. Look for a leak, or raise TasksMax (pids.max) or LimitNPROC.',
   },
   'program-stopped': {
-    ...IS_SET,
+    ...STUCK,
     metric: inState('stopped'),
     for: '15s',
-    means: 'stuck',
-    about: 'program',
     words: 'A signal has stopped a program that has no terminal',
     message: `${PROGRAM} is stopped by a signal, and does no work`,
     why: 'It looks alive, but its clients wait. `kill -CONT` lets it go on.',
   },
   'program-hangs': {
-    ...IS_SET,
+    ...STUCK,
     metric: inState('blocked'),
     for: '30s',
-    means: 'stuck',
-    about: 'program',
     words: 'A program waits in the kernel, and makes no progress',
     message: `${PROGRAM} hangs in the kernel, and does no work`,
     why: 'It is in state D, and most likely waits for a disk, a network mount or a frozen file system. /proc/PID/stack shows for what.',
   },
   'port-not-accepting': {
-    ...EACH,
     metric: 'system.network.listen.wait',
     threshold: 15,
     recover: 10,

@@ -1,23 +1,15 @@
 // The built-in rules about Redis. entry.ts has their invariants.
-import { DOWN, IS_ZERO, NEARLY_FULL, REFUSES, RESTARTS, type Entries, OF_SERVICE, sharing } from './entry.ts';
+import { down, IS_ZERO, NEARLY_FULL, REFUSES, RESTARTS, type Entries, OF_SERVICE, sharing } from './entry.ts';
 
 const REDIS = 'Redis {labels.port} on {host}';
 
 const SHARED = { ...OF_SERVICE, service: 'redis', usualPorts: ['6379', '9121'], upMetric: 'redis_up' };
 
 export const OF_REDIS: Entries = sharing(SHARED, {
-  'redis-down': {
-    ...DOWN,
-    metric: 'redis_up',
-    words: 'Redis does not answer',
-    message: `${REDIS} is down`,
-    messageWithReason: `${REDIS} {reason}`,
-    why: 'It has stopped, hangs, or no longer lets the agent in. Look at the page of its host, and at its log.',
-  },
+  'redis-down': down('Redis', SHARED.upMetric),
   'redis-restarting': {
     ...RESTARTS,
     promql: 'changes(redis_restarts_total[5m]) or resets(redis_uptime_in_seconds[5m])',
-    since: 'release-0.4',
     words: 'Redis has restarted more than {n} times in 5 min',
     message: `${REDIS} restarts again and again`,
     why: 'Each restart ends all connections, and loses what was not saved. Look at its log, and for a lack of memory.',
@@ -26,7 +18,6 @@ export const OF_REDIS: Entries = sharing(SHARED, {
     ...REFUSES,
     promql: 'redis_refusing_clients',
     holdsBack: ['redis-connections-full'],
-    since: 'release-0.4',
     knowsCause: true,
     words: 'Redis refuses clients',
     message: `${REDIS} refuses clients: {labels.cause}`,
@@ -37,7 +28,6 @@ export const OF_REDIS: Entries = sharing(SHARED, {
     // Only redis_exporter has the second metric. The errors of a failover show in at most two scrapes.
     promql: 'redis_refusing_writes or changes(redis_errors_total{err=~"OOM|MISCONF|NOREPLICAS|READONLY"}[2m]) > 2',
     holdsBack: ['redis-memory-full', 'redis-saving-fails'],
-    since: 'release-0.4',
     knowsCause: true,
     needsDisk: true,
     words: 'Redis refuses writes',
@@ -48,7 +38,6 @@ export const OF_REDIS: Entries = sharing(SHARED, {
     ...REFUSES,
     // Without cluster-require-full-coverage, the state is ok while slots are missing.
     promql: 'redis_cluster_state * (redis_cluster_slots_assigned - redis_cluster_slots_fail) < 16384',
-    since: 'release-0.4',
     words: 'A cluster of Redis is down, or has slots that no node serves',
     message: `${REDIS} refuses commands: its cluster is down, or has slots that no node serves`,
     why: 'Clients get CLUSTERDOWN. `redis-cli --cluster check` names the nodes and the slots.',
@@ -56,7 +45,6 @@ export const OF_REDIS: Entries = sharing(SHARED, {
   'redis-connections-full': {
     ...NEARLY_FULL,
     promql: 'redis_connected_clients / (redis_config_maxclients > 0 or redis_max_clients > 0)',
-    unit: 'share',
     words: 'Redis uses more than {share} of its connections',
     message: `${REDIS} uses {value} of its connections`,
     why: 'At maxclients it refuses new clients. CLIENT LIST shows who holds them.',

@@ -1,12 +1,12 @@
 // The built-in rules about the scripts of --scripts. The agent judges their runs (core/scripts/results.ts).
-import { type Entry, IS_SET } from './entry.ts';
+import { type Entries, IS_SET } from './entry.ts';
 
 const SCRIPT = 'Script {labels.script} on {host}';
 const WHY =
   'The message has the first line that the script printed when the problem began. Run its command as the user of the agent to see more.';
 const OF_SCRIPT = { ...IS_SET, for: '10s', reasons: 'script_problem_reason', why: WHY };
 
-export const OF_SCRIPTS: Readonly<Record<string, Entry>> = {
+export const OF_SCRIPTS: Entries = {
   'script-critical': {
     ...OF_SCRIPT,
     metric: 'script_problem{level=critical}',

@@ -1,9 +1,9 @@
 // The built-in rules about the units of systemd. The agent judges them (core/systemd). `unit-failed` is older, and is in ../host-rules.ts.
-import { type Entry, hasProblem } from './entry.ts';
+import { type Entries, hasProblem, MEMORY_FULL } from './entry.ts';
 
 const UNIT = 'Unit {labels.systemd.unit.name} on {host}';
 
-export const OF_UNITS: Readonly<Record<string, Entry>> = {
+export const OF_UNITS: Entries = {
   'unit-restarting': {
     ...hasProblem('systemd.unit', 'restarting'),
     severity: 'critical',
@@ -52,11 +52,7 @@ export const OF_UNITS: Readonly<Record<string, Entry>> = {
   },
   'unit-memory-full': {
     metric: 'systemd.unit.memory.utilization',
-    each: 'series',
-    fn: 'last',
-    threshold: 0.95,
-    recover: 0.9,
-    for: '2m',
+    ...MEMORY_FULL,
     usedUpAt: 0.99,
     words: 'A systemd unit uses more than {share} of its memory limit',
     message: `${UNIT} is running out of memory: {value} of its limit`,
