@@ -301,14 +301,22 @@ test('a rule that only mentions a metric, or an old warning about it, hides no c
 });
 
 test('a rule that stays pending or is silenced hides no critical alert after 15 minutes', async () => {
-  const db: Page = { pg_up: 0, redis_up: 0, nginx_up: 0 };
+  const db: Page = { pg_up: 0, redis_up: 0, nginx_up: 0, 'pg_up{port=1}': 0 };
   const { news, load, alerts, ask } = await watched({ db });
   await ask(alerts().putSilence(null, { rules: ['Silenced'], for: '1h' }, undefined));
   await load('Patient', { expr: 'pg_up == 0', for: '1d' });
   await load('Silenced', { expr: 'redis_up == 0' });
   await load('Sent', { expr: 'nginx_up == 0' });
-  assert.match((await news(14 * MINUTE)).join('\n'), /^ops: Sent.*$/);
-  assert.equal(await news(2 * MINUTE), ['ops: PostgreSQL on db is down', 'ops: Redis on db is down']);
+  assert.match((await news(7 * MINUTE)).join('\n'), /^ops: Sent.*$/);
+  db['pg_up{port=1}'] = 1;
+  assert.match((await news(MINUTE)).join('\n'), /^ops: over: PostgreSQL 1 on db is down \(it lasted.*$/);
+  db['pg_up{port=1}'] = 0;
+  assert.equal(await news(6 * MINUTE), []);
+  assert.equal(await news(2 * MINUTE), [
+    'ops: PostgreSQL 1 on db is down',
+    'ops: PostgreSQL on db is down',
+    'ops: Redis on db is down',
+  ]);
 });
 
 test('a built-in alert does not wait for a slow rule about another host, or for other receivers', async () => {
@@ -318,6 +326,30 @@ test('a built-in alert does not wait for a slow rule about another host, or for 
   await load('Lab', { expr: 'max_over_time(pg_up{instance=~"lab.*"}[9m]) == 0', labels: { severity: 'critical' } });
   await load('Mild', { expr: 'max_over_time(redis_up[9m]) == 0', labels: { severity: 'info' } });
   assert.equal(await news(90_000), ['ops: PostgreSQL on db is down', 'ops: Redis on db is down']);
+});
+
+test('an alert about another series, a silenced one that went to others, and a circle replace nothing', async () => {
+  const db: Page = { 'redis_up{addr=a}': 0, 'redis_up{addr=b}': 0, pg_up: 0, nginx_up: 0 };
+  const { news, load, alerts, ask } = await watched({ db });
+  await load('OnlyA', { expr: 'redis_up{addr="a"} == 0' });
+  await ask(alerts().putRule('nginx-down', { replaces: ['postgresql-down'] }, undefined));
+  await ask(alerts().putRule('postgresql-down', { replaces: ['nginx-down'] }, undefined));
+  const told = await news(3 * MINUTE);
+  assert.equal(told.slice(1), [
+    'ops: PostgreSQL on db is down',
+    'ops: Redis on db is down',
+    'ops: nginx on db is down',
+  ]);
+  await ask(alerts().putSilence(null, { rules: ['OnlyA'], for: '1h' }, undefined));
+  await ask(alerts().putReceiver('second', { url: 'https://example.com/second' }));
+  await news(EVERY_MS);
+  const replaced = alerts()
+    .list()
+    .alerts.find(({ rule, labels }) => rule === 'redis-down' && labels['addr'] === 'a');
+  const reasons = alerts()
+    .explain(replaced?.id ?? '')
+    .receivers.map(({ name, reason }) => `${name} ${reason}`);
+  assert.match(reasons.sort().join(), /^ops .*replaced by OnlyA.*second .*put off by OnlyA/);
 });
 
 test('a rule that says `replaces` is sent instead, for the server that its labels name', async () => {

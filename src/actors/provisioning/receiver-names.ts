@@ -2,6 +2,7 @@
 import type { Json } from '../../core/alerts/alertmanager/fields.ts';
 import type { Integration } from '../../core/alerts/alertmanager/integration.ts';
 import type { ReadIntegration } from '../../core/alerts/alertmanager/read-receivers.ts';
+import { kindOf } from '../../core/alerts/receivers/all.ts';
 
 type Stored = ReadonlyMap<string, Json>;
 
@@ -58,7 +59,7 @@ export function planReceivers(
   }
   if (address === '' && named.size > 0) remarks.push('messages have no links: add --dashboard-url https://HOST:8080');
   for (const [name, { kind }] of stored)
-    if (kind === 'alertmanager')
+    if (kindOf({ kind: String(kind) }).managesAlerts)
       remarks.push(`${name} still sends alerts to an Alertmanager: delete that receiver, or people are told twice`);
   return { named, leftOver: [...earlier], remarks };
 }

@@ -19,7 +19,7 @@ import type { Receiver } from './receiver.ts';
 import { kindOf } from './receivers/all.ts';
 import type { Selectable } from './selection.ts';
 import { isInEffect, selectionOf, type Silence, silencer } from './silence.ts';
-import { cause, escalation, type Routable, type Stage, STAGES } from './stages.ts';
+import { escalation, type Routable, type Stage, STAGES } from './stages.ts';
 import { type Timed, watchesOffline } from './stand-ins.ts';
 
 export interface DispatchState extends InhibitorState {
@@ -111,7 +111,10 @@ export function createDispatch(state: DispatchState): Dispatch {
       new Map([...state.silences].filter(([, one]) => isInEffect(one, now) && selectionOf(one)(alert))),
     namingOf: (alert, name) =>
       audience.namingOf(alert, deliveryOf(alert, name), (causes) => state.foresee?.(dispatch, causes) ?? []),
-    receiversOf: (alert) => [...receivers.keys()].filter((name) => (stageOf(alert, name) ?? cause) === cause),
+    receiversOf: (alert) =>
+      [...receivers.keys()].filter((name) =>
+        STAGES.every(({ stops, onlyDelays }) => !stops(alert, name, dispatch) || onlyDelays?.(alert, name, dispatch)),
+      ),
     escalationsOf: (alert) =>
       [...receivers.keys()].flatMap((name) => {
         const isAhead = duty.timingOf(alert, name).afterMs > 0 && !alert.notified.includes(name);

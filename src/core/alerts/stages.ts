@@ -8,14 +8,16 @@
 //   inhibition    a message about the cause has named it
 //   cause         such a message is on its way, or a cause may be about to fire. That takes 5 minutes at most
 import type { Millis } from '../ids.ts';
+import { limits } from '../limits.ts';
 import { durationText } from '../units.ts';
 import { type AgreedAlert, alertId } from './alert-log.ts';
 import type { Dispatch } from './dispatch.ts';
-import { putOffUntil, type Told } from './inhibitions/audience.ts';
+import type { Told } from './inhibitions/audience.ts';
 import type { Handled } from './on-call/duty.ts';
 import { rostersOf } from './on-call/roster.ts';
 import { routeOf } from './routing.ts';
 import { isSentTo } from './rule.ts';
+import { isCritical } from './severity.ts';
 import { windowOf } from './silence.ts';
 
 /** An alert need not be recorded yet. */
@@ -30,6 +32,8 @@ export interface Stage {
   readonly reason: Ask<string>;
   /** The latest time at which it lets the alert pass, if that is known. */
   readonly until?: Ask<Millis | undefined>;
+  /** True if an alert that ends in this stage is still told. */
+  readonly onlyDelays?: Ask<boolean>;
 }
 
 /** A cause also goes to the receivers of the alerts that it holds back. */
@@ -81,7 +85,12 @@ const replacement: Stage = {
     return `it is put off by ${alertId(other)}, which replaces it but is ${other.state === 'firing' ? 'held back' : other.state}`;
   },
   until: (alert, name, { audience }) =>
-    audience.replacedAt(alert, name) === 'for now' ? putOffUntil(alert) : undefined,
+    audience.replacedAt(alert, name) === 'for now' ? audience.putOffUntil(alert) : undefined,
+  // A user's `for` may keep a short outage quiet, but not a long one.
+  onlyDelays: (alert, name, { audience, now }) =>
+    isCritical(alert) &&
+    now - alert.firedMs >= limits.alerts.inhibitions.longMs &&
+    audience.replacedAt(alert, name) === 'for now',
 };
 
 const heldText: Ask<string> = (alert, name, { inhibitor, audience }) => {
@@ -112,11 +121,11 @@ export const escalation: Stage = {
     alert.acknowledged === null && alert.raisedMs > 0 ? alert.raisedMs + duty.timingOf(alert, name).afterMs : undefined,
 };
 
-/** This stage only delays. An alert that ends here is still told. */
-export const cause: Stage = {
+const cause: Stage = {
   name: 'cause',
   stops: (alert, name, { audience }) => audience.heldAt(alert, name) === 'for now',
   reason: heldText,
+  onlyDelays: () => true,
 };
 
 export const STAGES: readonly Stage[] = [route, silence, condition, replacement, inhibition, escalation, cause];

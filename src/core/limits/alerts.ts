@@ -34,6 +34,8 @@ export const alerts = {
     outageMs: 3 * 60_000,
     /** A user's alert that replaces a critical built-in one, and has reached nobody, puts it off for this time. It exceeds the usual `for` of 5 or 10 minutes, and leaves half a minute to send. */
     putOffMs: 14.5 * 60_000,
+    /** A critical alert that has fired for this time is told even if it ends while it is put off. */
+    longMs: 5 * 60_000,
     /** A disk explains the failures of its servers from this share on, and for longer: they work until a file must grow. */
     fullDisk: { share: 0.99, outageMs: 15 * 60_000 },
     /** After a cause has ended, the alerts of hosts, services, units and containers have this much longer to end. None has more than `graceMaxMs`. */

@@ -17,7 +17,12 @@ parentPort?.on('message', (sign: SignOfLife) => {
   silentMs = 0;
 });
 
+function tryAgain(): void {
+  alarm = undefined;
+}
+
 setInterval(() => {
   silentMs += everyMs;
-  if (isBlocked()) alarm ??= import('./blocked-alarm.ts').then(({ startAlarm }) => startAlarm(known, isBlocked));
+  if (isBlocked())
+    alarm ??= import('./blocked-alarm.ts').then(({ startAlarm }) => startAlarm(known, isBlocked), tryAgain);
 }, everyMs);

@@ -38,5 +38,7 @@ export function startAlarm(known: Required<SignOfLife>, isSeen: () => boolean): 
   const silences = () => documents().silences();
   const receivers = () => documents().receivers();
   const ports = { hasLowestId: () => true, silences, receivers, send: createSender(sendMessage, clock), clock, warn };
-  createUnrecordedAlarm({ ...NO_WRITES, isSeen, isConfirmed }, ports, 0);
+  const why =
+    'A broker is blocked, for example by a disk that does not respond. Hosts keep their rows until it works again.';
+  createUnrecordedAlarm({ ...NO_WRITES, why, isSeen, isConfirmed }, ports, 0);
 }

@@ -8,7 +8,7 @@
 //   3. A receiver that does not choose the cause learns only of its own alerts.
 //   4. The integrations of alertmanager.yml get a source of its `inhibit_rules` only where the routes send it, as in Alertmanager.
 //   5. A receiver gets a held alert itself if no message of the cause has named it there, and none is going to: the cause is acknowledged,
-//      silenced, or on a route that is muted or slow.
+//      silenced, refused, or on a route that is muted or slow.
 //   6. A critical alert gives way for good only to a message. Every other wait has a limit.
 import { cached } from '../../cached.ts';
 import type { Millis } from '../../ids.ts';
@@ -40,10 +40,6 @@ export interface AudienceState extends DispatchState {
 
 const { updateMs, outageMs, putOffMs } = limits.alerts.inhibitions;
 
-/** Undefined for an alert that may wait without a limit. */
-export const putOffUntil = (alert: Timed): Millis | undefined =>
-  isCritical(alert) && alert.firedMs > 0 ? alert.firedMs + putOffMs : undefined;
-
 /** True if a built-in row holds the alert under one about the same host. The two are one outage, with one acknowledgement. */
 export function isPartOfRoot({ host, ties }: Timed, hold: Hold | undefined): boolean {
   return hold !== undefined && 'shown' in hold.row && hold.root.host !== '' && (host || ties?.host) === hold.root.host;
@@ -66,16 +62,22 @@ export class Audience {
     if (alert.notified.includes(name)) return 'no';
     const { holdOf, replacing } = this.#inhibitor;
     const all = replacing(alert);
-    // An alert must not give way to one that it holds back, also not through others.
-    const isCircular = (root: AgreedAlert | undefined): boolean => root !== undefined && replacing(root).length > 0;
-    const others = all.filter((other) => this.#duty.isOpen(other, name) && !isCircular(holdOf(other)?.root));
+    const others = all.filter((other) => this.#mayReplace(other, alert, name));
     const isSent = (other: AgreedAlert): boolean =>
       holdOf(other) === undefined
-        ? other.state === 'firing' || other.deliveries.length > 0
-        : other.notified.includes(name) || this.isNamedAt(other, name);
-    if (others.some(isSent)) return 'yes';
-    const isWaiting = others.length > 0 || awaitsReplacement(alert, name, all.length > 0, this.#state);
-    return isWaiting && (putOffUntil(alert) === undefined || this.#ageOf(alert) < putOffMs) ? 'for now' : 'no';
+        ? other.state === 'firing' || (other.state !== 'silenced' && other.deliveries.length > 0)
+        : this.isNamedAt(other, name);
+    if (others.some((other) => other.notified.includes(name) || isSent(other))) return 'yes';
+    if (others.length === 0 && !awaitsReplacement(alert, name, all.length > 0, this.#state)) return 'no';
+    const leftMs = (this.putOffUntil(alert) ?? Number.NaN) - this.#state.now;
+    // Far too much is left if the clock was set back.
+    return leftMs <= 0 || leftMs > 2 * putOffMs ? 'no' : 'for now';
+  }
+
+  /** Undefined for an alert that may wait without a limit. A short recovery does not begin the time anew. */
+  putOffUntil(alert: Timed): Millis | undefined {
+    if (!isCritical(alert) || alert.firedMs === 0) return undefined;
+    return this.#inhibitor.outageOf(alert).beganMs + (alert.firedMs - alert.beganMs) + putOffMs;
   }
 
   /** Whether the receiver gets a cause in place of this alert. */
@@ -122,7 +124,7 @@ export class Audience {
     const { holdOf, speakersOf, isNamed } = this.#inhibitor;
     const root = holdOf(alert)?.root;
     const hasNamed = (sender: AgreedAlert): boolean =>
-      sender.deliveries.some((delivery) => delivery.receiver === name && isNamed(alert, sender, delivery));
+      sender.deliveries.some((last) => last.receiver === name && !last.refusedVersion && isNamed(alert, sender, last));
     return root !== undefined && speakersOf(root).some(hasNamed);
   }
 
@@ -207,10 +209,23 @@ export class Audience {
     return rankOf(alert.severity) > rankOf(hold.cause.severity) && this.#duty.hasReceiver(hold.root);
   }
 
+  /** False if the receiver has refused the sender, or its route is muted or slower than that of the alert. */
+  #canCarry(sender: AgreedAlert, alert: Timed, name: string): boolean {
+    const { routed, alertmanager } = this.#state.receivers.get(name) ?? {};
+    if (sender.deliveries.some(({ receiver, refusedVersion }) => receiver === name && refusedVersion > 0)) return false;
+    return !routed || !alertmanager || keepsUp(routed, alertmanager.receiver, sender, alert, this.#state.now);
+  }
+
+  /** An alert that gives way itself, or whose cause does, could close a circle. */
+  #mayReplace(other: AgreedAlert, alert: Timed, name: string): boolean {
+    const { holdOf, replacing } = this.#inhibitor;
+    const isFree = replacing(holdOf(other)?.root ?? other).length === 0;
+    return isFree && this.#duty.chooses(other, name) && this.#canCarry(other, alert, name);
+  }
+
   /** True if the receiver gets a message about the sender that names the alert. */
   #reaches(sender: AgreedAlert, alert: Timed, name: string): boolean {
-    const { routed, alertmanager } = this.#state.receivers.get(name) ?? {};
-    if (routed && alertmanager && !keepsUp(routed, alertmanager.receiver, sender, alert, this.#state.now)) return false;
+    if (!this.#canCarry(sender, alert, name)) return false;
     if (sender.acknowledged === null || sender.notified.includes(name)) return true;
     return this.#duty.chooses(sender, name) && this.isDue(sender, name);
   }

@@ -94,17 +94,32 @@ function objectOf(alert: Timed, ruleOf: RuleOf): ObjectLabels {
   return rule === undefined ? new Map() : objectLabels(rule, alert);
 }
 
-/** False if two alerts of one host name different objects. @param isStrict also false if the source does not say which. */
-function isSameObject(source: Timed, target: Timed, ruleOf: RuleOf, isStrict = false): boolean {
+/** True unless both have the label, with different values. */
+function agreeIn(name: string, one: ObjectLabels, other: ObjectLabels): boolean {
+  const values = other.get(name) ?? [];
+  return !one.get(name)?.length || values.length === 0 || values.some((value) => one.get(name)?.includes(value));
+}
+
+function isSameObject(source: Timed, target: Timed, ruleOf: RuleOf): boolean {
   const ofSource = objectOf(source, ruleOf);
-  return [...objectOf(target, ruleOf)].every(([name, values]) => {
-    if (!OBJECT_LABELS.includes(name) || values.length === 0) return true;
-    const own = ofSource.get(name) ?? [];
-    return own.length === 0 ? !isStrict : own.some((value) => values.includes(value));
-  });
+  const ofTarget = objectOf(target, ruleOf);
+  return OBJECT_LABELS.every((name) => agreeIn(name, ofSource, ofTarget));
 }
 
 const isOlder = (source: Timed, target: Timed): boolean => source.beganMs < target.beganMs - inhibitions.outageMs;
+
+/** An old message has told of this outage only if it was as urgent, and about this very object: neither a part of it, nor a sum. */
+function tellsSame(source: Timed, target: Timed, ruleOf: RuleOf): boolean {
+  const ofSource = objectOf(source, ruleOf);
+  const ofTarget = objectOf(target, ruleOf);
+  const { replaces = [], prometheus } = ruleOf(source) ?? {};
+  const names = [...ofSource.keys()].filter((name) => name !== 'alertname' && !(name in (prometheus?.labels ?? {})));
+  if (![...names, ...OBJECT_LABELS].every((name) => agreeIn(name, ofSource, ofTarget))) return false;
+  if (!isOlder(source, target)) return true;
+  const isPart = !replaces.includes(target.rule) && names.some((name) => !ofTarget.has(name));
+  const isSum = OBJECT_LABELS.some((name) => ofTarget.get(name)?.length && !ofSource.get(name)?.length);
+  return !isPart && !isSum && rankOf(source.severity) <= rankOf(target.severity);
+}
 
 /** It tells only that clients wait. Any other alert about the same tells why. */
 const isVague = (rule: Rule | undefined): number => Number(rule?.about === 'port');
@@ -265,10 +280,7 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
     ),
     source: replacedNames,
     target: (alert, rule) => (isHostOffline(rule) ? [] : builtInName(alert, rule)),
-    // An old message has told of this outage only if it was as urgent, and about this very object.
-    fits: (source, target, ruleOf) =>
-      isSameObject(source, target, ruleOf, isOlder(source, target)) &&
-      !(isOlder(source, target) && rankOf(source.severity) > rankOf(target.severity)),
+    fits: tellsSame,
     replaces: true,
   },
   'own-rule-for-host': {

@@ -26,7 +26,7 @@ export interface Hold {
   readonly root: AgreedAlert;
 }
 
-export interface Inhibitor extends Pick<Outages, 'isNamed'> {
+export interface Inhibitor extends Pick<Outages, 'isNamed' | 'outageOf'> {
   readonly table: Table;
   /** Undefined unless the alert is held back. It need not be recorded yet. */
   holdOf(alert: Timed): Hold | undefined;
@@ -141,7 +141,7 @@ export function createInhibitor(
   const { alerts, rules, now } = state;
   const wholeTable = tableOf(state.inhibitions ?? NO_INHIBITIONS, rules);
   const table = withoutIdleSources(wholeTable);
-  const { isNamed, isRelapse } = outagesIn(alerts.past, rules, now);
+  const { isNamed, isRelapse, outageOf } = outagesIn(alerts.past, rules, now);
   const ageOf = ({ sinceMs }: AgreedAlert): Millis => Math.abs(now - sinceMs);
   const all = [...alerts.active.values(), ...alerts.past.filter((alert) => ageOf(alert) < graceMaxMs)];
   const sources = new Index(table, 'source', all);
@@ -191,6 +191,7 @@ export function createInhibitor(
     table: wholeTable,
     replacing,
     isNamed,
+    outageOf,
     speakersOf,
     isMute,
     holdOf(alert) {

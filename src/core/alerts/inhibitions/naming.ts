@@ -27,6 +27,8 @@ type Rules = ReadonlyMap<string, Rule>;
 const warnedKeysOf = (alert: Timed): string[] => thingKeysOf(alert).map((key) => `warned ${key}`);
 
 export interface Outages {
+  /** Alerts that follow each other closely are one outage. Returns its beginning, and the end of the one before it or 0. */
+  outageOf(alert: Timed): { readonly beganMs: Millis; readonly formerEndMs: Millis };
   /** True if the alert's subject has worked for a while under this cause. Then the cause does not explain it. */
   isRelapse(alert: Timed, cause: Timed): boolean;
   /** True if this message about the cause has named the alert, and not only an earlier outage of its subject. */
@@ -43,8 +45,7 @@ function newestFirstByKey(past: AlertLog['past']): Map<string, AgreedAlert[]> {
 }
 
 export function outagesIn(past: AlertLog['past'], rules: Rules, now: Millis): Outages {
-  /** Alerts that follow each other closely are one outage. Returns its beginning, and the end of the one before it or 0. */
-  function outageOf(alert: Timed): { readonly beganMs: Millis; readonly formerEndMs: Millis } {
+  function outageOf(alert: Timed): ReturnType<Outages['outageOf']> {
     const rule = rules.get(alert.rule);
     // An alert ends some time after its subject works again.
     const gapMs = outageMs - lagMs - (rule === undefined ? 0 : recoveryMs(rule));
@@ -63,6 +64,7 @@ export function outagesIn(past: AlertLog['past'], rules: Rules, now: Millis): Ou
   }
 
   return {
+    outageOf,
     isRelapse,
     isNamed(alert, cause, { named, atMs }) {
       // Without the format `release-0.4`, no marks are recorded.
