@@ -11,6 +11,7 @@
 import type { Json } from '../../../src/actors/api/table/json.ts';
 import type { Millis } from '../../../src/core/ids.ts';
 import { hostIdFrom } from '../../../src/core/instances.ts';
+import { parseSelector } from '../../../src/core/names.ts';
 import { durationOf, MINUTE_MS } from '../../../src/core/units.ts';
 import { createClockView } from '../../../src/streams/clock-view.ts';
 import { sleep } from '../../../src/streams/sleep.ts';
@@ -62,7 +63,14 @@ const hasId = ({ id, rule, host }: Arrival, alert: Alert): boolean =>
 const hasCalled = ({ rule, hostId }: Alert, { steps }: Scenario): boolean =>
   rule === 'check-down' && steps.some((step) => step.fault === 'job' && step.check === hostId);
 
-function names({ holds, heldText = '', text, rule: cause }: Arrival, alert: Alert): boolean {
+/** The scrape jobs that the steps give a host. */
+const jobsOf = (host: string, { steps }: Scenario): string[] =>
+  steps.flatMap((step) => {
+    const labels = new Map(step.fault === 'series' ? parseSelector(step.metric).labels : []);
+    return labels.get('instance') === host ? (labels.get('job') ?? []) : [];
+  });
+
+function names({ holds, heldText = '', text, rule: cause }: Arrival, alert: Alert, scenario: Scenario): boolean {
   const { rule, hostId, labels } = alert;
   const places = ['systemd.unit.name', 'container.name'].flatMap((label) => labels[label] ?? []);
   const things = [`${'check' in labels ? 'check' : 'host'} ${hostId}`, `service ${labels['job']}`, ...places];
@@ -74,7 +82,7 @@ function names({ holds, heldText = '', text, rule: cause }: Arrival, alert: Aler
     heldText.includes(alert.text.slice(0, 100)) ||
     (heldText.includes(`${rule} of `) && heldText.includes(hostId)) ||
     (cause !== rule && places.some((name) => text.includes(name))) ||
-    (cause === 'job-silent' && rule === 'host-offline')
+    (cause === 'job-silent' && rule === 'host-offline' && jobsOf(hostId, scenario).some((job) => text.includes(job)))
   );
 }
 
@@ -103,10 +111,14 @@ interface Lack extends Owed {
 }
 
 function lackOf(alert: Alert, owed: Owed, look: Look, outage: Outage | undefined, { alerts, scenario }: Facts): Lack[] {
+  const isCritical = alert.severity === 'critical';
+  // An offline host spares the receivers of its less urgent alerts.
+  const isOffline = look.alerts.some(({ rule, host }) => rule === 'host-offline' && host === alert.host);
+  if (isOffline && !isCritical && owed.receiver !== 'scenario') return [];
   const arrived = alerts?.arrived.get(owed.receiver)?.filter(({ at }) => at <= look.at) ?? [];
   const isSent = (one: Alert) => arrived.some((each) => hasId(each, one));
   if (isSent(alert)) return [];
-  const naming = arrived.filter((each) => names(each, alert));
+  const naming = arrived.filter((each) => names(each, alert, scenario));
   const causes = alert.state === 'ended' ? [...look.alerts, ...look.past] : look.alerts;
   const counts = (sent: Arrival) =>
     causes.some((cause) => hasId(sent, cause) && isAboutOutage(sent, cause, alert, outage, scenario));
@@ -115,7 +127,6 @@ function lackOf(alert: Alert, owed: Owed, look: Look, outage: Outage | undefined
   const rules = Object.entries<WrittenRule>(scenario.rules).filter(
     ([name, rule]) => name !== alert.rule && mayReplace(rule, alert),
   );
-  const isCritical = alert.severity === 'critical';
   const related = look.alerts.filter(({ rule, host }) => host === alert.host && rules.some(([name]) => name === rule));
   const standIns = related
     .filter(({ severity, beganMs }) => !isCritical || severity === 'critical' || beganMs >= alert.beganMs - OUTAGE_MS)

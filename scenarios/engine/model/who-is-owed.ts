@@ -64,9 +64,6 @@ function owedBy(name: string, alert: Alert, look: Look, scenario: Scenario): Owe
   if (fallback || isMember || Object.keys(others).length > 0) return [];
   if (!severity.includes(alert.severity) || during?.some((window) => isOpen(window, look.now)) === false) return [];
   if ((during ?? after ?? rotation) && (alert.acknowledged !== null || alert.state === 'ended')) return [];
-  // An offline host spares the receivers of its less urgent alerts.
-  const isOffline = look.alerts.some(({ rule, host }) => rule === 'host-offline' && host === alert.host);
-  if (isOffline && alert.severity !== 'critical' && name !== 'scenario') return [];
   const owed = { receiver: name, afterMs: durationOf(after ?? '') ?? 0, groupMs: 0 };
   if (rotation !== undefined) {
     const startMs = Date.parse(String(rotation.start).replace(/Z?$/, 'Z'));
