@@ -3,7 +3,7 @@ import { remembered } from '../cached.ts';
 import { VedetteError } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { parsePromql } from '../promql/parse.ts';
-import type { Expr, Matcher } from '../promql/syntax.ts';
+import { type Expr, type Matcher, withoutParens } from '../promql/syntax.ts';
 import { orError } from './fields.ts';
 import type { Rule } from './rule.ts';
 
@@ -60,7 +60,7 @@ export function firesOnMissingRows(rule: Rule, expr: Expr | null = exprOf(rule))
   const parts = partsOf(expr);
   const has = (operations: RegExp): boolean => parts.some((part) => operations.test(operationOf(part)));
   const hasDefault = parts.some(
-    (part) => part.type === 'binary' && part.op === 'or' && operationOf(part.right) === 'vector',
+    (part) => part.type === 'binary' && part.op === 'or' && operationOf(withoutParens(part.right)) === 'vector',
   );
   // In the built-in rules, both sides of an `unless` come from one reading of one server.
   if (has(FINDS_GAPS) || hasDefault || (!rule.isBuiltIn && has(/^unless$/))) return true;

@@ -69,7 +69,7 @@ const condition: Stage = {
   stops: ({ state }) => state !== 'firing',
   reason: ({ state, rule }, _, { rules }) =>
     state === 'pending'
-      ? `it fires when it has lasted for ${durationText(rules.get(rule)?.forMs ?? 0)}`
+      ? `it is pending, for ${durationText(rules.get(rule)?.forMs ?? 0)} at most`
       : 'its problem seems to be over',
   until: ({ state, rule, sinceMs }, _, { rules }) =>
     state === 'pending' ? sinceMs + (rules.get(rule)?.forMs ?? 0) : undefined,
