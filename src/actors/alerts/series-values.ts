@@ -95,7 +95,8 @@ export function createSeriesDetails(ports: TrackPorts & { readonly warn: (messag
       for (const [host, all] of byHost) for (const { key, value } of all) if (value > 0) wasUp.set(host + key, true);
     }
     seenUp.set(rule, wasUp);
-    return new Set(down.flatMap(({ id, one }) => (wasUp.get(id) ? [] : one)));
+    // A history that cannot be read exempts nothing.
+    return new Set(down.flatMap(({ id, one }) => (wasUp.get(id) === false ? one : [])));
   }
 
   /** Completes the series of the failing hosts. An exempt series is left out, and no longer counts in `values`. */

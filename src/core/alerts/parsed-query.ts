@@ -19,6 +19,7 @@ function partsOf(expr: Expr | null): Expr[] {
   if (expr.type === 'range') return [expr, expr.selector];
   if (expr.type === 'binary') return [expr, ...partsOf(expr.left), ...partsOf(expr.right)];
   if (expr.type === 'call') return [expr, ...expr.args.flatMap(partsOf)];
+  if (expr.type === 'aggregation') return [expr, ...partsOf(expr.param), ...partsOf(expr.expr)];
   return 'expr' in expr ? [expr, ...partsOf(expr.expr)] : [expr];
 }
 
