@@ -324,6 +324,8 @@ test('a built-in alert does not wait for a slow rule about another host, or for 
   const { news, load, alerts, ask } = await watched({ db });
   await ask(alerts().putReceiver('ops', { url: 'https://example.com/ops', match: { severity: ['critical'] } }));
   await load('Lab', { expr: 'max_over_time(pg_up{instance=~"lab.*"}[9m]) == 0', labels: { severity: 'critical' } });
+  const other = { metric: 'redis_up{port=1}', when: 'below', threshold: 1, window: '9m', severity: 'critical' };
+  await ask(alerts().putRule('other', other, undefined));
   await load('Mild', { expr: 'max_over_time(redis_up[9m]) == 0', labels: { severity: 'info' } });
   assert.equal(await news(90_000), ['ops: PostgreSQL on db is down', 'ops: Redis on db is down']);
 });

@@ -12,7 +12,7 @@ export async function explain(values: Values, [word, extra]: readonly string[]):
   if (word === undefined || extra !== undefined)
     throw invalidArgument(
       'words',
-      'vedette alerts explain takes the id of one alert, or RULE/HOST; vedette alerts list shows the ids',
+      'vedette alerts explain takes the id of one alert in quotes, or RULE/HOST; vedette alerts list shows the ids',
     );
   const ask = await findBrokers(values);
   const { alerts, past } = await ask('GET /api/v1/alerts');
@@ -29,11 +29,13 @@ export async function explain(values: Values, [word, extra]: readonly string[]):
   const rows = answer.receivers.map(({ name, told, reason, atMs, untilMs }) => [
     cell(name),
     told ? cell(atMs === undefined ? 'yes' : timeText(atMs), 'green') : cell('no', 'yellow'),
-    cell(untilMs === undefined ? reason : `${reason} Until ${timeText(untilMs)}.`),
+    cell(untilMs === undefined ? reason : `${reason} Until ${timeText(untilMs)} at the latest.`),
   ]);
   print(`${printable(answer.text)}\n\n`);
   print(
-    rows.length === 0 ? 'Nobody is told, because there are no receivers.\n' : table(['receiver', 'told', 'why'], rows),
+    rows.length === 0
+      ? 'Nobody is told, because there are no receivers.\n'
+      : table(['receiver', 'last told', 'why'], rows),
   );
   return 0;
 }

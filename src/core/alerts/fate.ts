@@ -49,7 +49,13 @@ export function fatesOf(dispatch: Dispatch, alert: AgreedAlert): Fate[] {
     const knowsEnd = alert.notifiedOfEnd.includes(name);
     const unsent = { name, told: false, stage: 'outbox' };
     if (refusedVersion !== 0) return { ...unsent, atMs, reason: 'The receiver has refused the message.' };
-    if (alert.notified.includes(name)) return { name, told: true, atMs, reason: 'The alert was sent.' };
+    if (alert.notified.includes(name))
+      return {
+        name,
+        told: true,
+        atMs,
+        reason: knowsEnd ? 'The alert was sent, and has ended.' : 'The alert was sent.',
+      };
     // A route records an alert that it drops in the same way.
     if (knowsEnd && dispatch.receivers.get(name)?.alertmanager)
       return { ...unsent, reason: 'It ended before its group was sent, or while its route was muted.' };

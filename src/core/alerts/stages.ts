@@ -10,7 +10,7 @@
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { durationText } from '../units.ts';
-import { type AgreedAlert, alertId } from './alert-log.ts';
+import { type AgreedAlert, hostOrSubject } from './alert-log.ts';
 import type { Dispatch } from './dispatch.ts';
 import type { Told } from './inhibitions/audience.ts';
 import type { Handled } from './on-call/duty.ts';
@@ -19,6 +19,7 @@ import { routeOf } from './routing.ts';
 import { isSentTo } from './rule.ts';
 import { isCritical } from './severity.ts';
 import { windowOf } from './silence.ts';
+import { awaitedRule } from './stand-ins.ts';
 
 /** An alert need not be recorded yet. */
 export type Routable = Told & Handled & Pick<AgreedAlert, 'state' | 'sinceMs' | 'raisedMs'>;
@@ -36,6 +37,9 @@ export interface Stage {
   readonly onlyDelays?: Ask<boolean>;
 }
 
+/** Commands take this in place of an id. */
+const nameOf = (alert: AgreedAlert): string => `${alert.rule}/${hostOrSubject(alert)}`;
+
 /** A cause also goes to the receivers of the alerts that it holds back. */
 const route: Stage = {
   name: 'route',
@@ -44,13 +48,13 @@ const route: Stage = {
     const rosters = rostersOf(receivers);
     const receiver = receivers.get(name);
     const rule = rules.get(alert.rule);
-    if (rosters.onlyMembers.has(name) && !rule?.to.includes(name)) return 'it has no shift for this alert';
+    if (rosters.onlyMembers.has(name) && !rule?.to.includes(name)) return 'the receiver has no shift for this alert';
     if (!routeOf(receiver ?? {}).matches(alert))
-      return receiver?.alertmanager ? 'no route leads the alert to it' : 'its match does not fit';
+      return receiver?.alertmanager ? 'no route leads the alert to it' : "the receiver's match does not fit";
     if (rule === undefined) return 'the rule was deleted';
-    if (!isSentTo(rule, name) && !receiver?.fallback) return 'the rule names other receivers';
+    if (!isSentTo(rule, name) && !receiver?.fallback) return `the rule sends only to ${rule.to.join(', ')}`;
     if (!rosters.at(now).ways.has(name)) return 'it is off duty';
-    return receiver?.fallback ? 'it is a fallback, and the alert goes to others' : 'the alert goes to others';
+    return receiver?.fallback ? 'the receiver is a fallback, and the alert goes to others' : 'the alert goes to others';
   },
   until: (alert, name, { duty }) => duty.nextTurn(alert, name),
 };
@@ -78,11 +82,16 @@ const condition: Stage = {
 const replacement: Stage = {
   name: 'replacement',
   stops: (alert, name, { audience }) => audience.replacedAt(alert, name) !== 'no',
-  reason(alert, name, { audience, inhibitor, duty }) {
+  reason(alert, name, dispatch) {
+    const { audience, inhibitor, duty } = dispatch;
+    const awaited = awaitedRule(alert, name, dispatch)?.rule.name;
     const other = inhibitor.replacing(alert).find((one) => duty.chooses(one, name));
-    if (other === undefined) return 'it waits for a rule that may replace it';
-    if (audience.replacedAt(alert, name) === 'yes') return `it is replaced by ${alertId(other)}`;
-    return `it is put off by ${alertId(other)}, which replaces it but is ${other.state === 'firing' ? 'held back' : other.state}`;
+    if (other === undefined)
+      return awaited
+        ? `it waits for the rule ${awaited}, which may replace it`
+        : 'an alert that replaced it has just ended';
+    if (audience.replacedAt(alert, name) === 'yes') return `it is replaced by ${nameOf(other)}`;
+    return `it is put off by ${nameOf(other)}, which replaces it but is ${other.state === 'firing' ? 'held back' : other.state}`;
   },
   until: (alert, name, { audience }) =>
     audience.replacedAt(alert, name) === 'for now' ? audience.putOffUntil(alert) : undefined,
@@ -96,7 +105,7 @@ const replacement: Stage = {
 const heldText: Ask<string> = (alert, name, { inhibitor, audience }) => {
   const hold = inhibitor.holdOf(alert);
   if (hold === undefined) return 'it waits for a sign that what it depends on still works';
-  const held = `it is held back by ${alertId(hold.cause)}`;
+  const held = `it is held back by ${nameOf(hold.cause)}`;
   if (audience.isNamedAt(alert, name)) return `${held}, and was named in the message about ${hold.root.rule}`;
   return audience.isOwed(alert, name) ? `${held}, and the next message about ${hold.root.rule} names it` : held;
 };

@@ -8,6 +8,7 @@ import { limits } from '../limits.ts';
 import type { AgreedAlert, Alert } from './alert-log.ts';
 import { HOST_OFFLINE_METRIC, isBuiltInMetric, MACHINE_OFFLINE_METRIC } from './built-in.ts';
 import { conditionsOf } from './conditions.ts';
+import { orError } from './fields.ts';
 import type { AudienceState } from './inhibitions/audience.ts';
 import { replacementOf } from './replacement.ts';
 import type { Rule } from './rule.ts';
@@ -51,16 +52,12 @@ const awaitedRules = new WeakMap<ReadonlyMap<string, Rule>, ReadonlyMap<string, 
 
 /** A guess from the rule's selectors. If it wrongly says no, somebody gets two messages. */
 function watchedBy(rule: Rule, job: string | undefined): Awaited['watches'] {
-  const [first] = rule.promql === '' ? [] : conditionsOf(rule);
-  const matchers = (first?.matchers ?? []).flatMap(({ label, op, value }) =>
-    label === 'instance' || label === 'port' ? `${label}${op}${JSON.stringify(value)}` : [],
-  );
-  try {
-    return selectAlerts(rule.hosts, job === undefined ? {} : { job }, matchers, 'some');
-  } catch (error) {
-    if (error instanceof VedetteError) return () => false;
-    throw error;
-  }
+  const own = conditionsOf(rule)[0]?.matchers.filter(({ label }) => label === 'instance' || label === 'port') ?? [];
+  const isQuery = rule.promql !== '';
+  const matchers = isQuery ? own.map(({ label, op, value }) => `${label}${op}${JSON.stringify(value)}`) : [];
+  const globs = Object.fromEntries(isQuery ? [] : own.map(({ label, value }) => [label, value]));
+  const test = orError(() => selectAlerts(rule.hosts, { ...globs, ...(job && { job }) }, matchers, 'some'));
+  return test instanceof VedetteError ? () => false : test;
 }
 
 /** The alert that the rule would raise about the same. */
@@ -101,16 +98,13 @@ export function waitsUntil(before: Millis | undefined, replacing: readonly Agree
   return before === WHILE_COVERED ? Math.round(now + standInMs) : (before ?? 0);
 }
 
-/** @param isReplaced true if some alert replaces it, but not at this receiver. */
-export function awaitsReplacement(
-  alert: Timed,
-  receiver: string,
-  isReplaced: boolean,
-  { rules, duty, now }: AudienceState,
-): boolean {
-  const { waitsUntilMs = 0, beganMs } = alert;
-  const isEnding = waitsUntilMs === WHILE_COVERED || (now < waitsUntilMs && waitsUntilMs - now <= standInMs);
+/** True for a while after the end of a pending alert that has replaced this one. */
+export const awaitsOwnEnd = ({ waitsUntilMs = 0 }: Timed, now: Millis): boolean =>
+  waitsUntilMs === WHILE_COVERED || (now < waitsUntilMs && waitsUntilMs - now <= standInMs);
+
+/** A rule whose alert may be about to replace this one at the receiver. */
+export function awaitedRule(alert: Timed, receiver: string, { rules, duty, now }: AudienceState): Awaited | undefined {
   const mayBegin = ({ rule, watches, waitMs }: Awaited): boolean =>
-    Math.abs(now - beganMs) < waitMs && watches(alert) && duty.chooses(asAlertOf(rule, alert), receiver);
-  return (isEnding && !isReplaced) || cached(awaitedRules, rules, awaitedOf).get(alert.rule)?.some(mayBegin) === true;
+    Math.abs(now - alert.beganMs) < waitMs && watches(alert) && duty.chooses(asAlertOf(rule, alert), receiver);
+  return cached(awaitedRules, rules, awaitedOf).get(alert.rule)?.find(mayBegin);
 }

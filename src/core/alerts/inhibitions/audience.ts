@@ -21,7 +21,7 @@ import { kindOf } from '../receivers/all.ts';
 import type { Selectable } from '../selection.ts';
 import { isCritical, rankOf } from '../severity.ts';
 import type { Routable } from '../stages.ts';
-import { awaitsReplacement, type Timed } from '../stand-ins.ts';
+import { awaitedRule, awaitsOwnEnd, type Timed } from '../stand-ins.ts';
 import { isSameOutage } from './built-in.ts';
 import type { Hold, Inhibitor } from './inhibitor.ts';
 import { type Naming, namingOf } from './naming.ts';
@@ -68,7 +68,8 @@ export class Audience {
         ? other.state === 'firing' || (other.state !== 'silenced' && other.deliveries.length > 0)
         : this.isNamedAt(other, name);
     if (others.some((other) => other.notified.includes(name) || isSent(other))) return 'yes';
-    if (others.length === 0 && !awaitsReplacement(alert, name, all.length > 0, this.#state)) return 'no';
+    const isEnding = all.length === 0 && awaitsOwnEnd(alert, this.#state.now);
+    if (others.length === 0 && !isEnding && !awaitedRule(alert, name, this.#state)) return 'no';
     const leftMs = (this.putOffUntil(alert) ?? Number.NaN) - this.#state.now;
     // Far too much is left if the clock was set back.
     return leftMs <= 0 || leftMs > 2 * putOffMs ? 'no' : 'for now';

@@ -115,10 +115,12 @@ function tellsSame(source: Timed, target: Timed, ruleOf: RuleOf): boolean {
   const { replaces = [], prometheus } = ruleOf(source) ?? {};
   const names = [...ofSource.keys()].filter((name) => name !== 'alertname' && !(name in (prometheus?.labels ?? {})));
   if (![...names, ...OBJECT_LABELS].every((name) => agreeIn(name, ofSource, ofTarget))) return false;
-  if (!isOlder(source, target)) return true;
-  const isPart = !replaces.includes(target.rule) && names.some((name) => !ofTarget.has(name));
+  const isDerived = !replaces.includes(target.rule);
+  const isPart = isDerived && names.some((name) => !ofTarget.has(name));
   const isSum = OBJECT_LABELS.some((name) => ofTarget.get(name)?.length && !ofSource.get(name)?.length);
-  return !isPart && !isSum && rankOf(source.severity) <= rankOf(target.severity);
+  // Two rules with the same comparison see one server fail at about the same time.
+  if (isSum && isDerived && isCritical(target) && source.beganMs < target.beganMs - inhibitions.lagMs) return false;
+  return !isOlder(source, target) || (!isPart && !isSum && rankOf(source.severity) <= rankOf(target.severity));
 }
 
 /** It tells only that clients wait. Any other alert about the same tells why. */

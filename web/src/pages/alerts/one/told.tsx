@@ -32,7 +32,7 @@ const EVERY_MS = 3_000;
 type Fate = Json<'AlertFate'>['receivers'][number];
 
 const reasonText = (fate: Fate | undefined): string | undefined =>
-  fate?.untilMs === undefined ? fate?.reason : `${fate.reason} Until ${whenText(fate.untilMs)}.`;
+  fate?.untilMs === undefined ? fate?.reason : `${fate.reason} Until ${whenText(fate.untilMs)} at the latest.`;
 
 function noteText({ acknowledged }: Alert): string | undefined {
   if (acknowledged?.note === undefined) return undefined;
@@ -91,9 +91,17 @@ function stepsOf(alert: Alert, data: AlertsData, fates: readonly Fate[]): Step[]
       ),
   ];
   const others = fates.filter(({ name, told }) => !told && !steps.some(({ who, outcome }) => who === name && outcome));
+  // Receivers that the alert is not meant for come last.
+  others.sort((a, b) => Number(a.stage === 'route') - Number(b.stage === 'route'));
   return [
     ...steps,
-    ...others.map((fate): Step => ({ ...about(fate.name), detail: reasonText(fate), outcome: 'not sent' })),
+    ...others.map(
+      (fate): Step => ({
+        ...about(fate.name),
+        detail: reasonText(fate)?.replace(/^Not sent[.:] /, ''),
+        outcome: 'not sent',
+      }),
+    ),
   ];
 }
 
