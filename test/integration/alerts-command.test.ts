@@ -203,6 +203,7 @@ test('an alert is acknowledged by its id, and programs still see it as firing', 
   assert.match(output, `acknowledged by ${userInfo().username} at`);
   const { state, acknowledged } = (await listed()) ?? {};
   assert.equal([state, acknowledged?.by], ['firing', userInfo().username]);
+  assert.match((await alerts('explain', 'always/cluster', '--brokers', grpc)).output, /Not sent: |no receivers/);
   const endOfItsAddress = linkMark((await listed())?.id ?? '');
   assert.match((await alerts('unacknowledge', endOfItsAddress, '--brokers', grpc)).output, 'not acknowledged: ');
   assert.is((await listed())?.acknowledged, null);

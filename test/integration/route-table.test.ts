@@ -216,6 +216,7 @@ async function manageAlerts({ call }: Client): Promise<void> {
     30_000,
   );
   const { id = '' } = (await call('GET /api/v1/alerts')).alerts.find(({ rule }) => rule === 'always') ?? {};
+  await call('GET /api/v1/alerts/explain', { query: { id } });
   await call('POST /api/v1/alerts/acknowledge', { body: { id, by: 'a test', note: 'on it' } });
   await call('POST /api/v1/alerts/unacknowledge', { body: { id, by: 'a test' } });
   await call('POST /api/v1/alerts/end', { body: { id } });
