@@ -94,6 +94,8 @@ function isAboutOutage(
   scenario: Scenario,
 ): boolean {
   if (outage === undefined || sent.at >= outage.from - LOOK_MS) return true;
+  // The hosts of a silent job have been silent with it. A broker that has restarted finds them offline only five minutes later.
+  if (cause.rule === 'job-silent') return true;
   // A call shows that the host lives.
   if (outage.oldCauses.includes(cause.id) || (hasCalled(alert, scenario) && cause.rule === 'host-offline'))
     return false;

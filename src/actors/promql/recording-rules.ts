@@ -21,7 +21,6 @@ import type { Labels } from '../../core/promql/samples.ts';
 import { estimatesIn, isMissingData } from '../../core/promql/warnings.ts';
 import { STALE } from '../../core/series/sample-record.ts';
 import { hostIdFrom, type ReportedSeries } from '../../core/protocols/reported-series.ts';
-import { isAheadOf } from '../../core/trusted-time.ts';
 import { each, mapped, type Work } from '../../core/work.ts';
 import { createQueryQueue } from '../../streams/concurrency.ts';
 import { repeat } from '../../streams/repeat.ts';
@@ -113,8 +112,9 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
     const groups = new Map<string, RecordingRule[]>();
     for (const rule of rules().values()) {
       const lastMs = evaluatedAt.get(rule.name) ?? 0;
-      if (lastMs >= dueAt(rule, clock.now()) && !isAheadOf(lastMs, clock.now()) && !isRepaired(runner.runs, rule))
-        continue;
+      // A rule that waited for a clock that was set back would end the alerts that read its results.
+      const isSetBack = lastMs - clock.now() > recordPollMs;
+      if (lastMs >= dueAt(rule, clock.now()) && !isSetBack && !isRepaired(runner.runs, rule)) continue;
       const key = rule.prometheus === null ? rule.name : groupKey(rule.prometheus);
       if (!runningGroups.has(key)) cached(groups, key, () => []).push(rule);
     }
