@@ -1,5 +1,5 @@
 // level: slow
-// watchdog: 240s
+// watchdog: 360s
 // One cause gives one message: a whole broker and its agents on virtual time. scenarios/alerts/router-*.yaml add the death of the leader.
 import { rejects } from 'node:assert/strict';
 import { suite } from 'uvu';

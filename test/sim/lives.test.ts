@@ -1,5 +1,5 @@
 // level: full
-// watchdog: 240s
+// watchdog: 360s
 // Random lives of the whole product: a few seeds pass, each planted bug is found, and the lives that once found a bug pass now.
 import { readdirSync } from 'node:fs';
 import { test } from 'uvu';

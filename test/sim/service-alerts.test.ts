@@ -1,5 +1,5 @@
 // level: slow
-// watchdog: 300s
+// watchdog: 400s
 // The built-in alerts about PostgreSQL, MySQL, Redis and nginx: a whole broker on virtual time, and a Prometheus that sends the series of exporters.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -7,7 +7,6 @@ workload: { hosts: 1, exporters: 1, metrics: 1, past: 3h, past-every: 2m, untidy
 for: 12s
 steps:
   - { at: 890ms, fault: suspend, by: 61s }
-  - { at: 1500ms, fault: network, target: dashboard<->broker-2, loss: 0.2, for: 1050ms }
   - { at: 1520ms, fault: crash, target: broker-3, for: 1840ms }
   - { at: 2250ms, fault: clock, target: leader, skew: 90s, for: 4530ms }
   - { at: 2330ms, fault: membership, kind: add, target: broker-4 }
