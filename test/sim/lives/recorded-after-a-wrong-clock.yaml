@@ -3,7 +3,15 @@ name: recording rules go on after the clock is set back
 seed: 870055
 cluster: { brokers: 3, shards: 2, replicas: 3, config: { memory.windowBytes: 30000 } }
 simulation: { start: 2026-01-31T22:59:35.000Z, heartbeat: 150ms, retention: 7d, log-bytes: 2000 }
-workload: { hosts: 1, exporters: 1, metrics: 1, past: 3h, past-every: 2m, untidy: [ churn, resets, gaps, nan, labels, late, repeats ] }
+workload:
+  {
+    hosts: 1,
+    exporters: 1,
+    metrics: 1,
+    past: 3h,
+    past-every: 2m,
+    untidy: [churn, resets, gaps, nan, labels, late, repeats],
+  }
 for: 12s
 steps:
   - { at: 890ms, fault: suspend, by: 61s }
