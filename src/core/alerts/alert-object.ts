@@ -46,7 +46,8 @@ export const shortLabels = ({ metric, labels }: Named): ReadonlyMap<string, stri
 /** A sum has lost the labels of its series, so those in the rule's selectors count, too. */
 export function objectLabels(rule: Rule, alert: Pick<Alert, 'labels' | 'seriesLabels'>): ObjectLabels {
   const labels = new Map<string, readonly string[]>();
-  const shorten = (name: string) => shortName(name, metricsInQuery(rule).join() || rule.metric);
+  const metrics = metricsInQuery(rule).join() || rule.metric;
+  const shorten = (name: string) => shortName(name, metrics);
   const select = (name: string, value: string, isExact: boolean) => {
     if (NAMING.includes(shorten(name))) labels.set(shorten(name), isExact && value !== '' ? [value] : []);
   };

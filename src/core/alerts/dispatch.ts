@@ -73,9 +73,10 @@ export function createDispatch(state: DispatchState): Dispatch {
 
   /** @param share the part of `repeat` that must have passed for a reminder. */
   function occasionOf(alert: AgreedAlert, name: string, receiver: Receiver, share: number): Due['occasion'] | null {
+    if (!alert.notified.includes(name) && stageOf(alert, name) !== undefined) return null;
     const { afterMs, repeatMs } = duty.timingOf(alert, name);
     const last = deliveryOf(alert, name);
-    const passes = (): boolean => alert.state === 'firing' && stageOf(alert, name) === undefined;
+    const passes = (): boolean => stageOf(alert, name) === undefined;
     if (!isDealtWith(alert, name, receiver, state.versionOf(name))) {
       if (!passes()) return null;
       return afterMs > 0 && !alert.deliveries.includes(last) ? 'escalation' : 'fired';

@@ -105,11 +105,13 @@ export const routeOf = remembered(({ match = {}, after = '', repeat = '', alertm
   const { severity = [], hosts = [], labels = {}, matchers = [] } = match;
   const hasSeverity = matchNames(severity.map((word) => word.toLowerCase()));
   const isSelected = selectAlerts(hosts, labels, matchers, 'some');
+  // Every receiver asks about every alert in each second.
+  const fits = remembered((alert: Selectable) => isSelected(alert) && hasSeverity(alert.severity.toLowerCase()));
   const isOnRoute = (alert: Selectable): boolean =>
     alertmanager === undefined ||
     routed?.routesOf(alert).some(({ receiver }) => receiver === alertmanager.receiver) === true;
   return {
-    matches: (alert) => isOnRoute(alert) && hasSeverity(alert.severity.toLowerCase()) && isSelected(alert),
+    matches: (alert) => isOnRoute(alert) && fits(alert),
     afterMs: durationOf(after) ?? 0,
     repeatMs: durationOf(repeat) ?? 0,
   };

@@ -232,7 +232,7 @@ export class Audience {
   }
 
   #wouldGet(alert: AgreedAlert, name: string): boolean {
-    const isNews = !alert.notified.includes(name) && this.#isLoud(alert) && this.#duty.isOpen(alert, name);
+    const isNews = this.#duty.isOpen(alert, name) && !alert.notified.includes(name) && this.#isLoud(alert);
     return isNews && this.replacedAt(alert, name) === 'no' && this.heldAt(alert, name) !== 'no';
   }
 

@@ -1,4 +1,5 @@
 // The inhibitions that every cluster has. They go by what the rules mean (meaning.ts), and by the ties of alerts (ties.ts).
+import { remembered } from '../../cached.ts';
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
 import { CONFIG_ERROR } from '../../scrape-targets/config-series.ts';
@@ -89,9 +90,11 @@ const isHostOffline = (rule: Rule | undefined): boolean => rule?.isBuiltIn === t
 /** These tell the objects of one host apart. */
 const OBJECT_LABELS = ['job', 'server', 'port', 'mountpoint', 'device', 'container', 'unit', 'program', 'script'];
 
+const objectsOf = remembered((rule: Rule) => remembered((alert: Timed) => objectLabels(rule, alert)));
+
 function objectOf(alert: Timed, ruleOf: RuleOf): ObjectLabels {
   const rule = ruleOf(alert);
-  return rule === undefined ? new Map() : objectLabels(rule, alert);
+  return rule === undefined ? new Map() : objectsOf(rule)(alert);
 }
 
 /** True unless both have the label, with different values. */

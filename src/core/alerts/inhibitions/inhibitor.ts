@@ -157,13 +157,13 @@ export function createInhibitor(
     return ageOf(source) < (row.graceMs?.(rule) ?? usualMs);
   }
 
-  function replacing(alert: Timed): AgreedAlert[] {
+  const replacing = remembered((alert: Timed): AgreedAlert[] => {
     if (!sources.mayMeet(alert, true)) return [];
     const byRow = new Map<Row, AgreedAlert[]>();
     for (const [source, row] of sources.meeting(alert, true))
       if (counts(source, alert, row)) cached(byRow, row, () => []).push(source);
     return [...new Set([...byRow].flatMap(([row, found]) => (row.cover?.(found, alert) === false ? [] : found)))];
-  }
+  });
 
   const speakersOf = remembered((root: AgreedAlert): AgreedAlert[] => {
     const found = new Set([root]);
@@ -205,7 +205,7 @@ export function createInhibitor(
     },
     isInhibitedByFile: (alert) =>
       some(sources.meeting(alert), ([source, row]) => row.isFromFile === true && counts(source, alert, row)),
-    heldUnder: (alert) => under.get(alertKey(alert)) ?? [],
+    heldUnder: remembered((alert) => under.get(alertKey(alert)) ?? []),
     replacedBy: (alert) => replaced.get(alertKey(alert)) ?? [],
   };
 }
