@@ -105,6 +105,12 @@ function stepsOf(alert: Alert, data: AlertsData, fates: readonly Fate[]): Step[]
   ];
 }
 
+/** The reason that holds for every receiver, also if there is none; '' otherwise. */
+function hindranceOf({ state, ruleNow }: Alert): string {
+  if (state === 'silenced') return 'It is silenced.';
+  return state === 'pending' ? `It is sent when it has lasted for ${spanText(ruleNow?.for ?? '')}.` : '';
+}
+
 export function Told(props: { alert: Alert; data: AlertsData }) {
   const [fate, setFate] = createSignal<Json<'AlertFate'>>();
   const loader = createLoader(() => request('GET /api/v1/alerts/explain', { query: { id: props.alert.id } }), setFate);
@@ -114,6 +120,7 @@ export function Told(props: { alert: Alert; data: AlertsData }) {
   const remark = () =>
     [
       isUnheard() && props.alert.heldBy === '' ? 'Nobody was told.' : '',
+      hindranceOf(props.alert),
       loader.error() === null ? '' : 'The reasons cannot be loaded.',
     ]
       .join(' ')
