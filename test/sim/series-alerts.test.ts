@@ -195,7 +195,7 @@ test('an alert of Prometheus ends as soon as its series is gone, or after keep_f
   await restart();
   assert.equal(await news(30_000), ['firing: Slow of db-1: 0.95 (disk=/boot)']);
   used['/boot'] = 0.5;
-  assert.equal(await news(24_000), ['ended: Slow of db-1: 0.95 (disk=/boot)']);
+  assert.equal(await news(12_000), ['ended: Slow of db-1: 0.95 (disk=/boot)']);
   assert.equal(await news(45_000), []);
   assert.equal(await news(), ['ended: Kept of db-1: 0.95 (disk=/boot)']);
 });
