@@ -4,7 +4,7 @@
 //   collector ─▶ recorder ─▶ queue on disk ─▶ batcher ─▶ broker link ─▶ broker
 import type { HostId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import type { HostService, HostSystem, PortUnits } from '../../core/services/host-service.ts';
+import type { Forgetting, HostService, HostSystem, PortUnits } from '../../core/services/host-service.ts';
 import { createBatcher } from './batcher.ts';
 import { type BrokerLinkStatus, openBrokerLink, type ReporterPorts } from './broker-link.ts';
 import type { Collector } from './collector.ts';
@@ -45,6 +45,8 @@ export interface AgentServices {
   /** Null until the host has been scanned. */
   list(): readonly HostService[] | null;
   portUnits?(): PortUnits;
+  /** Throws if that cannot be saved. */
+  forget?(name: string, port: number): Forgetting;
   stop(): void;
 }
 

@@ -18,6 +18,8 @@ export interface HostService extends RunsIn {
   readonly state: 'found' | 'read' | 'refused';
   /** Set while it has stopped, or does not answer the agent. */
   readonly down?: boolean;
+  /** Set if the agent tells when it is down, but does not get its figures. */
+  readonly downOnly?: boolean;
   /** One sentence. */
   readonly reason?: string;
   /** A command or a piece of configuration that makes the state `read`. */
@@ -27,6 +29,9 @@ export interface HostService extends RunsIn {
   /** The ports of this host to which it passes requests. */
   readonly upstreams?: readonly number[];
 }
+
+/** An agent forgets only a service that it remembers, and that no longer listens. */
+export type Forgetting = 'forgotten' | 'running' | 'unknown';
 
 /** By port: the systemd unit that listens on it, or did a short while ago. */
 export type PortUnits = Readonly<Record<string, string>>;
@@ -63,7 +68,19 @@ const sameServices = (a: readonly HostService[] = [], b: readonly HostService[] 
   (a.length === b.length &&
     a.every((one, at) =>
       (
-        ['name', 'port', 'state', 'down', 'reason', 'remedy', 'unit', 'container', 'mountpoint', 'upstreams'] as const
+        [
+          'name',
+          'port',
+          'state',
+          'down',
+          'downOnly',
+          'reason',
+          'remedy',
+          'unit',
+          'container',
+          'mountpoint',
+          'upstreams',
+        ] as const
       ).every((f) => String(one[f]) === String(b[at]?.[f])),
     ));
 
@@ -85,11 +102,12 @@ export function servicesFromProto(services: readonly vedette.v1.IHostService[]):
   return services
     .slice(0, listMax)
     .map(
-      ({ name, port, state, down, reason, remedy, unit, container, mountpoint, upstreams }): HostService => ({
+      ({ name, port, state, down, downOnly, reason, remedy, unit, container, mountpoint, upstreams }): HostService => ({
         name: cut(name ?? '', nameMax),
         port: port ?? 0,
         state: state === 'read' || state === 'refused' ? state : 'found',
         ...(down ? { down } : {}),
+        ...(downOnly ? { downOnly } : {}),
         ...(reason ? { reason: cut(reason, reasonMax) } : {}),
         ...(remedy && remedy.length <= remedyMax ? { remedy } : {}),
         ...(unit && unit.length <= runsInMax ? { unit } : {}),

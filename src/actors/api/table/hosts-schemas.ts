@@ -34,6 +34,7 @@ const Host = z.object({
         port: count.describe('0 if it listens only on a Unix socket.'),
         state: z.enum(['found', 'read', 'refused']).describe('A service that has stopped stays `read`.'),
         down: z.boolean().exactOptional().describe('True while it has stopped, or does not answer the agent.'),
+        downOnly: z.boolean().exactOptional().describe('True if its agent tells when it is down, but has no figures.'),
         reason: text.exactOptional().describe('The reason why it is not read, or does not answer.'),
         remedy: text.exactOptional().describe('A command or a piece of configuration that makes the agent read it.'),
         unit: text.exactOptional().describe('The systemd unit in which it runs or last ran, if that is known.'),
