@@ -142,7 +142,7 @@ async function runAgent(values: Values): Promise<number> {
     // With many targets, the heap is large and V8 collects it by itself. A forced collection would pause the agent for seconds.
     if (watchConfig === null) keepHeapSmall(clock);
     const { queueIn, ownDisk, queue, mayWrite } = openQueues(disk, directory, ports);
-    const containers = hasContainers ? startContainers({ clock, warn, root: host.root, directory, mayWrite }) : null;
+    const containers = hasContainers ? startContainers({ ...ports, root: host.root, directory, mayWrite }) : null;
     const errorsFile = counterFileAt(`${directory}/unit-errors`, { mayWrite });
     const logs = startLogs?.({ clock, warn, containerLogs: containers?.logs });
     const naming = containers && { listContainers: containers.listContainers };

@@ -11,6 +11,7 @@ import { watchEngines } from '../../src/actors/agent/containers/containers.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
 import { askEngine } from '../../src/actors/transports/containers/docker-engine.ts';
 import type { Runtime } from '../../src/core/containers/container.ts';
+import { createInspector } from '../../src/streams/inspector.ts';
 import { createRealClock } from '../../src/streams/real-clock.ts';
 import { until } from '../support/until.ts';
 
@@ -27,8 +28,11 @@ const serve = (client: Client, name: string, ...flags: string[]) =>
 const crash = (client: Client, name: string) => client('exec', '--detach', name, 'touch', '/tmp/crash');
 
 function watch(runtime: Runtime, socket: string) {
+  const clock = createRealClock();
   const watcher = watchEngines({
-    clock: createRealClock(),
+    root: machine.directory,
+    clock,
+    inspector: createInspector({ clock }),
     boot: '',
     warn: () => {},
     findEngine: async (one) => (one === runtime ? askEngine(socket, machine.directory) : null),

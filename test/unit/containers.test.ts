@@ -1,18 +1,21 @@
 // What the agent says about the containers of an engine in memory. test/machines/containers.test.ts has real engines.
+import { mkdirSync, rmdirSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type ContainerWatcher, watchEngines } from '../../src/actors/agent/containers/containers.ts';
 import type { EngineStart } from '../../src/actors/agent/containers/engine.ts';
 import '../../src/actors/agent/containers/watch-engine.ts';
 import { parseContainer } from '../../src/core/containers/docker-api.ts';
+import { createInspector } from '../../src/streams/inspector.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { createMemoryEngine, SECRET } from '../support/memory-engine.ts';
+import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 
 const test = suite('containers');
 const COMPOSE = { 'com.docker.compose.project': 'shop', 'com.docker.compose.service': 'web' };
 
-function createHost() {
+function createHost(root = '/nowhere') {
   const clock = createVirtualClock({ startMs: 1_700_000_000_000 });
   const docker = createMemoryEngine(clock);
   const state = {
@@ -53,7 +56,9 @@ function createHost() {
 
   async function startAgent(): Promise<void> {
     watcher = watchEngines({
+      root,
       clock,
+      inspector: createInspector({ clock }),
       boot: state.boot,
       warn: (message) => void state.warnings.push(message),
       findEngine: async (runtime) => (runtime === 'docker' && state.hasEngine ? docker.engine : null),
@@ -82,6 +87,7 @@ function createHost() {
     stopAgent,
     failing,
     named,
+    unwatched: () => watcher?.unwatched(),
     told: () => [...told].sort(),
   };
 }
@@ -460,6 +466,34 @@ test('thousands of short-lived containers get few series and take little room, a
   assert.is(named.size, 100);
   assert.ok(state.saved.length < 200_000, String(state.saved.length));
   assert.ok(world.inspections < 3_100, String(world.inspections));
+});
+
+test('a host without an engine is quiet, and its containers count as unwatched until an engine answers', async () => {
+  const root = tempDirectory('cgroups');
+  const cgroup = (prefix: string) => `${root}/sys/fs/cgroup/cpuacct/${prefix}${'f'.repeat(64)}.scope`;
+  const ofUser = 'user.slice/user-1000.slice/user@1000.service/user.slice/libpod-';
+  for (const prefix of ['system.slice/docker-', 'kubepods.slice/docker-', 'machine.slice/libpod-conmon-', ofUser])
+    mkdirSync(cgroup(prefix), { recursive: true });
+  const { state, world, startAgent, pass, series, unwatched } = createHost(root);
+  const docker = { runtime: 'docker', count: 1, isRootless: false, problem: '' };
+  const rootless = { runtime: 'podman', count: 1, isRootless: true, problem: '' };
+  state.hasEngine = false;
+  const starting = startAgent();
+  assert.equal(unwatched(), [], 'the agent has not looked yet');
+  await starting;
+  await pass(600);
+  assert.equal([state.warnings, state.saved, series('engine.ok')], [[], '', []]);
+  assert.equal(unwatched(), [docker, rootless]);
+
+  state.hasEngine = true;
+  await pass(10);
+  await until('the engine is watched', () => series('engine.ok').length > 0);
+  assert.equal(unwatched(), [rootless]);
+
+  rmdirSync(cgroup(ofUser));
+  world.status = 'hanging';
+  await pass(15);
+  assert.equal(unwatched(), [{ ...docker, problem: 'no answer within 4 s' }]);
 });
 
 test('a damaged file counts as none', async () => {

@@ -11,7 +11,7 @@ export const containersFlag: Flag = {
   help: 'ask Docker and Podman for the names, states and crashes of their containers',
 };
 
-interface Ports extends Pick<ContainerPorts, 'clock' | 'warn'> {
+interface Ports extends Pick<ContainerPorts, 'clock' | 'inspector' | 'warn'> {
   /** The directory with /proc and /run. */
   readonly root?: string | undefined;
   /** The agent's data directory. */
@@ -19,9 +19,11 @@ interface Ports extends Pick<ContainerPorts, 'clock' | 'warn'> {
   readonly mayWrite: () => boolean;
 }
 
-export const startContainers = ({ clock, warn, root = '', directory, mayWrite }: Ports): ContainerWatcher =>
+export const startContainers = ({ clock, inspector, warn, root = '', directory, mayWrite }: Ports): ContainerWatcher =>
   watchEngines({
+    root,
     clock,
+    inspector,
     warn,
     boot: readWord(`${root}/proc/sys/kernel/random/boot_id`),
     findEngine: (runtime) => findEngine(runtime, root, process.env),

@@ -3,12 +3,14 @@ import { type Container, type Runtime, RUNTIMES } from '../../../core/containers
 import { describeError, unavailable } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
 import type { Clock } from '../../../streams/clock.ts';
-import { repeat } from '../../../streams/repeat.ts';
+import type { Inspector } from '../../../streams/inspector.ts';
+import { poll } from '../../../streams/poll.ts';
 import type { CounterFile } from '../host/counter-file.ts';
 import { createProblemLog, LASTING_MS } from '../problem-log.ts';
 import type { Watcher } from '../watcher.ts';
 import { type ContainerLog, type Engine, type EngineStart, FILE_FORMAT } from './engine.ts';
 import { lateEngine } from './late-engine.ts';
+import { countUnwatched, type EngineView, type UnwatchedContainers } from './unwatched.ts';
 import type { EngineWatcher } from './watch-engine.ts';
 
 export interface ContainerPorts {
@@ -18,7 +20,10 @@ export interface ContainerPorts {
   readonly fileOf: (runtime: Runtime) => CounterFile;
   /** The id of this boot of the host. */
   readonly boot: string;
+  /** The directory with /sys. */
+  readonly root: string;
   readonly clock: Clock;
+  readonly inspector: Inspector;
   readonly warn: (message: string) => void;
 }
 
@@ -26,6 +31,7 @@ export interface ContainerWatcher extends Required<Watcher> {
   readonly listContainers: () => Promise<readonly Container[]>;
   /** Rejects if the agent may ask none of the engines that the host has. */
   readonly logs: () => Promise<readonly ContainerLog[]>;
+  readonly unwatched: () => readonly UnwatchedContainers[];
 }
 
 export function watchEngines(ports: ContainerPorts): ContainerWatcher {
@@ -33,48 +39,57 @@ export function watchEngines(ports: ContainerPorts): ContainerWatcher {
   // The relay of an installed agent starts a moment after its engine.
   const missing = new Map(RUNTIMES.map((one) => [one, createProblemLog(`looking for ${one}`, ports, LASTING_MS)]));
   const known = RUNTIMES.filter((runtime) => ports.fileOf(runtime).load(FILE_FORMAT) !== '');
-  let isStopped = false;
-  let refusal = '';
+  /** The result of the last look for each engine that is missing: its error, or ''. */
+  const refusals = new Map<Runtime, string>();
+  const count = countUnwatched(ports.root, ports.clock);
 
-  async function lookForEngines(): Promise<void> {
-    refusal = '';
+  function viewOfMissing(runtime: Runtime): EngineView {
+    const problem = refusals.get(runtime);
+    return { runtime, status: problem === undefined ? 'unknown' : 'stopped', problem: problem ?? '', ids: [] };
+  }
+
+  async function lookForEngines(signal: AbortSignal): Promise<void> {
     for (const [runtime, report] of missing) {
       try {
         const find = () => ports.findEngine(runtime);
         const engine = known.includes(runtime) ? lateEngine(find) : await find();
         report('');
-        if (engine === null) continue;
+        if (engine === null) {
+          refusals.set(runtime, '');
+          continue;
+        }
         const { watchEngine } = await import('./watch-engine.ts');
-        if (!isStopped) watchers.push(watchEngine({ ...ports, runtime, engine, file: ports.fileOf(runtime) }));
+        if (!signal.aborted) watchers.push(watchEngine({ ...ports, runtime, engine, file: ports.fileOf(runtime) }));
         missing.delete(runtime);
       } catch (error) {
-        refusal = describeError(error);
-        report(refusal);
+        refusals.set(runtime, describeError(error));
+        report(describeError(error));
       }
     }
   }
 
-  let looking = lookForEngines();
-  const timer = repeat(ports.clock, limits.containers.askEveryMs, () => {
-    looking = looking.then(lookForEngines);
-  });
+  let looking: Promise<void>;
+  const everyMs = limits.containers.askEveryMs;
+  const polling = poll(ports.clock, { everyMs, first: 'now' }, (signal) => (looking = lookForEngines(signal)));
   return {
     addTo: (builder, now) => watchers.forEach((watcher) => watcher.addTo(builder, now)),
     failingThings: () => watchers.flatMap((watcher) => watcher.failingThings()),
+    unwatched: () =>
+      count([...watchers.map((watcher) => watcher.view()), ...Array.from(missing.keys(), viewOfMissing)]),
     async listContainers() {
       await looking;
       return (await Promise.all(watchers.map((watcher) => watcher.containers()))).flat();
     },
     async logs() {
       await looking;
-      if (watchers.length === 0 && refusal !== '') throw unavailable(refusal);
+      const refusal = [...refusals.values()].findLast((problem) => problem !== '');
+      if (watchers.length === 0 && refusal !== undefined) throw unavailable(refusal);
       return (
         await Promise.all(watchers.map(async (watcher) => (await watcher.containers()).map(watcher.logOf)))
       ).flat();
     },
     stop() {
-      isStopped = true;
-      timer.cancel();
+      polling.stop();
       for (const watcher of watchers) watcher.stop();
     },
   };

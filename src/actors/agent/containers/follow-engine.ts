@@ -1,135 +1,129 @@
-// Keeps a tracker up to date with one engine.
-//
-//   every 10 s: does it run? ─▶ open the events, if they have ended ─▶ list, if that is due ─┐
-//   an event:   wait a second ───────────────────────────────────────────────────────────────┴─▶ inspect what has changed
-//
-// Invariants
-//   1. One question is asked at a time.
-//   2. The events are opened before the list that follows a gap, so no change falls between the two.
+// Keeps a tracker up to date with one engine. It asks the questions that src/machines/container-engine.ts chooses.
+import { firstValueFrom, type Observable } from 'rxjs';
+import type { ContainerEvent } from '../../../core/containers/container.ts';
 import type { Tracker } from '../../../core/containers/tracker.ts';
 import { describeError, unavailable } from '../../../core/errors.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
-import type { Clock, Timer } from '../../../streams/clock.ts';
+import {
+  type ContainerEngineEffect,
+  type ContainerEngineEvent,
+  containerEngineMachine,
+  type EngineAnswer,
+} from '../../../machines/container-engine.ts';
+import { Channel } from '../../../streams/channel.ts';
+import type { Clock } from '../../../streams/clock.ts';
+import type { Inspector } from '../../../streams/inspector.ts';
 import { repeat } from '../../../streams/repeat.ts';
+import { runMachine, type Untimed } from '../../../streams/run-machine.ts';
 import { withDeadline } from '../../../streams/run-work.ts';
 import type { Engine } from './engine.ts';
 
-export type EngineStatus = 'unknown' | 'running' | 'stopped' | 'failing';
-
 export interface FollowPorts {
+  /** The id of the chart. */
+  readonly id: string;
   readonly engine: Engine;
   readonly tracker: Tracker;
   readonly clock: Clock;
-  /** Called after each round of questions. @param problem the reason for `failing`, or ''. */
-  readonly asked: (status: EngineStatus, problem: string) => void;
+  readonly inspector: Inspector;
 }
 
 export interface Following {
+  /** Has one message for each round of questions. */
+  readonly answers: Observable<EngineAnswer>;
   /** Resolves when the containers that are known to have changed have been inspected, or the engine has failed to answer. */
   settled(): Promise<void>;
   stop(): void;
 }
 
-const { askEveryMs, answerMs, listMs, listEveryMs, listPerContainerMs, gatherMs, inspectsMax } = limits.containers;
+type Event = Untimed<ContainerEngineEvent>;
+
+const { askEveryMs, answerMs, listMs, inspectsMax } = limits.containers;
 /** Podman reads its whole log of events from that time on. */
 const REPLAY_MAX_MS: Millis = 24 * 60 * 60_000;
 
-export function followEngine({ engine, tracker, clock, asked }: FollowPorts): Following {
+export function followEngine({ id, engine, tracker, clock, inspector }: FollowPorts): Following {
   const stopping = new AbortController();
-  let events: AbortController | null = null;
-  let isAfterGap = true;
-  let listAt: Millis = 0;
-  let gathering: Timer | null = null;
-  let round: Promise<void> | null = null;
+  const answers = new Channel<EngineAnswer>();
+  const send = (event: Event): void => chart.send({ ...event, at: clock.monotonic() });
+  const fail = (error: unknown): void => send({ type: 'failed', problem: describeError(error) });
 
-  const ask = <T>(question: (signal: AbortSignal) => Promise<T>, timeoutMs: Millis = answerMs) => {
+  function ask<T>(question: (signal: AbortSignal) => Promise<T>, timeoutMs: Millis = answerMs): Promise<T> {
     const timedOut = () => unavailable(`no answer within ${timeoutMs / 1000} s`);
     return withDeadline(clock, { timeoutMs, timedOut, signal: stopping.signal }, question);
-  };
-
-  function gather(): void {
-    if (stopping.signal.aborted) return;
-    gathering ??= clock.after(gatherMs, () => {
-      gathering = null;
-      if (round === null) void run();
-      else gather();
-    });
   }
 
-  function openEvents(): void {
-    const own = new AbortController();
-    const openedAt = clock.monotonic();
+  async function ping(): Promise<Event> {
+    const status = await ask(engine.status);
+    if (status !== 'crashed') return { type: status === 'running' ? 'engine.runs' : 'engine.stopped' };
+    tracker.interrupt('lost');
+    return { type: 'failed', problem: 'it has crashed' };
+  }
+
+  function hear(event: ContainerEvent): void {
+    tracker.hear(event);
+    send({ type: 'changed' });
+  }
+
+  async function followEvents(): Promise<void> {
     const sinceMs = Math.min(clock.now(), Math.max(tracker.heardMs() || clock.now(), clock.now() - REPLAY_MAX_MS));
-    const hear: Parameters<Engine['follow']>[1] = (event) => {
-      tracker.hear(event);
-      gather();
-    };
-    const ended = () => {
-      events = null;
-      if (!stopping.signal.aborted) tracker.interrupt('interrupted');
-      // systemd restarts a crashed engine before the next round. Events that cannot be opened must not cause more rounds.
-      if (clock.monotonic() - openedAt > askEveryMs) gather();
-    };
-    events = own;
-    isAfterGap = true;
-    engine.follow(sinceMs, hear, own.signal).then(ended, ended);
+    // The next ping finds out why they have ended.
+    await engine.follow(sinceMs, hear, stopping.signal).catch(() => {});
+    if (!stopping.signal.aborted) tracker.interrupt('interrupted');
+    send({ type: 'events.ended' });
   }
 
-  async function inspectDue(): Promise<void> {
+  async function list(isAfterGap: boolean): Promise<Event> {
+    const nowMs = clock.now();
+    const all = await ask(engine.list, listMs);
+    tracker.listed(all, isAfterGap, nowMs);
+    return { type: 'listed', count: all.length };
+  }
+
+  async function inspect(): Promise<Event> {
     for (let count = 0; count < inspectsMax; count++) {
-      const id = tracker.takeDue();
-      if (id === undefined) return;
+      const due = tracker.takeDue();
+      if (due === undefined) return { type: 'inspected' };
       try {
-        tracker.inspected(id, await ask((signal) => engine.inspect(id, signal)));
+        tracker.inspected(due, await ask((signal) => engine.inspect(due, signal)));
       } catch {
         // One container may hang while the engine works. The next round tells.
-        tracker.failedToInspect(id);
+        tracker.failedToInspect(due);
         break;
       }
     }
-    gather();
+    send({ type: 'changed' });
+    return { type: 'inspected' };
   }
 
-  async function askAll(): Promise<EngineStatus> {
-    const status = await ask(engine.status);
-    if (status === 'stopped') return status;
-    if (status === 'crashed') {
-      tracker.interrupt('lost');
-      throw unavailable('it has crashed');
-    }
-    if (events === null) openEvents();
-    if (isAfterGap || clock.monotonic() >= listAt) {
-      const nowMs = clock.now();
-      const list = await ask(engine.list, listMs);
-      tracker.listed(list, isAfterGap, nowMs);
-      isAfterGap = false;
-      listAt = clock.monotonic() + Math.max(listEveryMs, list.length * listPerContainerMs);
-    }
-    await inspectDue();
-    return 'running';
+  function onEffect(effect: ContainerEngineEffect): void {
+    if (effect.type === 'report') answers.next(effect.params);
+    else if (effect.type === 'list') list(effect.params.isAfterGap).then(send, fail);
+    else if (effect.type === 'ping') ping().then(send, fail);
+    else if (effect.type === 'inspect') inspect().then(send, fail);
+    else void followEvents();
   }
 
-  const run = (): Promise<void> =>
-    (round ??= askAll()
-      .then(
-        (status) => [status, ''] as const,
-        (error: unknown) => ['failing', describeError(error)] as const,
-      )
-      .then(([status, problem]) => {
-        round = null;
-        if (!stopping.signal.aborted) asked(status, problem);
-      }));
-
-  void run();
-  const timer = repeat(clock, askEveryMs, () => void run());
+  const chart = runMachine(containerEngineMachine, {
+    id,
+    kind: 'containers',
+    input: undefined,
+    clock,
+    inspector,
+    onEffect,
+  });
+  const timer = repeat(clock, askEveryMs, () => send({ type: 'due' }));
   return {
-    settled: () => round ?? (gathering === null ? Promise.resolve() : run()),
+    answers,
+    async settled() {
+      if (chart.snapshot.matches({ changes: 'gathering' })) send({ type: 'due' });
+      if (!chart.snapshot.matches({ round: 'idle' })) await firstValueFrom(answers, { defaultValue: null });
+    },
     stop() {
       timer.cancel();
-      gathering?.cancel();
-      events?.abort();
+      chart.stop();
       stopping.abort();
+      answers.complete();
     },
   };
 }

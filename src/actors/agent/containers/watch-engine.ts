@@ -8,13 +8,16 @@ import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { OF_CONTAINER } from '../../../core/log-lines/lines.ts';
 import { sortedLabels } from '../../../core/names.ts';
+import { consume } from '../../../streams/channel.ts';
 import type { Clock } from '../../../streams/clock.ts';
+import type { Inspector } from '../../../streams/inspector.ts';
 import type { CounterFile } from '../host/counter-file.ts';
 import { createProblemLog } from '../problem-log.ts';
 import type { SampleBuilder } from '../sample-builder.ts';
 import type { FailingThing, Watcher } from '../watcher.ts';
 import { type ContainerLog, type Engine, type EngineStart, FILE_FORMAT } from './engine.ts';
-import { type EngineStatus, followEngine } from './follow-engine.ts';
+import { followEngine } from './follow-engine.ts';
+import type { EngineView } from './unwatched.ts';
 
 export interface EnginePorts {
   readonly runtime: Runtime;
@@ -24,12 +27,14 @@ export interface EnginePorts {
   /** The id of this boot of the host. */
   readonly boot: string;
   readonly clock: Clock;
+  readonly inspector: Inspector;
   readonly warn: (message: string) => void;
 }
 
 export interface EngineWatcher extends Required<Watcher> {
   containers(): Promise<readonly Container[]>;
   logOf(container: Container): ContainerLog;
+  view(): EngineView;
 }
 
 type Labels = Readonly<Record<string, string>>;
@@ -72,18 +77,18 @@ const problemLabels = ({ container, problem }: Judged): Labels =>
   });
 
 export function watchEngine(ports: EnginePorts): EngineWatcher {
-  const { runtime, engine, file, clock } = ports;
+  const { runtime, engine, file, clock, inspector } = ports;
   const tracker = createTracker(file.load(FILE_FORMAT), ports.boot);
   const report = createProblemLog(`watching the containers of ${runtime}`, ports);
   const made = new WeakMap<Container, Series[]>();
   /** By their labels. */
   const problems = new Map<string, { readonly labels: Labels; readonly at: Millis }>();
-  let status: EngineStatus = 'unknown';
   const begunAt = clock.monotonic();
   let activeAt = begunAt;
   let saved = { problems: '', at: Number.NEGATIVE_INFINITY };
   let series: Series[] = [];
   let things: FailingThing[] = [];
+  let view: EngineView;
 
   function problemSeries(troubled: readonly Judged[], now: Millis): Series[] {
     const current = new Map(troubled.map(problemLabels).map((labels) => [JSON.stringify(labels), labels]));
@@ -93,7 +98,8 @@ export function watchEngine(ports: EnginePorts): EngineWatcher {
     return Array.from(problems, ([key, { labels }]) => ['container.problem', labels, Number(current.has(key)), true]);
   }
 
-  function update(problem: string): void {
+  function update({ status, problem }: Pick<EngineView, 'status' | 'problem'>): void {
+    view = { runtime, status, problem, ids: status === 'running' ? tracker.containers().map(({ id }) => id) : [] };
     const now = clock.monotonic();
     const start = status === 'stopped' ? ports.startOf(runtime) : null;
     if (start !== 'never') activeAt = now;
@@ -126,21 +132,15 @@ export function watchEngine(ports: EnginePorts): EngineWatcher {
     }
   }
 
-  update('');
-  const following = followEngine({
-    engine,
-    tracker,
-    clock,
-    asked(newStatus, problem) {
-      status = newStatus;
-      update(problem);
-    },
-  });
+  update({ status: 'unknown', problem: '' });
+  const following = followEngine({ id: `containers/${runtime}`, engine, tracker, clock, inspector });
+  consume(following.answers, update);
   return {
     addTo(builder) {
       for (const one of series) builder.add(...one);
     },
     failingThings: () => things,
+    view: () => view,
     containers: () => following.settled().then(tracker.containers),
     logOf: (container) => ({ container, open: (part, signal) => engine.openLog(container.id, part, signal) }),
     stop() {
