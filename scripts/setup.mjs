@@ -1,5 +1,5 @@
-// Sets up everything that is missing or out of date: dependencies, generated messages, the native addon, the program and the web pages. If
-// nothing has changed, it only compares file times.
+// Sets up everything that is missing or out of date: dependencies, generated messages, the tables of services, the native addon, the program
+// and the web pages. If nothing has changed, it only compares file times.
 //
 // It has no dependencies, and runs on old versions of Node, so that it can ask for a newer one. It does not need git, so that it works in an
 // unpacked archive, too.
@@ -148,6 +148,8 @@ function generate() {
   return outcome(run(process.execPath, [join(bin, 'pbts'), '-o', 'gen/proto.d.ts', 'gen/proto.js']));
 }
 
+const services = () => outcome(run(process.execPath, ['--import', 'tsx', 'scripts/services/main.ts']));
+
 /** The addon is optional: without a compiler, slower TypeScript code is used instead. */
 const native = (compiler) => compileAddon(compiler, 'dist/native/vedette.node', ['-O3']);
 
@@ -192,7 +194,7 @@ function tests() {
 
 /** Only `npm test` needs this step. */
 export function compileTests() {
-  const sources = ['src', 'scenarios', 'bench', 'test', 'web/src', 'lab', 'scripts', 'package-lock.json'];
+  const sources = ['src', 'gen', 'scenarios', 'bench', 'test', 'web/src', 'lab', 'scripts', 'package-lock.json'];
   const settings = ['tsconfig.json', 'tsconfig.build.json', 'tsconfig.test.json'];
   withLock(() => step('tests', 'compiling the tests', sources.concat(settings), ['dist/tests/test'], tests));
 }
@@ -276,21 +278,25 @@ function readOrEmpty(path) {
 }
 
 checkNode();
-const unknown = forced.find((name) => ['generate', 'native', 'program', 'types', 'pages'].indexOf(name) < 0);
+const unknown = forced.find(
+  (name) => ['generate', 'services', 'native', 'program', 'types', 'pages'].indexOf(name) < 0,
+);
 if (unknown !== undefined) {
-  say('setup: unknown step ' + unknown + '; the steps are: generate native program types pages');
+  say('setup: unknown step ' + unknown + '; the steps are: generate services native program types pages');
   process.exit(2);
 }
 withLock(() => {
   if (!isInstalled()) timed('installing dependencies', install);
   const tools = ['package-lock.json', 'scripts/setup.mjs'];
   step('generate', 'generating messages', ['proto'].concat(tools), ['gen/proto.js', 'gen/proto.d.ts'], generate);
+  const described = ['services', 'scripts/services'].concat(tools);
+  step('services', 'checking the services', described, ['gen/services/charts.ts'], services);
   nativeStep();
   const sources = ['src', 'scenarios/engine', 'bench', 'test/fuzz', 'proto', 'tsconfig.json', 'tsconfig.build.json'];
   step(
     'program',
     'compiling',
-    sources.concat(tools, 'scripts/bundle.mjs'),
+    sources.concat(tools, 'gen/services', 'scripts/bundle.mjs'),
     ['dist/src/cli/main.js', 'dist/bundle/main.cjs'],
     program,
   );

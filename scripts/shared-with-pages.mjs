@@ -1,6 +1,11 @@
-// The files of src/core that the pages may import (law 6 in docs/architecture.md). They import no code but each other's (walls.mjs), so
+// The files of src/core and gen that the pages may import (law 6 in docs/architecture.md). They import no code but each other's (walls.mjs), so
 // the pages are built again only if one of these changes (setup.mjs). The first page must stay below 150 kB of script.
 export const SHARED_WITH_PAGES = [
+  'gen/services/catalog.ts',
+  'gen/services/charted.ts',
+  'gen/services/charts.ts',
+  'gen/services/metrics.ts',
+  'gen/services/titles.ts',
   'src/core/alerts/link-mark.ts',
   'src/core/alerts/on-call/drill-text.ts',
   'src/core/alerts/on-call/duty-text.ts',
@@ -37,7 +42,10 @@ export const SHARED_WITH_PAGES = [
   'src/core/prometheus/names.ts',
   'src/core/regex-size.ts',
   'src/core/rounding.ts',
+  'src/core/services/catalog.ts',
   'src/core/services/shell.ts',
+  'src/core/services/tables.ts',
+  'src/core/services/title.ts',
   'src/core/sign-on/roles.ts',
   'src/core/url.ts',
   'src/core/waits/series.ts',

@@ -160,7 +160,7 @@ function checkFile(file, line, target, isTypes) {
   if (file.startsWith(CLIENT) && !isShared && !CLIENT_IMPORTS.includes(target))
     complain(file, line, `law 6: the client must not import ${target}`);
   const folder = folderOf(file);
-  if (folder === undefined) return;
+  if (folder === undefined || target.startsWith('gen/services/')) return;
   const targetFolder = folderOf(target);
   if (target.startsWith('gen/')) {
     if (!PROTO_FILES.test(file)) complain(file, line, `law 6: import generated messages from src/core/proto.ts`);

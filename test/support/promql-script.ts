@@ -194,7 +194,7 @@ function matchersOf(name: string) {
 }
 
 /** `1+2x3` is 1 3 5 7; `_x2` is two steps without a sample. */
-function expand(text: string): (number | null | 'none')[] {
+export function expand(text: string): (number | null | 'none')[] {
   const [, none = ''] = /^_(?:x(\d+))?$/.exec(text) ?? [];
   if (text.startsWith('_')) return Array.from({ length: Number(none || 1) }, () => 'none' as const);
   if (text === 'stale') return [null];

@@ -183,11 +183,12 @@ test('disk-full-soon waits for its hour of data', async () => {
   assert.equal(await firedIn({ 'system.filesystem.utilization': [0.8, 0.9] }, { points: 11 }), []);
 });
 
-test('every built-in alert fires in a scenario that CI runs', async () => {
+// service-files.test.ts plays the examples of the rules about services.
+test('every other built-in alert fires in a scenario that CI runs', async () => {
   const expectations = (await scenarioFiles()).flatMap(({ scenario }) => scenario.expect);
   const isInScenario = (rule: string) => expectations.some((one) => one.expect === 'alert-once' && one.rule === rule);
   assert.equal(
-    builtInAlerts.filter((rule) => !isInScenario(rule)),
+    builtInAlerts.filter((rule) => !builtInRules.get(rule)?.service && !isInScenario(rule)),
     [],
   );
 });

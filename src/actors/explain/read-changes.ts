@@ -2,6 +2,7 @@
 //
 // The work pauses, but stays on the main thread. Worker threads cannot read the series store, and their reductions have a cell for each pair
 // of a host and a series, which is far too many when every host has programs of its own.
+import { SERVICE_METRICS } from '../../../gen/services/metrics.ts';
 import { BestChanges, type ChartedChange, type ExplainRequest, type FoundChanges } from '../../core/explain/change.ts';
 import { type Periods, periodsOf } from '../../core/explain/change.ts';
 import { CommonLabels } from '../../core/explain/common-labels.ts';
@@ -20,7 +21,6 @@ import { selectSeries } from '../../core/prometheus/selector.ts';
 import type { Matcher } from '../../core/promql/syntax.ts';
 import { MINUTE_MS } from '../../core/units.ts';
 import { each, type Work } from '../../core/work.ts';
-import { MYSQL_COUNTERS } from '../../core/services/mysql-page.ts';
 import { type Pace, runPaced } from '../../streams/run-work.ts';
 import type { HostSamples, ReadableShard, Reader } from '../reader/reader.ts';
 
@@ -96,7 +96,7 @@ async function findOnset(read: ChangesRead) {
 
 /** Selectors leave out the series that are derived from those of exporters, unless they name their label. */
 const WITH_DERIVED: Matcher = { label: DERIVED_FROM_IN_PROMQL, op: '=~', value: '.*' };
-const COUNTER_NAMES = `.*_(total|sum|count|bucket)|pg_stat_database_.*|nginx_connections_(accepted|handled)|${MYSQL_COUNTERS}`;
+const COUNTER_NAMES = `.*_(total|sum|count|bucket)|${SERVICE_METRICS.counters}`;
 /** A long time is read from the rollups of files, in about this many intervals. */
 const INTERVALS = 150;
 

@@ -1,4 +1,5 @@
 // Rules that every cluster has. A rule of the same name replaces one of these, or changes some of its fields (stored-rule.ts).
+import { SERVICE_RULES } from '../../../gen/services/rules.ts';
 import { UPKEEP_RULES } from '../upkeep/rules.ts';
 import { BROKER_RULES } from './broker-rules.ts';
 import { HOST_RULES } from './host-rules.ts';
@@ -7,11 +8,7 @@ import { parseStoredRule, type Rule, type RuleJson } from './rule.ts';
 import { OF_CONTAINERS } from './things/containers.ts';
 import { OF_DISKS } from './things/disks.ts';
 import { type Entries, type Entry, isTrue, sharing } from './things/entry.ts';
-import { OF_MYSQL } from './things/mysql.ts';
-import { OF_NGINX } from './things/nginx.ts';
-import { OF_POSTGRESQL } from './things/postgresql.ts';
 import { OF_PROGRAMS } from './things/programs.ts';
-import { OF_REDIS } from './things/redis.ts';
 import { OF_SCRIPTS } from './things/scripts.ts';
 import { OF_UNITS } from './things/units.ts';
 
@@ -94,10 +91,7 @@ const RULES: Entries = {
   },
   ...sharing({ rests: true }, HOST_RULES),
   ...sharing(OF_THING, { ...OF_CONTAINERS, ...OF_UNITS, ...OF_PROGRAMS, ...OF_SCRIPTS, ...OF_DISKS }),
-  ...OF_POSTGRESQL,
-  ...OF_MYSQL,
-  ...OF_REDIS,
-  ...OF_NGINX,
+  ...SERVICE_RULES,
   'check-down': {
     severity: 'critical',
     ...isTrue('vedette.check.down'),

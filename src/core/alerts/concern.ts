@@ -17,6 +17,7 @@ import { type Named, type Resource, resourceOf } from '../explain/topics.ts';
 import { SPACE, usersOfDisk, writersOf } from '../explain/traffic.ts';
 import { parseSelector, splitSelectors } from '../names.ts';
 import { CONTAINER_NAME, PROGRAM_CPU, PROGRAM_MEMORY, PROGRAM_NAME, UNIT_NAME } from '../programs/program.ts';
+import { serviceNamed } from '../services/catalog.ts';
 import { familyOf } from '../services/families.ts';
 import type { Alert } from './alert-log.ts';
 import { type HostParts, isOfAnother, type ObjectLabels, objectLabels } from './alert-object.ts';
@@ -58,11 +59,6 @@ const PLACES = [
   ['unit', UNIT_NAME],
   ['container', CONTAINER_NAME],
 ] as const;
-const SERVER_PROGRAMS: ReadonlyMap<string, readonly string[]> = new Map([
-  ['postgresql', ['postgres', 'postmaster']],
-  ['redis', ['redis-server', 'valkey-server']],
-  ['mysql', ['mysqld', 'mariadbd']],
-]);
 const WATCHED_MAX = 10;
 
 function watchedBy(rule: Rule, labels: Alert['labels']): Named[] {
@@ -109,7 +105,9 @@ function programsOf(rule: Rule, own: ObjectLabels, watched: readonly Named[], ho
   if (servers.length > 1 || (server === undefined && (own.has('port') || own.has('server')))) return [];
   const jobs = [...(own.get('job') ?? []), ...(own.get('service') ?? [])].filter((name) => !GENERAL.test(name));
   return [
-    ...families.flatMap((name) => SERVER_PROGRAMS.get(name) ?? name).map((name): [string, string] => ['program', name]),
+    ...families
+      .flatMap((name) => serviceNamed(name)?.programs ?? name)
+      .map((name): [string, string] => ['program', name]),
     ...jobs.flatMap((name): [string, string][] => [
       ['program', name],
       ['unit', `${name}.service`],

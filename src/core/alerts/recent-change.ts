@@ -14,6 +14,7 @@ import type { Millis } from '../ids.ts';
 import { instanceName } from '../instances.ts';
 import { limits } from '../limits.ts';
 import { placeName } from '../programs/program.ts';
+import { SERVICES } from '../services/catalog.ts';
 import { BASE_PACKAGE, familyOf, isPackageOf } from '../services/families.ts';
 import type { Waited } from '../waits/waited.ts';
 import type { Alert, Explanation } from './alert-log.ts';
@@ -50,7 +51,7 @@ const { beforeMs, lateMs } = limits.hostChanges;
 const NOTES_MAX = 200;
 const SYSTEM_MOUNT = /^\/(?:|boot|boot\/efi|usr|var|opt)$/;
 /** Any program of the host may be behind these. */
-const PROXIES = ['nginx', 'apache', 'caddy', 'haproxy', 'traefik', 'docker'];
+const PROXIES = ['docker', ...SERVICES.filter(({ kind }) => kind === 'proxy').map(({ name }) => name)];
 const WEB_PORTS = ['80', '443'];
 
 /** The id of an annotation begins with its time, so only those in the range are parsed. */

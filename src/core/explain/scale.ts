@@ -1,8 +1,8 @@
 // Says what the values of a series mean, and how much they must change to matter. Without such a least spread, a series that was nearly
 // constant would get a huge score for a tiny change. Exporters seldom send units, so their names and values are used to guess.
+import { SERVICE_METRICS } from '../../../gen/services/metrics.ts';
 import { cached } from '../cached.ts';
 import type { SeriesDefinition } from '../frame.ts';
-import { MYSQL_COUNTERS } from '../services/mysql-page.ts';
 
 export interface Scale {
   /** True if the rate of the series is compared. */
@@ -76,11 +76,10 @@ const RATES: Readonly<Record<string, Spreads>> = {
 /** Remote write 1.0 does not say that these are counters. */
 const COUNTER_NAMES = / (?:total|sum|count) $|^ node (?:netstat (?!.* curr estab | forwarding )|vmstat (?!nr ))/;
 /** Counters of services whose names do not show it, or that their exporters call gauges. */
-const SERVICE_COUNTERS =
-  /^ pg stat database (?!numbackends |stats reset |checksum last )|^ nginx connections (?:accepted|handled) |^ (?:pg|redis) .*(?:lsn bytes|offset|offset bytes) $|^ redis total /;
-const OF_MYSQL = new RegExp(`^${MYSQL_COUNTERS}$`);
-/** These grow for a long time, too. */
-const SERVICE_GAUGES = /^ pg (?:stat activity|locks) count $|^ mysql .* stmt count $/;
+const SERVICE_COUNTERS = new RegExp(`^(?:${SERVICE_METRICS.counters})$`);
+/** These may grow for a long time, too. */
+const SERVICE_GAUGES = new RegExp(`^(?:${SERVICE_METRICS.gauges})$`);
+const SERVICE_CLOCKS = new RegExp(`^(?:${SERVICE_METRICS.clocks})$`);
 const UNIT_WORDS: readonly (readonly [RegExp, string])[] = [
   [/ bytes per second /, 'By/s'],
   [/ (?:bytes|octets) /, 'By'],
@@ -100,8 +99,7 @@ export const wordsOf = (series: Pick<SeriesDefinition, 'metric'>): string =>
 export function isCompared(series: SeriesDefinition, values: Float64Array): boolean {
   const name = wordsOf(series);
   if (name.endsWith(' bucket ') && Object.hasOwn(series.labels, 'le')) return false;
-  // These ages count transactions, although they are named after seconds.
-  if (name.startsWith(' pg database wraparound ')) return false;
+  if (SERVICE_CLOCKS.test(series.metric)) return false;
   // An uptime that falls shows a restart.
   return !name.includes(' uptime ') || (series.kind === 'gauge' && !onlyGrows(values));
 }
@@ -128,9 +126,9 @@ export function isTimestamp(
 export function scaleOf(series: SeriesDefinition, values: Float64Array): Scale {
   const name = wordsOf(series);
   // Names with dots come with their kind.
-  const isNamedSo = !series.metric.includes('.') && COUNTER_NAMES.test(name) && !SERVICE_GAUGES.test(name);
-  const isKnown = SERVICE_COUNTERS.test(name) || OF_MYSQL.test(series.metric);
-  const isCounter = series.kind === 'counter' || isKnown || (isNamedSo && looksCounted(values));
+  const isNamedSo = !series.metric.includes('.') && COUNTER_NAMES.test(name);
+  const seemsCounter = SERVICE_COUNTERS.test(series.metric.replaceAll('.', '_')) || (isNamedSo && looksCounted(values));
+  const isCounter = series.kind === 'counter' || (seemsCounter && !SERVICE_GAUGES.test(series.metric));
   const unit = series.unit || guessedUnit(name, values);
   const table = isCounter ? RATES : GAUGES;
   const leastFor = (key: string) =>

@@ -1,12 +1,9 @@
 // Ties the packages, units and programs of one piece of software together by their names.
+import { SERVICES } from './catalog.ts';
 
 /** The names that packages, units and programs of one server begin with. The first is the agent's name for it. */
 const FAMILIES: readonly (readonly string[])[] = [
-  ['mysql', 'mysqld', 'mariadb', 'mariadbd', 'percona', 'galera'],
-  ['postgresql', 'postgres', 'postmaster', 'pg'],
-  ['redis', 'valkey'],
-  ['nginx', 'openresty'],
-  ['apache', 'httpd'],
+  ...SERVICES.map(({ family }) => family),
   ['docker', 'dockerd', 'containerd', 'moby', 'runc'],
   ['ssh', 'sshd', 'openssh'],
 ];

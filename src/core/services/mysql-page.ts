@@ -20,9 +20,6 @@ const COUNTERS =
   sort_merge_passes sort_rows table_locks_immediate table_locks_waited table_open_cache_hits table_open_cache_misses threads_created
   rpl_semi_sync_master_yes_tx rpl_semi_sync_source_yes_tx`);
 
-/** A pattern for the names of the counters that do not end in `_total`. The exporter gives them no type. */
-export const MYSQL_COUNTERS = `mysql_(?:global_status_(?:${COUNTERS.join('|')})|slave_status_.*_log_pos)`;
-
 const GAUGES =
   wordsOf(`innodb_buffer_pool_bytes_data innodb_buffer_pool_bytes_dirty innodb_num_open_files innodb_page_size
   innodb_row_lock_current_waits max_used_connections open_files open_tables prepared_stmt_count threads_cached threads_connected threads_running

@@ -7,6 +7,7 @@
 import { isLoopback } from '../checks/owner.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
+import { serviceNamed } from '../services/catalog.ts';
 import type { HostService, ServiceList } from '../services/host-service.ts';
 import type { HostWaits, Program, Wait } from './host-waits.ts';
 import { OTHER_PEERS } from './series.ts';
@@ -56,13 +57,12 @@ const { hopsMax, programsMax } = limits.connections;
 const SLACK_MS = 6_000;
 /** A wait that only one scan has seen may be a single slow answer. */
 const LASTING_MS = 3_000;
-const DATABASES = ['mysql', 'postgresql', 'redis'];
 const UNKNOWN: Program = { name: '', isSure: false };
 
 const atPort = (seen: HostWaits | null, port: number): Wait[] =>
   seen?.waits.filter((wait) => wait.address === '' && wait.port === port) ?? [];
-const isDatabase = ({ service }: Server): boolean => DATABASES.includes(service?.name ?? '');
-const isProxy = ({ service }: Server): boolean => service?.name === 'nginx' || service?.name === 'haproxy';
+const isDatabase = ({ service }: Server): boolean => serviceNamed(service?.name)?.kind === 'database';
+const isProxy = ({ service }: Server): boolean => serviceNamed(service?.name)?.kind === 'proxy';
 const countOf = (waits: readonly Wait[]): number => waits.reduce((sum, { count }) => sum + count, 0);
 const isUnread = ({ reason }: Wait): boolean => reason === 'unread';
 
@@ -123,8 +123,9 @@ function* alongWait(walk: Walk, from: Side, wait: Wait, path: readonly Hop[]): F
   const seen = host === '' ? null : yield host;
   const to = serverAt(walk, host, address, port, seen);
   const isHeldUp = atPort(seen, port).some(isUnread);
-  // MySQL speaks first. Other clients may have opened a connection for later use.
-  if (reason === 'greeting' && !isHeldUp && to.service?.name !== 'mysql') return seen === null ? null : [];
+  // Unless the server speaks first, a client may have opened a connection for later use.
+  if (reason === 'greeting' && !isHeldUp && !serviceNamed(to.service?.name)?.speaksFirst)
+    return seen === null ? null : [];
   if (path.filter((hop) => hop.from !== null).length >= hopsMax) return null;
   // A server whose queue is full drops packets, too.
   const hop = { from, to, sinceMs, untilMs, isCutOff: reason === 'delivery' && !isHeldUp };

@@ -1,19 +1,16 @@
 // Says whom a chain of waits ends at.
 import { limits } from '../limits.ts';
 import { shownName } from '../own-hosts.ts';
+import { serviceNamed } from '../services/catalog.ts';
 import type { Fleet, Hop, Server } from './follow.ts';
 import { OF_USER, type Program } from './host-waits.ts';
 import { endpointText } from './series.ts';
 import type { FoundWaits } from './waited.ts';
 
-const TITLES: Readonly<Record<string, string>> = { postgresql: 'PostgreSQL', redis: 'Redis', nginx: 'nginx' };
-
-/** The list of services has one name for MySQL and MariaDB, and one for Redis and Valkey. */
+/** The list of services has one name for a server and its forks. */
 function titleOf({ service, program }: Server): string | undefined {
-  if (/valkey/i.test(program.name)) return undefined;
-  if (service?.name !== 'mysql') return TITLES[service?.name ?? ''];
-  if (/maria/i.test(program.name)) return 'MariaDB';
-  return /mysql/i.test(program.name) ? 'MySQL' : undefined;
+  const known = serviceNamed(service?.name);
+  return known?.forks.find((fork) => program.name.toLowerCase().includes(fork.toLowerCase())) ?? known?.title;
 }
 
 /** A name stands in backticks, so it must have none itself. */

@@ -14,7 +14,7 @@ import { useLeaderless } from './leaderless.ts';
 import { ThingList } from './lists/thing-list.tsx';
 import { isBroken } from './lists/things.ts';
 import { OtherMetrics } from './other-metrics.tsx';
-import { useUnchartedMetrics } from './services/use-services.ts';
+import { isOfService } from './services/service-list.ts';
 import { draftOf, type ShownHost } from './shown-host.ts';
 
 /** Shorter times without a leader are not shown. */
@@ -112,7 +112,7 @@ export function ChartsTab(props: { host: ShownHost }) {
   const { host } = props;
   const { id, broker, source, view, newestRow, states } = host;
   const leaderless = useGaps(host);
-  const rest = useUnchartedMetrics(() => host.metrics()?.others);
+  const rest = createMemo(() => new Set([...(host.metrics()?.others ?? [])].filter((metric) => !isOfService(metric))));
   // Without the memo, each new row would create the other charts and their search again.
   const hasRows = createMemo(() => newestRow() !== undefined);
   const others = (title: 'All metrics' | 'Other metrics' | '') => (

@@ -1,12 +1,9 @@
 // The services that have charts on the page of a host. The charts themselves are loaded on demand.
+import { CHARTED } from '../../../../../gen/services/charted.ts';
 
-export const SERVICES = [
-  { name: 'postgresql', title: 'PostgreSQL', prefix: 'pg_' },
-  { name: 'mysql', title: 'MySQL', prefix: 'mysql_' },
-  { name: 'redis', title: 'Redis', prefix: 'redis_' },
-  { name: 'nginx', title: 'nginx', prefix: 'nginx_' },
-] as const;
+export { SERVICES } from '../../../../../src/core/services/catalog.ts';
 
-export type Service = (typeof SERVICES)[number];
+const SHOWN: ReadonlySet<string> = new Set(Object.values(CHARTED).flat());
 
-export const isOfService = (metric: string): boolean => SERVICES.some(({ prefix }) => metric.startsWith(prefix));
+/** True if the tab "Services" shows the metric. A prefix would not tell: the API server of Kubernetes has `etcd_*`, too. */
+export const isOfService = (metric: string): boolean => SHOWN.has(metric);

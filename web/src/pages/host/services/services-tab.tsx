@@ -1,5 +1,8 @@
 // The services of a host, and the charts of one of them. Load this file on demand: panels bring the parser of PromQL.
 import { createMemo, For, Show } from 'solid-js';
+import { CHARTED } from '../../../../../gen/services/charted.ts';
+import { CHARTS } from '../../../../../gen/services/charts.ts';
+import type { ServiceChart, ServiceFacts } from '../../../../../src/core/services/tables.ts';
 import type { AlertMark } from '../../../charts/line-marks.ts';
 import { query } from '../../../frame/address.ts';
 import { Panel } from '../../../panels/panel.tsx';
@@ -11,32 +14,32 @@ import { ThingList } from '../lists/thing-list.tsx';
 import { brokenFirst, type Thing } from '../lists/things.ts';
 import { draftOf, type ShownHost } from '../shown-host.ts';
 import { linkedAlert, tabPath } from '../tabs.ts';
-import { HOST, type ServiceChart } from './chart-queries.ts';
-import { CHARTS, metricsIn } from './service-charts.ts';
 import { type Found, ServiceHints, titleOf } from './service-hints.tsx';
-import { SERVICES, type Service } from './service-list.ts';
+import { SERVICES } from './service-list.ts';
 
 /** An alert whose threshold has another unit than the chart is marked at 0. */
-function marksOf({ onAxis = [], rules = [] }: ServiceChart, hostId: string): AlertMark[] {
+function marksOf({ onAxis, rules }: ServiceChart, hostId: string): AlertMark[] {
   const of = (names: readonly string[]) => marksOfRules(hostId, ({ name }) => names.includes(name));
   return [...of(onAxis), ...of(rules).map((mark) => ({ ...mark, threshold: 0 }))];
 }
 
 const hasMetric = (host: ShownHost, metric: string): boolean => host.metrics()?.others.has(metric) === true;
 
+const metricsIn = (promql: string): string[] => promql.match(/\w+(?=\{\$host)/g) ?? [];
+
 const linesOf = (host: ShownHost, { lines }: ServiceChart) =>
   Object.entries(lines).filter(([, promql]) => metricsIn(promql).every((metric) => hasMetric(host, metric)));
 
-const chartsOf = (host: ShownHost, { name }: Service) =>
-  CHARTS[name].filter((chart) => linesOf(host, chart).length > 0);
+const chartsOf = (host: ShownHost, { name }: ServiceFacts) =>
+  CHARTS[name]?.filter((chart) => linesOf(host, chart).length > 0) ?? [];
 
-function Charts({ host, service }: { host: ShownHost; service: Service }) {
+function Charts({ host, service }: { host: ShownHost; service: ServiceFacts }) {
   const charts = createMemo(() => chartsOf(host, service));
   const isSeveral = createMemo(() => host.found().filter(({ name }) => name === service.name).length > 1);
   const queriesOf = (chart: ServiceChart) =>
     linesOf(host, chart).map(([line, promql]) => ({
       name: isSeveral() ? `${line} {{port}}` : line,
-      promql: promql.replaceAll(HOST, () => equals('instance', hostName(host.id))),
+      promql: promql.replaceAll('$host', () => equals('instance', hostName(host.id))),
       // Shorter steps would only repeat the samples.
       stepMin: '15s',
     }));
@@ -46,7 +49,7 @@ function Charts({ host, service }: { host: ShownHost; service: Service }) {
         <h2>{service.title}</h2>
       </header>
       <div class="metric-charts">
-        <For each={charts()} fallback={<p class="muted">It has not answered in this time range.</p>}>
+        <For each={charts()} fallback={<p class="muted">It has no figures in this time range.</p>}>
           {(chart) => (
             <Panel
               title={chart.title}
@@ -86,7 +89,7 @@ function stateOf(host: ShownHost, name: string, found?: Found): Pick<Thing, 'sta
 
 export function ServicesTab({ host }: { host: ShownHost }) {
   const charted = createMemo(() =>
-    SERVICES.filter((service) => chartsOf(host, service).length > 0 || hasMetric(host, `${service.prefix}up`)),
+    SERVICES.filter(({ name }) => CHARTED[name]?.some((metric) => hasMetric(host, metric))),
   );
   const listed = createMemo(() => {
     const found = host.found().map((one) => ({
@@ -105,7 +108,7 @@ export function ServicesTab({ host }: { host: ShownHost }) {
     ]);
   });
   const chosen = createMemo(() => {
-    const wanted = [query('service'), linkedAlert(host.id)?.rule.split('-')[0], ...listed().map(({ kind }) => kind)];
+    const wanted = [query('service'), linkedAlert(host.id)?.service, ...listed().map(({ kind }) => kind)];
     return wanted.flatMap((name) => charted().filter((service) => service.name === name))[0];
   });
   const things = () =>

@@ -1,0 +1,129 @@
+// Makes built-in rules of those in a service's file.
+//
+// Invariants
+//   1. No written query names a job, and each keeps the labels that tell two servers apart. So it works however the series were scraped.
+//   2. Each message names a label. That keeps the others, such as `job`, out of its text (src/core/alerts/text.ts).
+import { NO_MEANING } from '../../src/core/alerts/meaning.ts';
+import { matchersOf, metricsInQuery } from '../../src/core/alerts/parsed-query.ts';
+import { parseRule, type RuleJson } from '../../src/core/alerts/rule.ts';
+import { didYouMean } from '../../src/core/did-you-mean.ts';
+import { invalidArgument } from '../../src/core/errors.ts';
+import { parseSelector, splitSelectors } from '../../src/core/names.ts';
+import { withPieces } from './queries.ts';
+import { type Example, OLDEST, type ServiceFile, type WrittenRule } from './schema.ts';
+
+export interface ServiceRule {
+  readonly name: string;
+  /** An `Entry` of src/core/alerts/things/entry.ts. */
+  readonly entry: RuleJson;
+  /** The metrics of the service that it reads. */
+  readonly metrics: readonly string[];
+  readonly needsAgent: boolean;
+  readonly isTried: boolean;
+  readonly fires: readonly Example[];
+  readonly quiet: readonly Example[];
+}
+
+const LIKE: Readonly<Record<NonNullable<WrittenRule['like']>, Partial<WrittenRule>>> = {
+  // Two readings in a row must show it, so a burst or a failover is no news.
+  refuses: { means: 'refuses', for: '20s', severity: 'critical' },
+  // For the number of restarts. The window only makes the evaluations rarer.
+  restarts: { means: 'restarts', window: '5m', threshold: 3, recover: 1.5, for: '15s', severity: 'critical' },
+  'nearly-full': { means: 'full', unit: 'share', threshold: 0.8, recover: 0.7, for: '2m' },
+  // For a series that is 1 while all is well. The window holds a sample even if an exporter is scraped once a minute.
+  'is-zero': { fn: 'last', window: '2m', when: 'below', threshold: 0.5, recover: 0.5 },
+};
+
+const TURNS_AWAY = 'turns-clients-away';
+const REFUSING = 'vedette_service_refusing_clients';
+
+const downRule = ({ title, up }: ServiceFile): Partial<WrittenRule> => ({
+  like: 'is-zero',
+  metric: up,
+  // A restart is no news.
+  for: '20s',
+  severity: 'critical',
+  means: 'down',
+  needsWatching: false,
+  words: `${title} does not answer`,
+  message: '{service} is down',
+  why: 'It has stopped, hangs, or no longer lets the agent in. Look at the page of its host, and at its log.',
+  fires: [{ [up]: '1 0' }],
+  quiet: [{ [up]: '1 0 1' }],
+});
+
+/** Only the agent has this series, so its job is known. @param since that of the rule `down`. */
+function turnsAwayRule({ name, title, rules }: ServiceFile, since: string, cause: string): WrittenRule {
+  const series = `${REFUSING}{job="${name}",cause=${JSON.stringify(cause)}}`;
+  return {
+    // Probes came with release 0.5.0.
+    since: [OLDEST, 'release-0.4'].includes(since) ? 'release-0.5' : since,
+    like: 'refuses',
+    promql: `${REFUSING}{job="${name}"}`,
+    holdsBack: 'connections-full' in rules ? ['connections-full'] : [],
+    knowsCause: true,
+    needsAgent: true,
+    words: `${title} turns the agent's probe away`,
+    message: '{service} turns clients away: {labels.cause}',
+    why: 'It runs, but new clients get an error. Look at its log. At a limit, find out who holds the connections, or raise the limit.',
+    fires: [{ [series]: '1' }],
+    quiet: [{ [series]: '1 stale' }],
+  };
+}
+
+/** Adds the rules that follow from `up` and `probes`. The file may change their fields. */
+export function withImpliedRules(file: ServiceFile): ServiceFile {
+  const { down } = file.rules;
+  if (down === undefined) throw invalidArgument('down', 'down is missing; write down: { since: FORMAT }');
+  const rules: ServiceFile['rules'] = { ...file.rules, down: { ...downRule(file), ...down } };
+  const [cause] = file.probes?.flatMap(({ refuses = {} }) => Object.keys(refuses)) ?? [];
+  if (cause !== undefined) rules[TURNS_AWAY] = { ...turnsAwayRule(file, down.since, cause), ...rules[TURNS_AWAY] };
+  return { ...file, rules };
+}
+
+/** The full names of some rules of a file. @throws VedetteError */
+export function ruleNames({ name, rules }: ServiceFile, keys: readonly string[], field: string): string[] {
+  const wrong = keys.find((key) => !Object.hasOwn(rules, key));
+  if (wrong === undefined) return keys.map((key) => `${name}-${key}`);
+  const hint = didYouMean(wrong, Object.keys(rules));
+  throw invalidArgument(field, `${field} has ${wrong}, which is no rule of this file${hint}`);
+}
+
+/** @throws VedetteError */
+export function ruleOf(file: ServiceFile, key: string, written: WrittenRule): ServiceRule {
+  for (const field of ['words', 'message', 'why', 'fires', 'quiet'])
+    if (!(field in written)) throw invalidArgument(field, `${field} is missing`);
+  const { since, like, former, holdsBack, needsAgent = false, tried, fires = [], quiet = [], ...fields } = written;
+  const name = `${file.name}-${key}`;
+  const server = `${file.title} {labels.port} on {host}`;
+  const textsOf = ({ promql, message }: Partial<WrittenRule>): RuleJson => ({
+    ...(promql && { promql: withPieces(promql, file.define) }),
+    ...(message && { message: message.replaceAll('{service}', server) }),
+  });
+  const entry: RuleJson = {
+    each: 'series',
+    rests: true,
+    needsWatching: true,
+    service: file.name,
+    upMetric: file.up,
+    usualPorts: [file.ports, file.page?.ports ?? [], file.exporter?.port ?? []].flat().map(String),
+    ...(since !== OLDEST && { since }),
+    ...(like && LIKE[like]),
+    ...fields,
+    ...textsOf(fields),
+    ...(key === 'down' && { messageWithReason: `${server} {reason}` }),
+    ...(former && { former: textsOf(former) }),
+    ...(holdsBack && { holdsBack: ruleNames(file, holdsBack, 'holdsBack') }),
+  };
+  const ofAnyRule = Object.entries(entry).filter(([field]) => field !== 'former' && !(field in NO_MEANING));
+  const rule = parseRule(name, {
+    ...Object.fromEntries(ofAnyRule),
+    needsSeenUp: fields.needsSeenUp,
+    usedUpAt: fields.usedUpAt,
+  });
+  if (key !== TURNS_AWAY && matchersOf(rule).some(({ label }) => label === 'job'))
+    throw invalidArgument('promql', 'promql names a job; leave it out, because users choose the names of their jobs');
+  const read = [...metricsInQuery(rule), ...splitSelectors(rule.metric).map((text) => parseSelector(text).name)];
+  const metrics = read.filter((metric) => metric.startsWith(file.prefix));
+  return { name, entry, metrics, needsAgent, isTried: tried !== false, fires, quiet };
+}
