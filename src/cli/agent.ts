@@ -32,6 +32,7 @@ import { hostLabels } from './common/host-labels.ts';
 import { kubernetesNodeFlag, ownNodeOf } from './common/kubernetes-node.ts';
 import { logFlags, logsOf } from './common/logs.ts';
 import { nodeMetricsFlags, nodeMetricsFrom } from './common/node-metrics.ts';
+import { keepOwnList } from './common/own-list.ts';
 import { ownPagesFlags, ownPagesOf } from './common/own-pages.ts';
 import { scrapeConfigFlags, scrapeConfigOf, scrapeGroupOf } from './common/scrape-config.ts';
 import { serviceFlags, servicesOf } from './common/services.ts';
@@ -39,6 +40,8 @@ import { reporterFlags, runReporter } from './common/reporter.ts';
 import { fail, reloadOnHangUp } from './common/process.ts';
 import { protectData } from './common/protect-data.ts';
 import { keepHeapSmall } from './common/small-heap.ts';
+import { watchFlag, withWatched } from './common/watch.ts';
+import { isInstalledAs } from './install/paths.ts';
 import { SUMMARIES } from './summaries.ts';
 
 export const scrapeFlag: Flag = {
@@ -54,7 +57,8 @@ export const programsFlag: Flag = {
 };
 
 export const connectionsFlag: Flag = {
-  help: 'report which programs talk to which addresses, and which of them wait; alerts then name the likely cause',
+  takesOff: true,
+  help: 'report which programs talk to which addresses, and which of them wait; alerts then name the likely cause; also takes "off"',
 };
 
 export const journalFlag: Flag = {
@@ -78,6 +82,7 @@ export const agentCommand: Command = {
       help: 'host label for grouping and filtering, such as region=eu; can be repeated',
     },
     interval: { value: 'DURATION', default: '1s', help: 'sampling interval' },
+    watch: watchFlag,
     programs: programsFlag,
     containers: containersFlag,
     annotate: annotateFlag,
@@ -101,7 +106,7 @@ export const agentCommand: Command = {
     'run-checks': { help: "run the cluster's checks of services; then its admins can reach what this host can reach" },
     data: { value: 'DIR', default: './.vedette/agent', help: 'data directory; keeps rows until they are acknowledged' },
   },
-  run: runAgent,
+  run: async (values) => runAgent(withWatched(values)),
 };
 
 const TEXTFILE_JOB = 'textfile';
@@ -148,6 +153,7 @@ async function runAgent(values: Values): Promise<number> {
     const naming = containers && { listContainers: containers.listContainers };
     const found = services.start({ hostId, clock, warn, intervalMs: scrapeMs, ...naming });
     const { nodeMetrics, server } = node?.start({ hostId, clock, warn, ...host, ...naming }) ?? {};
+    if (isInstalledAs('agent', values)) keepOwnList(directory, clock, found);
     return createAgent({
       ...ports,
       hostId,

@@ -13,6 +13,8 @@ export interface Flag {
   readonly help: string;
   /** The name of the value in --help, such as ADDR or N. Flags without it are switches. */
   readonly value?: string;
+  /** For a switch that may be on without being given: it also takes `on` or `off`. */
+  readonly takesOff?: boolean;
   /** The words that shells offer as its value. A `value` such as `on|off` names them itself. */
   readonly choices?: readonly string[];
   readonly default?: string;
@@ -55,6 +57,8 @@ export interface Values {
   /** Each value of a flag that repeats. A variable or the configuration file gives one. */
   each(name: string): readonly string[];
   switch(name: string): boolean;
+  /** False if the flag has only its default. */
+  isSet(name: string): boolean;
   /** Returns the error. If it is about an invalid value from the environment, the message is changed to name the variable. */
   explain(error: unknown): unknown;
 }
@@ -106,8 +110,9 @@ export const environmentName = (name: string, flag?: Flag): string =>
   flag?.variable ?? `VEDETTE_${name.toUpperCase().replaceAll('-', '_')}`;
 
 /** @throws VedetteError INVALID_ARGUMENT for unknown flags, missing values and invalid files. */
-export function parseFlags(command: Command, args: readonly string[], environment: NodeJS.ProcessEnv): Values {
+export function parseFlags(command: Command, written: readonly string[], environment: NodeJS.ProcessEnv): Values {
   const flags = flagsOf(command);
+  const args = joinOnOff(written, flags);
   const options = Object.fromEntries(
     Object.entries(flags).map(([name, { value }]) => [
       name,
@@ -135,7 +140,7 @@ export function parseFlags(command: Command, args: readonly string[], environmen
     if (flag.value !== undefined && (token.value === undefined || token.value === '' || isNextFlag)) {
       throw invalidArgument(token.name, `--${token.name} needs a value: --${token.name} ${flag.value}`);
     }
-    if (flag.value === undefined && token.value !== undefined)
+    if (flag.value === undefined && token.value !== undefined && flag.takesOff !== true)
       throw invalidArgument(token.name, `--${token.name} takes no value`);
     given.set(token.name, withValue(token.name, flag, given.get(token.name) ?? [], token.value ?? 'true'));
   }
@@ -172,6 +177,7 @@ export function parseFlags(command: Command, args: readonly string[], environmen
       return value;
     },
     optional: find,
+    isSet: (name) => sources.some((from) => from(name) !== undefined),
     each: (name) => given.get(name) ?? [find(name) ?? []].flat(),
     switch(name) {
       const value = find(name) ?? 'false';
@@ -190,6 +196,14 @@ export function parseFlags(command: Command, args: readonly string[], environmen
       return invalidArgument(field, named === message ? `${variable}: ${message}` : named);
     },
   };
+}
+
+/** Makes `--NAME=off` of `--NAME off`, for the switches that take it. */
+function joinOnOff(args: readonly string[], flags: Flags): string[] {
+  const hasValue = (at: number): boolean =>
+    flags[/^--(.+)/.exec(args[at] ?? '')?.[1] ?? '']?.takesOff === true &&
+    /^(?:on|off|true|false|yes|no)$/i.test(args[at + 1] ?? '');
+  return args.flatMap((arg, at) => (hasValue(at) ? `${arg}=${args[at + 1]}` : hasValue(at - 1) ? [] : arg));
 }
 
 /** Returns the values of a flag after it was given once more. */
@@ -292,6 +306,17 @@ function textOf(value: unknown, where: string): string {
     throw invalidArgument('config', `${where}: ${empty} has no value; write an empty text as "", and null as "null"`);
   const hint = isObject(value) ? ' of plain values; write a key within a key as OUTER.INNER' : '';
   throw invalidArgument('config', `${where} must be a value, a list or a map${hint}`);
+}
+
+/** Returns the same flags with other defaults. That of a switch is `on`. */
+export function withDefaults(values: Values, defaults: Readonly<Record<string, string>>): Values {
+  const defaultOf = (name: string): string | undefined => (values.isSet(name) ? undefined : defaults[name]);
+  return {
+    ...values,
+    text: (name) => defaultOf(name) ?? values.text(name),
+    optional: (name) => defaultOf(name) ?? values.optional(name),
+    switch: (name) => defaultOf(name) === 'on' || values.switch(name),
+  };
 }
 
 export const usageOf = ({ name, words = '' }: Command): string =>
