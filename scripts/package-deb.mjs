@@ -81,7 +81,7 @@ export function buildDeb({ root, home, archives, version, cpu, run }) {
   const sums = run('sh', ['-c', 'find usr -type f -exec md5sum {} +'], tree);
   writeFileSync(place('DEBIAN/md5sums'), sums);
   writeFileSync(place('DEBIAN/control'), controlText(version, architecture, kibibytes));
-  for (const name of ['postinst', 'prerm']) {
+  for (const name of ['postinst', 'prerm', 'postrm']) {
     const script = readFileSync(join(root, 'scripts/debian', name), 'utf8');
     writeFileSync(place(`DEBIAN/${name}`), script.replaceAll('@VERSION@', version));
   }

@@ -130,6 +130,6 @@ export async function add(values: Values, words: readonly string[]): Promise<num
   const what = isJob ? `a scheduled job, ${dueText(check)}` : `${check.url}, every ${check.every}`;
   print(values.switch('json') ? jsonLine(check) : `${printable(`${name} is stored: ${what}`)}\n`);
   for (const warning of check.warnings ?? []) hint(`warning: ${warning}`);
-  if (isJob && !values.switch('json')) hint(howToCall(check, values));
+  if (isJob && !values.switch('json')) print(`${howToCall(check, values)}\n`);
   return 0;
 }
