@@ -21,6 +21,7 @@ const COMMANDS: Readonly<Record<CommandName, (firstWord?: string) => Promise<Com
   restore: async () => (await import('./backup/restore.ts')).restoreCommand,
   doctor: async () => (await import('./doctor/doctor.ts')).doctorCommand,
   hosts: async () => (await import('./hosts.ts')).hostsCommand,
+  services: async () => (await import('./services/services.ts')).servicesCommand,
   query: async () => (await import('./query.ts')).queryCommand,
   sql: async () => (await import('./sql.ts')).sqlCommand,
   export: async () => (await import('./export.ts')).exportCommand,

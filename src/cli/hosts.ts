@@ -91,9 +91,10 @@ function textOf({ hosts, complete, reason }: HostsAnswer, now: number): string {
 
 /** `postgresql (down), redis, redis:6380 (refused)`. */
 function servicesText(services: readonly HostService[]): string {
-  const texts = services.map(({ name, port, state, down }) => {
+  const texts = services.map(({ name, port, state, down, downOnly }) => {
     const hasSibling = services.some((other) => other.name === name && other.port !== port);
-    return state === 'read' && !down ? name : `${name}${hasSibling ? `:${port}` : ''} (${down ? 'down' : state})`;
+    const note = down ? 'down' : downOnly ? 'no figures' : state;
+    return note === 'read' ? name : `${name}${hasSibling ? `:${port}` : ''} (${note})`;
   });
   return printable([...new Set(texts)].join(', '));
 }

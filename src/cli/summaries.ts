@@ -15,6 +15,7 @@ export const SUMMARIES = {
   restore: 'start a new cluster with the data of a backup',
   doctor: 'check services, disk, clock, file limits, ports, certificates and versions',
   hosts: 'list all hosts, or delete an offline one',
+  services: 'list the services that agents have found, and how far they are watched; connect or forget one',
   query: 'show metrics of one host over time, or the result of a PromQL query',
   sql: "run a SQL query over a broker's history on disk",
   export: "write a broker's history to a directory, as Parquet files",

@@ -249,7 +249,7 @@ test('each role is refused every gRPC method that it does not need', async () =>
   };
   const isIn = (names: string, path: string) => names.split(' ').some((name) => path.endsWith(`/${name}`));
   // The rules of these methods must not change by accident. Any other one is refused as its entry in the table says.
-  const fixed = `${allowed['admin']} Peer InstallSnapshot Reduce Select Compare ReadHistory ReadVotes FindLogAgents AskLogAgent`;
+  const fixed = `${allowed['admin']} Peer InstallSnapshot Reduce Select Compare ReadHistory ReadVotes FindLogAgents AskLogAgent ForgetService`;
   const session = connect(`https://${grpc}`, { ca: certificatesOf(null).current.ca });
   session.unref();
   for (const [role, names] of Object.entries(allowed)) {

@@ -95,10 +95,13 @@ export function createAgent(ports: AgentPorts): Agent {
   }
 
   schemas.follow(queue);
+  const forgetService = ports.services?.forget?.bind(ports.services);
+  const forgets = forgetService !== undefined;
   const link = openBrokerLink({
     ...ports,
     name: hostId,
-    hello: { agentId, hostId, labels: { ...labels }, version, intervalMs: ports.intervalMs },
+    hello: { agentId, hostId, labels: { ...labels }, version, intervalMs: ports.intervalMs, forgets },
+    forgetService,
     moreLabels: () => ports.changingLabels?.labels(),
     hostsAlive: () => [],
     services() {

@@ -228,7 +228,7 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
   }
 
   function receive(current: Session, response: Response): void {
-    if (response.machines ?? response.logs)
+    if (response.machines ?? response.logs ?? response.forget)
       return answerQuestion(ports, response, (answer) => session === current && current.wire.outbox.next(answer));
     current.batcher.answered?.(response);
     if (response.serverTimeMs > 0) current.brokerClockMs = response.serverTimeMs - clock.monotonic();

@@ -1,5 +1,7 @@
-// Answers the questions that a broker asks over an agent's session: about its statecharts, for the inspector, and searches of its logs.
+// Answers the questions that a broker asks over an agent's session: about its statecharts, its logs, and services to forget.
+import { describeError } from '../../core/errors.ts';
 import { vedette } from '../../core/proto.ts';
+import type { Forgetting } from '../../core/services/host-service.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import { answerOverChannel } from '../inspector/machine-channel.ts';
@@ -11,6 +13,21 @@ export interface QuestionPorts {
   readonly inspector: Inspector;
   /** Missing without --logs. */
   readonly searchLogs?: SearchLogs | undefined;
+  readonly forgetService?: ((name: string, port: number) => Forgetting) | undefined;
+}
+
+const REFUSALS: Readonly<Record<Forgetting, string>> = {
+  forgotten: '',
+  running: 'it still runs, or --service gives its address. Remove it first, or give the agent --service NAME:PORT=off',
+  unknown: 'its agent does not remember it',
+};
+
+function tryToForget({ forgetService }: QuestionPorts, { name, port }: vedette.v1.IForgetQuestion): string {
+  try {
+    return REFUSALS[forgetService?.(name ?? '', port ?? 0) ?? 'unknown'].replace('NAME:PORT', () => `${name}:${port}`);
+  } catch (error) {
+    return describeError(error);
+  }
 }
 
 export const logAccessOf = ({ searchLogs }: QuestionPorts): vedette.v1.LogAccess =>
@@ -19,10 +36,11 @@ export const logAccessOf = ({ searchLogs }: QuestionPorts): vedette.v1.LogAccess
 /** A search ends later, and rows are sent meanwhile. Without --logs, the agent refuses it, whatever the broker sends. */
 export function answerQuestion(
   ports: QuestionPorts,
-  { machines, logs }: vedette.v1.ReportResponse,
+  { machines, logs, forget }: vedette.v1.ReportResponse,
   reply: (answer: vedette.v1.IReportRequest) => void,
 ): void {
   if (machines) reply({ machines: answerAboutMachines(ports, machines) });
+  if (forget) reply({ forget: { number: forget.number ?? 0, refusal: tryToForget(ports, forget) } });
   if (!logs) return;
   const search: SearchLogs = ports.searchLogs ?? (async () => ({ refusal: 'its agent has no --logs' }));
   void search(logs).then((answer) => reply({ logs: { ...answer, number: logs.number ?? 0 } }));

@@ -42,6 +42,8 @@ export const CONTROL_CALLS = {
   sendHostChange: method('HostChangeService/SendHostChange', v1.SentHostChange, v1.SendHostChangeResponse, 'agent'),
   findLogAgents: method('LogSearchService/FindLogAgents', v1.FindLogAgentsRequest, v1.FindLogAgentsResponse, 'broker'),
   askLogAgent: method('LogSearchService/AskLogAgent', v1.AskLogAgentRequest, v1.LogAnswer, 'broker'),
+  /** Since release 0.5.0. */
+  forgetService: method('LogSearchService/ForgetService', v1.ForgetServiceRequest, v1.ForgetAnswer, 'broker'),
 };
 
 /** The leader of the control group answers these, and other brokers pass them on (leader.ts). broker/control-clients.ts names their handlers. */

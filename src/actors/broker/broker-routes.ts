@@ -21,6 +21,7 @@ import { logRoutes } from '../logs/log-routes.ts';
 import { hostRoutes } from '../queries/host-routes.ts';
 import { createLocalPool } from '../api/query-client.ts';
 import { queryRoutes } from '../promql/query-routes.ts';
+import { serviceRoutes } from '../services/service-routes.ts';
 import { statusPageRoutes } from '../status-pages/status-page-routes.ts';
 import { upkeepRoutes } from '../upkeep/upkeep-routes.ts';
 import { route } from '../api/route.ts';
@@ -55,6 +56,7 @@ export function brokerRoutes(broker: Broker, clock: Clock, inspector: Inspector,
     ...statusPageRoutes(broker.documents, broker.checks),
     ...accessRoutes(broker.access, clock),
     ...hostRoutes(pool),
+    ...serviceRoutes(broker.documents, pool, broker.forgetService),
     ...logRoutes({ search: broker.searchLogs, record: broker.access.record, clock }),
     ...queryRoutes(pool, clock),
     ...protocolRoutes({

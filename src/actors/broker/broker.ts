@@ -24,6 +24,7 @@ import type { MonitorService } from '../api/monitor-service.ts';
 import type { ReducePool } from '../compute/reduce-pool.ts';
 import type { OtherProcess } from '../inspector/machine-questions.ts';
 import type { SearchLogs } from '../logs/log-search.ts';
+import type { ForgetService } from '../services/forget.ts';
 import type { RemoteWriteFigures, RemoteWriteTarget } from '../protocols/remote-writers.ts';
 import type { RecordingRules } from '../promql/recording-rules.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
@@ -112,6 +113,7 @@ export interface Broker {
   /** Returns the agents that report to this broker, to ask them for their statecharts. */
   agents(): readonly OtherProcess[];
   readonly searchLogs: SearchLogs;
+  readonly forgetService: ForgetService;
   readonly groups: readonly RaftGroup[];
   /** The shards that this broker serves. */
   readonly shards: ReadonlyMap<ShardId, Shard>;

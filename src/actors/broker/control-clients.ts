@@ -15,7 +15,8 @@ import { createChecks } from '../checks/checks.ts';
 import type { ControlGroup } from '../control/control-group.ts';
 import type { ControlChanges } from '../control/create-admin-service.ts';
 import type { DocumentPorts } from '../control/document-store.ts';
-import { logAgentHandlers, type SearchLogs, searchLogs } from '../logs/log-search.ts';
+import { logAgentHandlers, type LogSearchPorts, type SearchLogs, searchLogs } from '../logs/log-search.ts';
+import { forgetHandler, type ForgetService, forgetService } from '../services/forget.ts';
 import type { Peers } from '../peers/peers.ts';
 import { createRecordingRules } from '../promql/recording-rules.ts';
 import { createRuleErrors, type RunsByKind } from '../promql/rule-errors.ts';
@@ -135,6 +136,7 @@ export function createControlClients(ports: ControlClientPorts) {
     sendLogLines: createLogLineIntake({ ...documents, tokenHosts, features: () => control.features }),
     sendHostChange: createHostChangeIntake(documents),
     ...logAgentHandlers(parts.ingest.logAgents),
+    forgetService: forgetHandler(parts.ingest.logAgents),
     ...leader.serve({
       syncChecks: checks.votes.syncChecks,
       readVotes: checks.votes.readVotes,
@@ -142,8 +144,13 @@ export function createControlClients(ports: ControlClientPorts) {
     }),
   };
 
-  const search: SearchLogs = (...call) => searchLogs({ directory, pool: createLocalPool(parts.service) }, ...call);
+  const toAgents = callsToAgents({ directory, pool: createLocalPool(parts.service) });
   const followed = { ...documents, applied: control.applied };
-  const members = { alerts, checks, upkeep, access, recordingRules, documents: followed, searchLogs: search };
+  const members = { alerts, checks, upkeep, access, recordingRules, documents: followed, ...toAgents };
   return { ...members, members, handlers, remoteWrite, targets, tokenHosts };
 }
+
+const callsToAgents = (ports: LogSearchPorts): { searchLogs: SearchLogs; forgetService: ForgetService } => ({
+  searchLogs: (search, signal) => searchLogs(ports, search, signal),
+  forgetService: (service) => forgetService(ports, service),
+});

@@ -1,4 +1,4 @@
-// Asks an agent for its statecharts and for lines of its logs, over its session.
+// Asks an agent over its session: for its statecharts, for lines of its logs, and to forget a service.
 import { invalidArgument, unavailable, VedetteError } from '../../core/errors.ts';
 import { checkJsonSize } from '../../core/json-size.ts';
 import type { Millis } from '../../core/ids.ts';
@@ -19,6 +19,9 @@ const UNANSWERED_MAX = 3;
 
 /** Rejects with UNAVAILABLE if the agent does not answer. The answer is as the agent has sent it. */
 type AskLogs = (question: vedette.v1.ILogQuestion) => Promise<vedette.v1.ILogAnswer>;
+type AskToForget = (question: vedette.v1.IForgetQuestion) => Promise<vedette.v1.IForgetAnswer>;
+
+type Kind = 'machines' | 'logs' | 'forget';
 
 export interface LogAgent {
   readonly hostId: string;
@@ -26,6 +29,8 @@ export interface LogAgent {
   /** True if its heartbeat is late. */
   readonly isOverdue: boolean;
   readonly ask: AskLogs;
+  /** Missing if the agent is of an older release. */
+  readonly forget?: AskToForget;
 }
 
 export interface AgentQuestions {
@@ -35,13 +40,13 @@ export interface AgentQuestions {
   /** False if the agent seems to ignore the questions about statecharts. */
   readonly areAnswered: boolean;
   /** Handles an answer of the agent. */
-  take(answer: Pick<vedette.v1.IReportRequest, 'machines' | 'logs'>): void;
+  take(answer: Pick<vedette.v1.IReportRequest, Kind>): void;
   end(): void;
 }
 
 export function createAgentQuestions(
   clock: Clock,
-  send: (question: Pick<vedette.v1.IReportResponse, 'machines' | 'logs'>) => void,
+  send: (question: Pick<vedette.v1.IReportResponse, Kind>) => void,
 ): AgentQuestions {
   const { agentTimeoutMs, sharedMs } = limits.inspector;
   const waiting = new Map<string, { readonly settle: (answer: unknown) => void; readonly fail: () => void }>();
@@ -52,7 +57,7 @@ export function createAgentQuestions(
 
   /** @param kind only an answer of this kind counts. @param timedOut returns the error. */
   function askAgent(
-    kind: 'machines' | 'logs',
+    kind: Kind,
     sendAs: (number: number) => void,
     timeoutMs: Millis,
     timedOut: () => Error,
@@ -95,6 +100,12 @@ export function createAgentQuestions(
     return fieldsIn(await askAgent('logs', (number) => send({ logs: { ...question, number } }), answerMs, timedOut));
   };
 
+  const askToForget: AskToForget = async (question) => {
+    const sendAs = (number: number) => send({ forget: { ...question, number } });
+    const timedOut = () => unavailable('the agent does not answer; it may still forget the service when it does');
+    return fieldsIn(await askAgent('forget', sendAs, limits.logSearch.answerMs, timedOut));
+  };
+
   const ask = askOverChannel((question) => {
     const text = JSON.stringify(question);
     const now = clock.monotonic();
@@ -111,9 +122,11 @@ export function createAgentQuestions(
     },
     logAgent(hello, isOverdue) {
       const hostId = hello?.hostId ?? '';
-      return hostId === '' || isOwnHost(hostId) ? null : { hostId, access: hello?.logs ?? 0, isOverdue, ask: askLogs };
+      if (hostId === '' || isOwnHost(hostId)) return null;
+      return { hostId, access: hello?.logs ?? 0, isOverdue, ask: askLogs, ...(hello?.forgets && { forget: askToForget }) };
     },
-    take({ machines, logs }) {
+    take({ machines, logs, forget }) {
+      if (forget) waiting.get(`forget${forget.number}`)?.settle(forget);
       if (logs) waiting.get(`logs${logs.number}`)?.settle(logs);
       if (!machines) return;
       unanswered = 0;

@@ -195,12 +195,13 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
     ports.ended();
   }
 
-  function receive({ hello: greeting, batch, heartbeat, machines, logs }: vedette.v1.ReportRequest): void {
+  function receive(request: vedette.v1.ReportRequest): void {
+    const { hello: greeting, batch, heartbeat } = request;
     if (greeting !== null && greeting !== undefined) return receiveHello(greeting);
     if (hello === null) throw invalidArgument('hello', 'the first request must be a Hello');
     if (batch !== null && batch !== undefined) return receiveBatch(batch, hello);
     if (heartbeat !== null && heartbeat !== undefined) return receiveHeartbeat(heartbeat, hello);
-    if (machines ?? logs) return questions.take({ machines: machines ?? null, logs: logs ?? null });
+    if (request.machines ?? request.logs ?? request.forget) return questions.take(request);
     throw invalidArgument('body', 'a request must have a hello, a batch or a heartbeat');
   }
 

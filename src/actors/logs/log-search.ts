@@ -73,7 +73,7 @@ export function logAgentHandlers(agents: () => readonly LogAgent[]): Handlers<'f
   };
 }
 
-async function findSessions({ directory }: LogSearchPorts, own: CallClient, hosts: readonly string[]) {
+export async function findSessions({ directory }: LogSearchPorts, own: CallClient, hosts: readonly string[]) {
   const sessions = new Map<string, Session>();
   /** Why a host that is online may have no known session. */
   const doubts: string[] = [];

@@ -7,8 +7,10 @@ import type { Command, Values } from '../common/flags.ts';
 import { paintFor } from '../common/paint.ts';
 import { jsonLine, printableLines } from '../common/printable.ts';
 import { installedRoles, installedSettings, type Settings } from '../install/installed.ts';
+import { fetchCoverage } from '../services/fetch-coverage.ts';
 import { checkBrokers } from './check-brokers.ts';
 import { checkCertificates, checkDisk, checkFileLimit, checkService, checkTimeSync } from './check-host.ts';
+import { checkCoverage } from './check-services.ts';
 import { checkHeartbeat, checkUpkeep } from './check-upkeep.ts';
 import { SUMMARIES } from '../summaries.ts';
 
@@ -65,6 +67,7 @@ async function runDoctor(values: Values): Promise<number> {
     findings.push(
       ...(await asking.then(checkUpkeep).catch((error) => [unchecked('upkeep', 'backups and certificates', error)])),
       await asking.then(checkHeartbeat).catch((error) => unchecked('heartbeat', 'the receivers', error)),
+      ...(await asking.then(fetchCoverage).then(checkCoverage, (error) => [unchecked('watching', 'services', error)])),
     );
   }
   if (values.switch('json')) process.stdout.write(jsonLine({ findings }));
@@ -89,6 +92,6 @@ const MARKS = { ok: ['✔', 'green'], warning: ['!', 'yellow'], bad: ['✘', 're
 
 function textOf({ about, state, text, advice }: Finding): string {
   const [mark, colour] = MARKS[state];
-  const lines = printableLines(`${text}\n${advice === undefined ? '' : `${' '.repeat(16)}${advice}\n`}`);
+  const lines = printableLines(`${[text, ...(advice?.split('\n') ?? [])].join(`\n${' '.repeat(16)}`)}\n`);
   return `${paintFor(process.stdout)(colour, mark)} ${about.padEnd(13)} ${lines}`;
 }

@@ -18,6 +18,7 @@ import { logs } from './logs.ts';
 import { machines } from './machines.ts';
 import { processes } from './processes.ts';
 import { protocols } from './protocols.ts';
+import { services } from './services.ts';
 import { statusPages } from './status-pages.ts';
 import { signOn } from './sign-on.ts';
 import { upkeep } from './upkeep.ts';
@@ -25,6 +26,7 @@ import { upkeep } from './upkeep.ts';
 /** The names become the tags of the OpenAPI document. */
 export const features = {
   hosts,
+  services,
   cluster,
   upkeep,
   alerts,
@@ -42,6 +44,7 @@ export const features = {
 
 const table = {
   ...hosts,
+  ...services,
   ...cluster,
   ...upkeep,
   ...alerts,

@@ -12,6 +12,7 @@ import { logSchemas } from './logs-schemas.ts';
 import { machineSchemas } from './machines-schemas.ts';
 import { processSchemas } from './processes-schemas.ts';
 import { protocolSchemas } from './protocols-schemas.ts';
+import { serviceSchemas } from './services-schemas.ts';
 import { statusPageSchemas } from './status-pages-schemas.ts';
 import { signOnSchemas } from './sign-on-schemas.ts';
 import { upkeepSchemas } from './upkeep-schemas.ts';
@@ -19,6 +20,7 @@ import { upkeepSchemas } from './upkeep-schemas.ts';
 export const schemas = {
   Failure,
   ...hostSchemas,
+  ...serviceSchemas,
   ...clusterSchemas,
   ...upkeepSchemas,
   ...alertSchemas,

@@ -1,0 +1,43 @@
+// Makes an agent forget a service. The request takes the way of a search in logs: to the broker that has the session, and over that.
+import { VedetteError } from '../../core/errors.ts';
+import { limits } from '../../core/limits.ts';
+import { plainText } from '../../core/log-lines/lines.ts';
+import type { ServiceId } from '../../core/services/coverage.ts';
+import type { Handlers } from '../api/monitor-service.ts';
+import type { LogAgent } from '../ingest/agent-questions.ts';
+import { findSessions, type LogSearchPorts } from '../logs/log-search.ts';
+
+export type ForgetService = (service: ServiceId) => Promise<void>;
+
+const OFFLINE = 'its agent is not connected. Start the agent, or delete the host if that is gone, too';
+const { findMs, answerMs } = limits.logSearch;
+
+/** The part of the broker that has the session. @param agents oldest first. */
+export const forgetHandler =
+  (agents: () => readonly LogAgent[]): Handlers['forgetService'] =>
+  async ({ hostId, question }) => {
+    const agent = agents().findLast((one) => one.hostId === hostId);
+    if (agent === undefined) return { refusal: OFFLINE };
+    const old = `its agent is of an older release. Upgrade it, or delete services/${question?.name}-${question?.port} in its data directory`;
+    return agent.forget?.(question ?? {}) ?? { refusal: old };
+  };
+
+/** Resolves to the reason why it is not forgotten, or to ''. */
+async function askAgent(ports: LogSearchPorts, { host, name, port }: ServiceId): Promise<string> {
+  const { sessions, doubts } = await findSessions(ports, await ports.pool.call(async (own) => own), [host]);
+  const client = sessions.get(host)?.client;
+  if (client === undefined) return doubts.length > 0 ? `its agent may report to ${doubts.join(', or to ')}` : OFFLINE;
+  const deadlineMs = answerMs + findMs + ports.directory.slackMs();
+  try {
+    return plainText((await client.forgetService({ hostId: host, question: { name, port } }, { deadlineMs })).refusal);
+  } catch (error) {
+    if (!(error instanceof VedetteError) || error.code !== 'UNIMPLEMENTED') throw error;
+    return 'its agent reports to a broker of an older release. Upgrade the brokers';
+  }
+}
+
+export async function forgetService(ports: LogSearchPorts, service: ServiceId): Promise<void> {
+  const refusal = await askAgent(ports, service);
+  if (refusal !== '')
+    throw new VedetteError('FAILED_PRECONDITION', `${service.name} on ${service.host} is not forgotten: ${refusal}`);
+}

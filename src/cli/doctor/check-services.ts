@@ -1,0 +1,27 @@
+// The findings about services that agents have found.
+import { gapsOf, namesOfServices } from '../../core/services/coverage.ts';
+import { gapTitle, stepLines } from '../services/coverage-text.ts';
+import type { Coverage } from '../services/fetch-coverage.ts';
+import type { Finding } from './doctor.ts';
+
+const about = 'watching';
+const GAPS_MAX = 10;
+
+/** None is `bad`, because the exit code of `doctor` says whether vedette itself works. */
+export function checkCoverage({ services, lacking }: Omit<Coverage, 'hostIds'>): Finding[] {
+  const findings: Finding[] = [];
+  const warn = (text: string) => findings.push({ about, state: 'warning', text });
+  const up = services.filter(({ health }) => health === 'up');
+  const broken = services.filter(({ health }) => health === 'down' || health === 'failing');
+  const gaps = gapsOf(services);
+  if (up.length > 0) findings.push({ about, state: 'ok', text: namesOfServices(up) });
+  if (broken.length > 0) warn(`Down or failing: ${namesOfServices(broken)}`);
+  for (const gap of gaps.slice(0, GAPS_MAX)) {
+    const advice = stepLines(gap).join('\n');
+    const state = gap.watch === 'none' ? 'warning' : 'ok';
+    findings.push({ about, state, text: gapTitle(gap), ...(advice && { advice }) });
+  }
+  if (gaps.length > GAPS_MAX) warn(`"vedette services" lists ${gaps.length - GAPS_MAX} more`);
+  if (lacking !== '') warn(`The list is incomplete: ${lacking}`);
+  return findings;
+}
