@@ -11,6 +11,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json } from '../../src/actors/api/table/json.ts';
 import { programVersion } from '../../src/cli/common/process.ts';
+import { coverageOf } from '../../src/core/services/coverage.ts';
 import { expectAccessible } from '../support/accessible.ts';
 import { launchBrowser, watchProblems } from '../support/browser.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
@@ -42,7 +43,7 @@ const alter = <Answer>(path: string, change: (answer: Answer) => object) =>
 
 test.before(async () => {
   await once(site.listen(0, '127.0.0.1'), 'listening');
-  cluster = await startCluster('--brokers 1 --replicas 1 --shards 1'.split(' '));
+  cluster = await startCluster('--brokers 1 --replicas 1 --shards 1 --services off'.split(' '));
   // The agent watches the machine that runs the tests, whose own trouble is not the subject here.
   const { rules } = (await cluster.json('/api/v1/alerts/rules')) as Json<'RuleList'>;
   const others = rules.filter(({ name }) => name !== 'check-down');
@@ -105,6 +106,28 @@ test('it is not green while an answer fails, is incomplete, or does not come', a
   await late.getByText('The state of the brokers is not known').waitFor();
   await late.getByText('last known: up').waitFor();
   await late.close();
+});
+
+test('a service that is only found takes the green away, until somebody dismisses it', async () => {
+  const services = [{ name: 'redis', port: 6379, state: 'found', remedy: '--watch <all>' }] as const;
+  const { hosts } = (await cluster.json('/api/v1/hosts')) as Json<'HostList'>;
+  const withRedis = hosts.map((host) => ({ ...host, services }));
+  await alter('hosts', (list: object) => ({ ...list, hosts: withRedis }));
+  let dismissed = false;
+  await page.route('**/api/v1/services/dismissals', (route) => {
+    dismissed = (route.request().postDataJSON() as Json<'DismissalChange'> | null)?.dismissed ?? dismissed;
+    return route.fulfill({ json: { dismissals: dismissed ? coverageOf(withRedis) : [], complete: true } });
+  });
+  await page.goto(cluster.url);
+  await verdict('warn', 'is not watched');
+  await page.getByText('--watch <all>').waitFor();
+  await page.getByRole('button', { name: 'Dismiss… redis' }).click();
+  await page.getByRole('button', { name: 'Dismiss', exact: true }).click();
+  await verdict('ok', 'Dismissed, and not watched: redis');
+  await page.getByRole('link', { name: 'Services 1 dismissed' }).click();
+  await page.getByText('Dismissed · 1 service').click();
+  await page.getByRole('button', { name: 'Undo redis' }).click();
+  await page.getByText('Not watched · 1 service').waitFor();
 });
 
 test('one healthy server shows its upkeep, and nothing amber', async () => {

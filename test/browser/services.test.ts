@@ -166,9 +166,8 @@ test('hints follow the agent without a reload, and a step for several services i
   assert.equal(await hints(), []);
 });
 
-test('a stopped exporter comes first with its reason, and marks the tab', async () => {
-  const reason =
-    'It has stopped; if it was removed on purpose, delete /var/lib/vedette/agent/services/mysqld_exporter-9104.';
+test('a stopped exporter comes first with its reason, marks the tab, and can be forgotten', async () => {
+  const reason = 'It has stopped.';
   services = [
     { name: 'nginx', port: 80, state: 'read', reason: 'nginx_exporter reads it.' },
     { name: 'nginx_exporter', port: 9113, state: 'read' },
@@ -177,6 +176,14 @@ test('a stopped exporter comes first with its reason, and marks the tab', async 
   await page.getByText(reason).waitFor();
   assert.is((await rowsOf('Services'))[0], `mysqld_exporter ${reason} down 9104`);
   await tab('Services has a problem').waitFor();
+  await page.route('**/api/v1/services/forget', (route) => {
+    const json = route.request().postDataJSON() as Json<'ServiceId'>;
+    services = services.filter(({ name, port }) => name !== json.name || port !== json.port);
+    return route.fulfill({ json });
+  });
+  await page.getByRole('button', { name: 'Forget mysqld_exporter' }).click();
+  await page.getByRole('button', { name: 'Forget', exact: true }).click();
+  await page.getByText(reason).waitFor({ state: 'detached' });
 });
 
 test('units, drives and scripts are lists with the broken ones first, and none of their states is a chart', async () => {

@@ -27,6 +27,8 @@ const NOT_CALLED: readonly RouteKey[] = [
   'GET /api/v1/install',
   'GET /download/{processor}',
   'POST /api/v1/login/headers',
+  // It needs an agent with a service that has stopped (test/sim/service-routes.test.ts).
+  'POST /api/v1/services/forget',
 ];
 
 type Texts = Readonly<Record<string, string>>;
@@ -123,6 +125,8 @@ async function manageCluster({ call }: Client): Promise<void> {
   const ofBroker = { params: { id: 'broker-1' } };
   await broker.call('PUT /api/v1/upkeep/backups/{id}', { ...ofBroker, body: { event: 'ended', directory: '/srv' } });
   await call('GET /api/v1/upkeep');
+  const services = [{ host: 'web-1', name: 'redis', port: 6379 }];
+  await call('POST /api/v1/services/dismissals', { body: { services, dismissed: false } });
   await broker.call('DELETE /api/v1/upkeep/backups/{id}', ofBroker);
   await broker.call('DELETE /api/v1/upkeep/dashboards');
   const { id } = await call('POST /api/v1/tokens', { body: { role: 'agent', name: 'a', hosts: ['web-*'] } });

@@ -2,6 +2,9 @@
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json } from '../../src/actors/api/table/json.ts';
+import { checkCoverage } from '../../src/cli/doctor/check-services.ts';
+import { coverageText } from '../../src/cli/services/coverage-text.ts';
+import { coverageOf, type Dismissal } from '../../src/core/services/coverage.ts';
 import { type Facts, problemsOf, verdictOf } from '../../web/src/pages/overview/verdict.ts';
 import { kindsOfChecks, kindsOfHosts } from '../../web/src/pages/overview/watched.ts';
 import {
@@ -39,9 +42,10 @@ const check = (name: string, fields: Partial<Json<'Check'>> = {}) =>
   ({ name, url: 'https://shop.example', state: 'up', ...fields }) as Json<'Check'>;
 const receiver = (fields: Partial<Json<'Receiver'>> = {}) => ({ kind: 'webhook', ...fields }) as Json<'Receiver'>;
 
-type Case = Partial<Facts> & { hosts?: Json<'Host'>[]; checks?: Json<'Check'>[] };
+type Case = Partial<Facts> & { hosts?: Json<'Host'>[]; checks?: Json<'Check'>[]; dismissals?: Dismissal[] };
 
-function verdictIn({ hosts = [host('db-1')], checks = [], alerts = [], ...facts }: Case) {
+function verdictIn({ hosts = [host('db-1')], checks = [], alerts = [], dismissals, ...facts }: Case) {
+  const services = coverageOf(hosts, dismissals, alerts);
   return verdictOf({
     nowMs: NOW,
     isLoading: false,
@@ -50,7 +54,9 @@ function verdictIn({ hosts = [host('db-1')], checks = [], alerts = [], ...facts 
     alerts,
     problems: problemsOf(alerts, NOW),
     lastEndedMs: null,
-    things: Object.values({ ...kindsOfHosts(hosts), ...kindsOfChecks(checks) }).flatMap(({ things }) => things),
+    things: Object.values({ ...kindsOfHosts(hosts, services), ...kindsOfChecks(checks) }).flatMap(
+      ({ things }) => things,
+    ),
     brokersDown: 0,
     receivers: [receiver()],
     ...facts,
@@ -98,6 +104,62 @@ test('what is down is named, also if its rule is off', () => {
   assert.is(says({ brokersDown: 1 }), 'warn: 1 broker is down');
   const silenced = { hosts: [host('db-1', { state: 'offline' })], alerts: [alert('db-1', { state: 'silenced' })] };
   assert.is(says(silenced), 'none: Only silenced alerts are active');
+});
+
+const REDIS = { name: 'redis', port: 6379, state: 'found', reason: 'It may not.', remedy: '--watch all' } as const;
+const withServices = (...services: Json<'Host'>['services']) => [host('db-1', { services })];
+
+test('it is not green while a service is only found, but it is without the figures of one', () => {
+  assert.is(says({ hosts: withServices(REDIS) }), 'warn: redis on db-1 is not watched');
+  assert.is(
+    says({ hosts: withServices(REDIS, { ...REDIS, port: 1, state: 'refused' }) }),
+    'warn: 2 services are not watched',
+  );
+  assert.is(says({ hosts: withServices({ ...REDIS, downOnly: true }) }), 'ok: Everything is all right');
+  assert.is(says({ hosts: withServices({ ...REDIS, downOnly: true, down: true }) }), 'warn: redis on db-1 is down');
+});
+
+test('a dismissal hides only the service that the user saw', () => {
+  const hosts = withServices(REDIS);
+  const dismissals = coverageOf(hosts);
+  assert.is(says({ hosts, dismissals }), 'ok: Everything is all right');
+  assert.ok(verdictIn({ hosts, dismissals }).lines.includes('Dismissed, and not watched: redis on db-1.'));
+  const others = [
+    [host('db-2', { services: [REDIS] })],
+    [host('db-1', { services: [REDIS], firstSeen: NOW })],
+    withServices({ ...REDIS, port: 6380 }),
+    withServices({ ...REDIS, container: 'cache' }),
+  ];
+  for (const other of others) assert.match(says({ hosts: other, dismissals }), 'is not watched');
+  const ofFigures = coverageOf(withServices({ ...REDIS, downOnly: true }));
+  assert.match(says({ hosts, dismissals: ofFigures }), 'is not watched');
+});
+
+test('a service with a critical alert is not up, and its twin is', () => {
+  const hosts = withServices({ ...REDIS, state: 'read', unit: 'a.service' }, { ...REDIS, state: 'read', port: 6380 });
+  const refuses = alert('a', { host: 'db-1', severity: 'critical', labels: { job: 'redis', port: '6379' } });
+  const cases: [Partial<Json<'Alert'>>, string][] = [
+    [{}, 'failing,up'],
+    [{ state: 'silenced' }, 'failing,up'],
+    [{ labels: { 'systemd.unit.name': 'a.service' } }, 'failing,up'],
+    [{ service: 'redis', serviceDown: true, labels: { job: 'redis_exporter', port: '9121' } }, 'down,down'],
+    [{ severity: 'warning' }, 'up,up'],
+    [{ state: 'pending' }, 'up,up'],
+    [{ host: 'db-2' }, 'up,up'],
+  ];
+  for (const [fields, expected] of cases)
+    assert.is(String(coverageOf(hosts, [], [{ ...refuses, ...fields }]).map(({ health }) => health)), expected);
+});
+
+test('doctor and the installer name each step once, also for a thousand hosts', () => {
+  const fleet = Array.from({ length: 1_000 }, (_, at) => host(`db-${at}`, { services: [REDIS] }));
+  const findings = checkCoverage({ services: coverageOf(fleet), lacking: 'b2 is away' });
+  assert.equal(
+    findings.map(({ text }) => text),
+    ['Not watched: redis on db-0, db-1, db-2 and 997 more', 'The list is incomplete: b2 is away'],
+  );
+  const own = coverageOf(withServices(REDIS, { name: 'nginx', port: 80, state: 'read' }));
+  assert.is(coverageText(own), 'Watched: nginx\nNot watched: redis on db-1\n  It may not.\n  --watch all\n');
 });
 
 test('the worst alert is the headline, unless one as bad holds it back, or somebody has taken it before', () => {

@@ -123,7 +123,13 @@ export function createAgentQuestions(
     logAgent(hello, isOverdue) {
       const hostId = hello?.hostId ?? '';
       if (hostId === '' || isOwnHost(hostId)) return null;
-      return { hostId, access: hello?.logs ?? 0, isOverdue, ask: askLogs, ...(hello?.forgets && { forget: askToForget }) };
+      return {
+        hostId,
+        access: hello?.logs ?? 0,
+        isOverdue,
+        ask: askLogs,
+        ...(hello?.forgets && { forget: askToForget }),
+      };
     },
     take({ machines, logs, forget }) {
       if (forget) waiting.get(`forget${forget.number}`)?.settle(forget);

@@ -67,7 +67,9 @@ async function list(values: Values, [pattern, extra]: Words): Promise<number> {
     cell(health, STYLES[health]),
     cell(WATCHED[watch]),
   ]);
-  print(rows.length === 0 ? 'No service is known.\n' : table(['host', 'service', 'port', 'state', 'watched for'], rows));
+  print(
+    rows.length === 0 ? 'No service is known.\n' : table(['host', 'service', 'port', 'state', 'watched for'], rows),
+  );
   for (const gap of gapsOf(services)) print(`\n${gapText(gap)}`);
   if (lacking !== '') print(`\nThe list is incomplete: ${printable(lacking)}.\n`);
   return 0;

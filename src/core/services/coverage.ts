@@ -66,6 +66,9 @@ const dismissalKey = (one: Dismissal): string => `${one.watch} ${one.firstSeen} 
 export const watchOf = ({ state, downOnly }: HostService): Watch =>
   downOnly ? 'down' : state === 'read' ? 'full' : 'none';
 
+/** Its agent has the last word, because a server that only hangs is down, too. */
+export const canBeForgotten = (service: HostService): boolean => service.down === true && watchOf(service) !== 'none';
+
 /** True if an alert of its host has fired for this service, its unit or its container. */
 export function isAlertOf({ name, port, unit, container }: HostService, alert: ListedAlert): boolean {
   const { labels, service, state } = alert;
@@ -73,7 +76,7 @@ export function isAlertOf({ name, port, unit, container }: HostService, alert: L
   if (unit !== undefined && labels['systemd.unit.name'] === unit) return true;
   if (container !== undefined && labels['container.name'] === container) return true;
   // The series of an exporter have its own port, so they count for each server of the kind.
-  const isOfAnother = labels['job'] === name && (labels['port'] ?? `${port}`) !== `${port}`;
+  const isOfAnother = port > 0 && labels['job'] === name && (labels['port'] ?? `${port}`) !== `${port}`;
   return (service || labels['job']) === name && !isOfAnother;
 }
 
@@ -105,7 +108,13 @@ export function coverageOf(
     const health = healthOf(service, host, alertsByHost.get(host.hostId) ?? []);
     const hasTwin = host.services.some((other) => other.name === name && other.port !== port);
     const title = hasTwin && port > 0 ? `${name} ${port}` : name;
-    return { ...own, ...service, title, dismissed, health: dismissed && health === 'not watched' ? 'dismissed' : health };
+    return {
+      ...own,
+      ...service,
+      title,
+      dismissed,
+      health: dismissed && health === 'not watched' ? 'dismissed' : health,
+    };
   }
 
   const present = hosts.filter(({ state }) => state !== 'removed' && state !== 'retired');
@@ -116,10 +125,10 @@ export function coverageOf(
 export const hasGap = (service: HostService): boolean =>
   watchOf(service) === 'none' || Boolean(service.downOnly && !service.down && (service.reason ?? service.remedy));
 
-/** Leaves out what is dismissed. What is not watched at all comes first, and then the larger gap. */
-export function gapsOf(covered: readonly Covered[]): Gap[] {
+/** What is not watched at all comes first, and then the larger gap. @param dismissed chooses the dismissed or the others. */
+export function gapsOf(covered: readonly Covered[], dismissed = false): Gap[] {
   const groups = new Map<string, Omit<Gap, 'reason'> & { readonly services: Covered[] }>();
-  for (const service of covered.filter((one) => hasGap(one) && !one.dismissed)) {
+  for (const service of covered.filter((one) => hasGap(one) && one.dismissed === dismissed)) {
     const { watch, remedy = '', reason } = service;
     cached(groups, `${watch} ${remedy || reason}`, () => ({ watch, remedy, services: [] })).services.push(service);
   }

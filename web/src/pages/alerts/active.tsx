@@ -99,9 +99,8 @@ const Calm = (props: { rules: number }) => (
       <span class="all-well" aria-hidden="true">
         ✓
       </span>
-      <h2>All is well</h2>
+      <h2>No alert is firing</h2>
       <p class="muted">
-        No alert is firing.{' '}
         <Show when={props.rules > 0}>
           <a href={link('/alerts?tab=rules')}>{count(props.rules, 'rule is', 'rules are')} on.</a>
         </Show>

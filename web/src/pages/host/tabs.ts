@@ -63,7 +63,9 @@ function thingsIn({ states }: ShownHost, tab: Tab): readonly Thing[] {
 
 function tonesIn(host: ShownHost, tab: Tab): Tone[] {
   if (tab === 'services')
-    return host.found().map(({ state, down }) => (down ? 'bad' : state === 'refused' ? 'warn' : undefined));
+    return host
+      .found()
+      .map(({ state, down, downOnly }) => (down ? 'bad' : state === 'refused' && !downOnly ? 'warn' : undefined));
   return (tab === 'containers' ? host.containers() : thingsIn(host, tab)).map(({ tone }) => tone);
 }
 

@@ -10,7 +10,7 @@ import { may } from '../../store/session.ts';
 import { serverNow } from '../../stream/connection.ts';
 import type { OverviewData } from './overview-data.ts';
 import { namesText } from './verdict.ts';
-import { byTone, type Check, checkThing, isJob, type Kind } from './watched.ts';
+import { byTone, type Check, checkThing, isJob, isSetAside, type Kind } from './watched.ts';
 
 const CHECKS = 7;
 const CHANGES = 5;
@@ -21,16 +21,16 @@ const RARELY_MS = 30_000;
 const DEMO_BROKERS = 3;
 
 function Tile(props: { kind: Kind; isKnown: boolean }) {
-  // What is paused is not counted as long as there is something else.
-  const worst = () => props.kind.things.find(({ state }) => state !== 'paused') ?? props.kind.things[0];
+  // What is paused or dismissed is not counted as long as there is something else.
+  const worst = () => props.kind.things.find((one) => !isSetAside(one)) ?? props.kind.things[0];
   const alike = createMemo(() => props.kind.things.filter(({ state }) => state === worst()?.state));
   const tone = () => (props.isKnown ? (worst()?.tone ?? 'none') : 'none');
   const isOne = () => tone() !== 'ok' && alike().length === 1;
   function detail(): string {
     if (!props.isKnown || alike().length === 0) return '';
     if (tone() !== 'ok') return namesText(alike().map(({ name }) => name));
-    const paused = props.kind.things.length - alike().length;
-    return paused > 0 ? `${paused} paused` : '';
+    const aside = props.kind.things.filter(isSetAside);
+    return aside.length > 0 ? `${aside.length} ${aside[0]?.state}` : '';
   }
   return (
     <a href={link((isOne() && worst()?.path) || props.kind.path)} data-tone={tone()}>

@@ -7,6 +7,7 @@ import { activeAlerts, alertsLoader, isComplete, pastAlerts } from '../../store/
 import { clusterHealth, isClusterUnavailable, isOverloaded } from '../../store/cluster.ts';
 import type { Fleet } from '../../store/fleet.ts';
 import { linkState, serverNow } from '../../stream/connection.ts';
+import { createCoverage } from '../services/coverage-data.ts';
 import { type Facts, problemsOf, verdictOf } from './verdict.ts';
 import { byTone, kindsOfChecks, kindsOfHosts } from './watched.ts';
 
@@ -42,6 +43,7 @@ export function createOverviewData(fleet: Fleet) {
     () => request('GET /api/v1/alerts/receivers'),
     () => 2 * EVERY_MS,
   );
+  const coverage = createCoverage(fleet);
   const openedMs = serverNow();
   // A hidden page asks nothing, so its answers are old when it is shown again.
   const [shownMs, setShownMs] = createSignal(Date.now());
@@ -86,7 +88,7 @@ export function createOverviewData(fleet: Fleet) {
     ...[clusterDoubt(), linkState() === 'lost' ? 'The connection for live data is lost.' : ''].filter(Boolean),
   ];
 
-  const ofHosts = createMemo(() => kindsOfHosts(fleet.hosts));
+  const ofHosts = createMemo(() => kindsOfHosts(fleet.hosts, coverage.services()));
   const ofChecks = createMemo(() => kindsOfChecks(checks.answer()?.checks ?? []));
   const things = createMemo(() =>
     Object.values({ ...ofChecks(), ...ofHosts() })
@@ -98,7 +100,7 @@ export function createOverviewData(fleet: Fleet) {
     browserNow();
     return verdictOf({
       nowMs: serverNow(),
-      isLoading: Object.values(flaws).some((of) => of() === null),
+      isLoading: Object.values(flaws).some((of) => of() === null) || (coverage.isLoading() && isPatient()),
       lost: lost(),
       doubts: doubts(),
       problems: problems(),
@@ -110,7 +112,16 @@ export function createOverviewData(fleet: Fleet) {
     });
   });
   const isKnown = (what: keyof typeof flaws) => flaws[what]() === '' && lost() === null;
-  return { verdict, problems, ofHosts, ofChecks, checks: checks.answer, receivers: receivers.answer, isKnown };
+  return {
+    verdict,
+    problems,
+    coverage,
+    ofHosts,
+    ofChecks,
+    checks: checks.answer,
+    receivers: receivers.answer,
+    isKnown,
+  };
 }
 
 export type OverviewData = ReturnType<typeof createOverviewData>;

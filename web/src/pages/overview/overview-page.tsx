@@ -3,6 +3,7 @@ import './overview.css';
 import { request } from '../../parts/api.ts';
 import { createPolled } from '../../parts/polled.ts';
 import type { Page } from '../page.ts';
+import { Gaps } from '../services/gaps.tsx';
 import { FailureDemo, Itself, LatestChanges, SitesAndJobs, Tiles } from './boxes.tsx';
 import { FirstSteps } from './first-steps.tsx';
 import { createShownFleet, FleetSummary } from './fleet-summary.tsx';
@@ -10,6 +11,7 @@ import { createOverviewData } from './overview-data.ts';
 import { VerdictCard } from './verdict-card.tsx';
 
 const UPKEEP_EVERY_MS = 30_000;
+const GAPS_SHOWN = 3;
 
 function Overview() {
   const shown = createShownFleet();
@@ -23,6 +25,7 @@ function Overview() {
       <VerdictCard data={data} />
       <FailureDemo />
       <Tiles data={data} />
+      <Gaps data={data.coverage} services={data.coverage.services()} most={GAPS_SHOWN} isBrief />
       <FirstSteps data={data} upkeep={upkeep.answer()} />
       <div class="overview-columns">
         <div>

@@ -1,8 +1,9 @@
-// The sentence at the top of the first page. It is green only if every answer is fresh and complete, nothing is wrong, and somebody would be told.
+// The sentence at the top of the first page. It is green only if every answer is fresh and complete, nothing is wrong, all that was found is
+// watched or dismissed, and somebody would be told.
 import { rankOf, urgencyOf } from '../../../../src/core/alerts/severity.ts';
 import type { Json } from '../../parts/api.ts';
 import { count, duration, whenText } from '../../parts/format.ts';
-import type { Thing, Tone } from './watched.ts';
+import { isSetAside, SERVICES_PATH, type Thing, type Tone } from './watched.ts';
 
 type Alert = Json<'Alert'>;
 
@@ -81,16 +82,20 @@ function withoutAlerts(facts: Facts, untold: string): Verdict {
   const { alerts, things, brokersDown, lastEndedMs, nowMs } = facts;
   const silenced = alerts.filter(({ state }) => state === 'silenced');
   const excused = new Set(silenced.flatMap(({ hostId, host }) => [hostId, host]));
-  const paused = things.filter(({ state }) => state === 'paused').map(({ name }) => name);
+  const namesIn = (wanted: string) => things.filter(({ state }) => state === wanted).map(({ name }) => name);
+  const paused = namesIn('paused');
+  const dismissed = namesIn('dismissed');
+  const unwatched = namesIn('not watched');
   const pending = alerts.filter(({ state }) => state === 'pending').length;
   const lines = [
     untold,
     silenced.length === 0 ? '' : `Silenced: ${namesText(silenced.map(({ text }) => text))}.`,
     paused.length === 0 ? '' : `Paused: ${namesText(paused)}.`,
+    dismissed.length === 0 ? '' : `Dismissed, and not watched: ${namesText(dismissed)}.`,
     pending === 0 ? '' : `${count(pending, 'alert is', 'alerts are')} pending.`,
   ];
   const [unwell, ...others] = things.filter(
-    ({ tone, state, subject }) => tone !== 'ok' && state !== 'paused' && !excused.has(subject),
+    (one) => one.tone !== 'ok' && one.state !== 'not watched' && !isSetAside(one) && !excused.has(one.subject),
   );
   if (brokersDown > 0)
     return { tone: 'warn', title: `${count(brokersDown, 'broker is', 'brokers are')} down`, path: '/cluster', lines };
@@ -99,6 +104,10 @@ function withoutAlerts(facts: Facts, untold: string): Verdict {
     const tone = unwell.tone === 'none' ? 'none' : 'warn';
     const about = [unwell.reason ? `Reason: ${unwell.reason}.` : '', `No alert has fired for it.${also}`];
     return { tone, title: sentence(unwell), path: unwell.path, lines: [...about, ...lines] };
+  }
+  if (unwatched.length > 0) {
+    const subject = unwatched.length === 1 ? `${unwatched[0]} is` : `${count(unwatched.length, 'service')} are`;
+    return { tone: 'warn', title: `${subject} not watched`, path: SERVICES_PATH, lines };
   }
   if (things.length === 0) return { tone: 'none', title: 'Nothing is watched yet', lines };
   if (untold !== '')

@@ -1,4 +1,5 @@
-// Counts what is watched, by kind, and names what is not well. It goes by states and not by alerts, because a rule may be off.
+// Counts what is watched, by kind, and names what is not well. It goes by states and not only by alerts, because a rule may be off.
+import type { Covered } from '../../../../src/core/services/coverage.ts';
 import type { Json } from '../../parts/api.ts';
 import { type Host, hostName } from '../../store/host.ts';
 
@@ -58,18 +59,28 @@ export function checkThing(check: Check): Thing {
   return { ...about, state: isJob(check) ? 'on time' : 'up', tone: 'ok' };
 }
 
-function serviceThings({ hostId, services, state, current }: Host): Thing[] {
-  return services
-    .filter((service) => service.state === 'read')
-    .map(({ name: program, port, down }) => {
-      const hasTwin = services.filter((other) => other.name === program).length > 1;
-      const name = hasTwin && port ? `${program} ${port}` : program;
-      const about = { name: `${name} on ${hostName(hostId)}`, subject: hostId, path: `${pathOf(hostId)}?tab=services` };
-      // The last word of an agent that has gone says nothing about its services now.
-      if (!current || (state !== 'online' && state !== 'suspect')) return { ...about, state: 'unknown', tone: 'none' };
-      return down ? { ...about, state: 'down', tone: 'bad' } : { ...about, state: 'up', tone: 'ok' };
-    });
-}
+export const SERVICES_PATH = '/targets?kind=service';
+
+const SERVICE_TONES: Readonly<Record<Covered['health'], Tone>> = {
+  down: 'bad',
+  failing: 'bad',
+  'not watched': 'warn',
+  unknown: 'none',
+  dismissed: 'none',
+  up: 'ok',
+};
+
+export const serviceThing = ({ title, host, health }: Covered): Thing => ({
+  name: `${title} on ${hostName(host)}`,
+  subject: host,
+  // Only the list of all services can undo a dismissal.
+  path: health === 'dismissed' ? SERVICES_PATH : `${pathOf(host)}?tab=services`,
+  state: health,
+  tone: SERVICE_TONES[health],
+});
+
+/** True if a user has said that it need not be watched. */
+export const isSetAside = ({ state }: Thing): boolean => state === 'paused' || state === 'dismissed';
 
 export const byTone = (a: { readonly tone: Tone }, b: { readonly tone: Tone }): number =>
   WORST_FIRST.indexOf(a.tone) - WORST_FIRST.indexOf(b.tone);
@@ -78,12 +89,14 @@ const kind = (title: string, path: string, things: Thing[]): Kind => ({ title, p
 
 export const isWatched = ({ state }: Host): boolean => !GONE.has(state);
 
-export function kindsOfHosts(all: readonly Host[]): Record<'hosts' | 'services' | 'targets', Kind> {
+export function kindsOfHosts(
+  all: readonly Host[],
+  services: readonly Covered[],
+): Record<'hosts' | 'services' | 'targets', Kind> {
   const ofKind = (wanted: Host['kind']) => all.filter((host) => host.kind === wanted && isWatched(host));
-  const hosts = ofKind('host');
   return {
-    hosts: kind('Hosts', '/hosts', hosts.map(hostThing)),
-    services: kind('Services', '/targets', hosts.flatMap(serviceThings)),
+    hosts: kind('Hosts', '/hosts', ofKind('host').map(hostThing)),
+    services: kind('Services', SERVICES_PATH, services.map(serviceThing)),
     targets: kind('Targets', '/targets?kind=target', ofKind('target').map(hostThing)),
   };
 }

@@ -1,8 +1,11 @@
 // The targets of agents, with a card for each job. Failing jobs and targets come first, and long lists show only their beginning.
 import { createMemo, createSignal, For, Match, Show, Switch } from 'solid-js';
 import { cached } from '../../../../src/core/cached.ts';
+import { coverageOf, namesOfServices } from '../../../../src/core/services/coverage.ts';
 import { link, query, setQuery } from '../../frame/address.ts';
 import { count, inOrder } from '../../parts/format.ts';
+import { createFleet } from '../../store/fleet.ts';
+import { SERVICES_PATH } from '../overview/watched.ts';
 import { HealthMark, TargetRow } from './target-row.tsx';
 import { targetView, TargetViews } from './target-views.tsx';
 import { createTargetsData, HEALTHS, kubernetesName, searchText, type Target } from './targets-data.ts';
@@ -67,18 +70,29 @@ const ObjectProblems = (props: { texts: readonly string[] }) => (
   </details>
 );
 
-const Nothing = (props: { isDropped: boolean }) => (
-  <section class="card empty">
-    <Show when={!props.isDropped} fallback={<h2>Relabelling drops no target</h2>}>
-      <h2>No agent scrapes a target</h2>
-      <p class="muted">
-        Targets that send their samples by remote write or OTLP are under{' '}
-        <a href={link('/targets?kind=target')}>All sources</a>. To scrape those of a Prometheus, give an agent its file:
-      </p>
-      <code>vedette agent --scrape-config prometheus.yml</code>
-    </Show>
-  </section>
-);
+function Nothing(props: { isDropped: boolean }) {
+  const fleet = createFleet(() => []);
+  const found = createMemo(() => coverageOf(fleet.hosts));
+  return (
+    <section class="card empty">
+      <h2>{props.isDropped ? 'Relabelling drops no target' : 'No agent scrapes a target'}</h2>
+      <Show when={!props.isDropped && found().length > 0}>
+        <p class="muted">
+          Agents have found {namesOfServices(found())}. <a href={link(SERVICES_PATH)}>Services</a> says how to watch
+          them.
+        </p>
+      </Show>
+      <Show when={!props.isDropped && fleet.isLoaded() && found().length === 0}>
+        <p class="muted">
+          Targets that send their samples by remote write or OTLP are under{' '}
+          <a href={link('/targets?kind=target')}>All sources</a>. To scrape those of a Prometheus, give an agent its
+          file:
+        </p>
+        <code>vedette agent --scrape-config prometheus.yml</code>
+      </Show>
+    </section>
+  );
+}
 
 function List(props: { state: 'active' | 'dropped' }) {
   const data = createTargetsData(props.state);

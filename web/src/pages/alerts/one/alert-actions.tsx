@@ -1,5 +1,6 @@
 // The buttons on the page of an alert. Operators acknowledge and silence it; admins also end it, and change its rule.
-import { createSignal, Show } from 'solid-js';
+import { createResource, createSignal, Show } from 'solid-js';
+import { canBeForgotten, isAlertOf } from '../../../../../src/core/services/coverage.ts';
 import { request } from '../../../parts/api.ts';
 import { FormDialog } from '../../../parts/form-dialog.tsx';
 import { whenText } from '../../../parts/format.ts';
@@ -8,6 +9,7 @@ import { RuleDialog, type RuleDraft } from '../../../parts/rule-dialog.tsx';
 import { Segmented } from '../../../parts/segmented.tsx';
 import { activeAlerts, type Alert, reloadAlerts } from '../../../store/alerts.ts';
 import { may } from '../../../store/session.ts';
+import { ForgetService } from '../../services/forget-service.tsx';
 import { Acknowledge } from '../acknowledge.tsx';
 import type { AlertsData, RuleAnswer } from '../alerts-data.ts';
 import { endOf, untilText } from '../silence-text.ts';
@@ -54,6 +56,21 @@ function statusOf({ acknowledged, escalations, firedMs }: Alert, silencedUntil: 
   return `${firedMs > 0 ? 'Not acknowledged.' : 'It has not fired yet.'}${silenced || ahead}`;
 }
 
+/** Only the host knows whether the alert is about a service of its agent. */
+function Forget(props: { alert: Alert }) {
+  const [host] = createResource(
+    () => props.alert.host || undefined,
+    (id) => request('GET /api/v1/hosts/{id}', { params: { id } }).catch(() => undefined),
+  );
+  const gone = () =>
+    host.latest?.services.find(
+      (one) => canBeForgotten(one) && one.name === props.alert.labels['job'] && isAlertOf(one, props.alert),
+    );
+  return (
+    <Show when={gone()}>{(one) => <ForgetService host={props.alert.host} name={one().name} port={one().port} />}</Show>
+  );
+}
+
 /** Undo is apart from Acknowledge, so that a double tap is harmless. */
 export function AlertActions(props: { alert: Alert; data: AlertsData }) {
   let bar!: HTMLDivElement;
@@ -79,6 +96,9 @@ export function AlertActions(props: { alert: Alert; data: AlertsData }) {
           <button type="button" onClick={() => (ownSilences().length > 0 ? void endSilences() : setSilencing(true))}>
             {ownSilences().length > 0 ? 'End silence' : 'Silence…'}
           </button>
+        </Show>
+        <Show when={props.alert.labels['job']}>
+          <Forget alert={props.alert} />
         </Show>
         <p>
           <span role="status">{statusOf(props.alert, endOf(silences()))}</span>

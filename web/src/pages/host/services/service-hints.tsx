@@ -1,7 +1,9 @@
-// The steps that make the agent read the services that it has found. All texts come from the agent.
+// The steps that make the agent read the services that it has found, or forget one. Reasons and commands come from the agent.
 import { createMemo, Index, Show } from 'solid-js';
+import { canBeForgotten, hasGap } from '../../../../../src/core/services/coverage.ts';
 import { CopyCommand } from '../../../parts/copy-command.tsx';
 import type { Host } from '../../../store/host.ts';
+import { ForgetService } from '../../services/forget-service.tsx';
 import './service-hints.css';
 import { SERVICES } from './service-list.ts';
 
@@ -18,31 +20,44 @@ export function titleOf({ name, port }: Found, all: readonly Found[]): string {
 /** Services with the same state and remedy share a hint. */
 function hintsOf(all: readonly Found[]) {
   const groups = new Map<string, Found[]>();
-  for (const one of all.filter(({ state }) => state !== 'read')) {
-    const key = JSON.stringify([one.state, one.remedy, one.remedy ? '' : one.reason]);
+  for (const one of all.filter(hasGap)) {
+    const key = JSON.stringify([one.state, one.downOnly, one.remedy, one.remedy ? '' : one.reason]);
     groups.set(key, [...(groups.get(key) ?? []), one]);
   }
   return [...groups.values()].map((group) => {
-    const [{ state, remedy }] = group as [Found];
+    const [{ state, remedy, downOnly }] = group as [Found];
     const names = LIST.format(group.map((one) => titleOf(one, all)));
     const verb = state === 'refused' ? 'cannot be read' : group.length === 1 ? 'runs here' : 'run here';
     const reasons = new Set(group.flatMap(({ reason }) => reason ?? []));
-    return { state, remedy, text: `${names} ${verb}.`, reason: [...reasons].join(' ') };
+    const text = downOnly ? `Only outages of ${names} are watched.` : `${names} ${verb}.`;
+    return { state: downOnly ? 'down-only' : state, remedy, text, reason: [...reasons].join(' ') };
   });
 }
 
-export function ServiceHints(props: { services: readonly Found[] }) {
+export function ServiceHints(props: { hostId: string; services: readonly Found[] }) {
   const hints = createMemo(() => hintsOf(props.services));
   return (
-    <Index each={hints()}>
-      {(hint) => (
-        <div class="card service-hint" data-state={hint().state}>
-          <p>
-            <b>{hint().text}</b> <span class="muted">{hint().reason}</span>
-          </p>
-          <Show when={hint().remedy}>{(remedy) => <CopyCommand text={remedy()} />}</Show>
-        </div>
-      )}
-    </Index>
+    <>
+      <Index each={props.services.filter(canBeForgotten)}>
+        {(one) => (
+          <div class="card service-hint" data-state="down">
+            <p>
+              <b>{titleOf(one(), props.services)} is down.</b> <span class="muted">Was it removed on purpose?</span>
+            </p>
+            <ForgetService host={props.hostId} name={one().name} port={one().port} />
+          </div>
+        )}
+      </Index>
+      <Index each={hints()}>
+        {(hint) => (
+          <div class="card service-hint" data-state={hint().state}>
+            <p>
+              <b>{hint().text}</b> <span class="muted">{hint().reason}</span>
+            </p>
+            <Show when={hint().remedy}>{(remedy) => <CopyCommand text={remedy()} />}</Show>
+          </div>
+        )}
+      </Index>
+    </>
   );
 }

@@ -3,6 +3,7 @@ import { createMemo, For, Show } from 'solid-js';
 import { CHARTED } from '../../../../../gen/services/charted.ts';
 import { CHARTS } from '../../../../../gen/services/charts.ts';
 import type { ServiceChart, ServiceFacts } from '../../../../../src/core/services/tables.ts';
+import { hasGap, isAlertOf } from '../../../../../src/core/services/coverage.ts';
 import type { AlertMark } from '../../../charts/line-marks.ts';
 import { query } from '../../../frame/address.ts';
 import { Panel } from '../../../panels/panel.tsx';
@@ -69,13 +70,8 @@ function Charts({ host, service }: { host: ShownHost; service: ServiceFacts }) {
 
 /** @param found missing for a service of which only an exporter tells. */
 function stateOf(host: ShownHost, name: string, found?: Found): Pick<Thing, 'state' | 'tone'> {
-  const alerts = activeAlerts().filter(
-    ({ hostId, service, state, labels }) =>
-      hostId === host.id &&
-      service === name &&
-      (state === 'firing' || state === 'silenced') &&
-      (found === undefined || (labels['port'] ?? `${found.port}`) === `${found.port}`),
-  );
+  const service: Found = found ?? { name, port: 0, state: 'read' };
+  const alerts = activeAlerts().filter((alert) => alert.host === host.id && isAlertOf(service, alert));
   if (found?.down || alerts.some(({ serviceDown }) => serviceDown)) return { state: 'down', tone: 'bad' };
   if (alerts[0] !== undefined)
     return {
@@ -83,8 +79,9 @@ function stateOf(host: ShownHost, name: string, found?: Found): Pick<Thing, 'sta
       tone: alerts.some(isUrgent) ? 'bad' : 'warn',
     };
   if (found === undefined) return { state: 'from an exporter', tone: undefined };
+  if (found.downOnly) return { state: 'up, no figures', tone: 'ok' };
   if (found.state === 'refused') return { state: 'cannot be read', tone: 'warn' };
-  return found.state === 'read' ? { state: 'up', tone: 'ok' } : { state: 'found', tone: undefined };
+  return found.state === 'read' ? { state: 'up', tone: 'ok' } : { state: 'not watched', tone: undefined };
 }
 
 export function ServicesTab({ host }: { host: ShownHost }) {
@@ -97,7 +94,7 @@ export function ServicesTab({ host }: { host: ShownHost }) {
       name: titleOf(one, host.found()),
       ...stateOf(host, one.name, one),
       // The reasons of the others are in their hints.
-      detail: one.state === 'read' ? (one.reason ?? '') : '',
+      detail: hasGap(one) ? '' : (one.reason ?? ''),
       figures: [one.port > 0 ? `${one.port}` : '–', one.unit ?? one.container ?? '–'],
       ...(one.unit !== undefined && { unit: one.unit }),
     }));
@@ -127,7 +124,7 @@ export function ServicesTab({ host }: { host: ShownHost }) {
         columns={['Port', 'Runs in']}
         things={things()}
       />
-      <ServiceHints services={host.found()} />
+      <ServiceHints hostId={host.id} services={host.found()} />
       <Show when={chosen()} keyed>
         {(service) => <Charts host={host} service={service} />}
       </Show>
