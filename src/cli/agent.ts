@@ -24,7 +24,7 @@ import { limits } from '../core/limits.ts';
 import { splitSelectors } from '../core/names.ts';
 import { parseDuration } from '../core/units.ts';
 import { hasUnescapedLogin } from '../core/url-login.ts';
-import { containersFlag, startContainers } from './common/containers.ts';
+import { containersFlag, startContainers, withContainers } from './common/containers.ts';
 import { type Command, type Flag, isOn, type Values } from './common/flags.ts';
 import { httpOptionsOf, scrapeHttpFlags } from './common/http-flags.ts';
 import { annotateFlag, changesOf } from './common/host-changes.ts';
@@ -151,7 +151,8 @@ async function runAgent(values: Values): Promise<number> {
     const errorsFile = counterFileAt(`${directory}/unit-errors`, { mayWrite });
     const logs = startLogs?.({ clock, warn, containerLogs: containers?.logs });
     const naming = containers && { listContainers: containers.listContainers };
-    const found = services.start({ hostId, clock, warn, intervalMs: scrapeMs, ...naming });
+    const servers = services.start({ hostId, clock, warn, intervalMs: scrapeMs, ...naming });
+    const found = servers && withContainers(servers, containers, { clock, root: host.root, values });
     const { nodeMetrics, server } = node?.start({ hostId, clock, warn, ...host, ...naming }) ?? {};
     if (isInstalledAs('agent', values)) keepOwnList(directory, clock, found);
     return createAgent({

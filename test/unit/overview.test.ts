@@ -1,6 +1,7 @@
 // What the first page and the page "Upkeep" conclude from the answers of the brokers.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { withUnwatched } from '../../src/actors/agent/containers/unwatched-services.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
 import { checkCoverage } from '../../src/cli/doctor/check-services.ts';
 import { coverageText } from '../../src/cli/services/coverage-text.ts';
@@ -117,6 +118,13 @@ test('it is not green while a service is only found, but it is without the figur
   );
   assert.is(says({ hosts: withServices({ ...REDIS, downOnly: true }) }), 'ok: Everything is all right');
   assert.is(says({ hosts: withServices({ ...REDIS, downOnly: true, down: true }) }), 'warn: redis on db-1 is down');
+});
+
+test('it is not green while containers run without an engine that answers', () => {
+  const unwatched = () => [{ runtime: 'podman', count: 2, isRootless: false, problem: '' } as const];
+  const services = withUnwatched({ list: (): Json<'Host'>['services'] => [], stop() {} }, unwatched, null).list();
+  assert.is(says({ hosts: withServices(...services) }), 'warn: podman on db-1 is not watched');
+  assert.is(services[0]?.remedy, 'sudo systemctl enable --now podman.socket');
 });
 
 test('a dismissal hides only the service that the user saw', () => {

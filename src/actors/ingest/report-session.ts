@@ -196,11 +196,10 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
   }
 
   function receive(request: vedette.v1.ReportRequest): void {
-    const { hello: greeting, batch, heartbeat } = request;
-    if (greeting !== null && greeting !== undefined) return receiveHello(greeting);
+    if (request.hello) return receiveHello(request.hello);
     if (hello === null) throw invalidArgument('hello', 'the first request must be a Hello');
-    if (batch !== null && batch !== undefined) return receiveBatch(batch, hello);
-    if (heartbeat !== null && heartbeat !== undefined) return receiveHeartbeat(heartbeat, hello);
+    if (request.batch) return receiveBatch(request.batch, hello);
+    if (request.heartbeat) return receiveHeartbeat(request.heartbeat, hello);
     if (request.machines ?? request.logs ?? request.forget) return questions.take(request);
     throw invalidArgument('body', 'a request must have a hello, a batch or a heartbeat');
   }

@@ -1,9 +1,13 @@
 // Connects an agent to the container engines of its host.
+import type { AgentServices } from '../../actors/agent/agent.ts';
 import { type ContainerPorts, type ContainerWatcher, watchEngines } from '../../actors/agent/containers/containers.ts';
+import { withUnwatched } from '../../actors/agent/containers/unwatched-services.ts';
+import { countUnwatched } from '../../actors/agent/containers/unwatched.ts';
 import { counterFileAt } from '../../actors/agent/host/counter-file.ts';
 import { readWord } from '../../actors/agent/host/files.ts';
 import { findEngine, startOf } from '../../actors/transports/containers/find-engine.ts';
-import type { Flag } from './flags.ts';
+import { isInstalledAs } from '../install/paths.ts';
+import type { Flag, Values } from './flags.ts';
 
 export const containersFlag: Flag = {
   value: 'on|off',
@@ -30,3 +34,15 @@ export const startContainers = ({ clock, inspector, warn, root = '', directory, 
     startOf: (runtime) => startOf(runtime, root, process.env),
     fileOf: (runtime) => counterFileAt(`${directory}/containers-${runtime}`, { mayWrite }),
   });
+
+/** @param containers null with --containers off. */
+export function withContainers<Services extends AgentServices>(
+  services: Services,
+  containers: ContainerWatcher | null,
+  { clock, root = '', values }: Pick<Ports, 'clock' | 'root'> & { readonly values: Values },
+): Services {
+  if (containers !== null) return withUnwatched(services, () => containers.unwatched(), null);
+  const count = countUnwatched(root, clock);
+  const command = isInstalledAs('agent', values) ? 'sudo vedette install agent ' : '';
+  return withUnwatched(services, () => count([]), `${command}--containers on`);
+}

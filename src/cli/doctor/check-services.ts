@@ -1,5 +1,7 @@
 // The findings about services that agents have found.
-import { gapsOf, namesOfServices } from '../../core/services/coverage.ts';
+import { coverageOf, gapsOf, namesOfServices } from '../../core/services/coverage.ts';
+import { readOwnList } from '../common/own-list.ts';
+import type { Settings } from '../install/installed.ts';
 import { gapTitle, stepLines } from '../services/coverage-text.ts';
 import type { Coverage } from '../services/fetch-coverage.ts';
 import type { Finding } from './doctor.ts';
@@ -24,4 +26,11 @@ export function checkCoverage({ services, lacking }: Omit<Coverage, 'hostIds'>):
   if (gaps.length > GAPS_MAX) warn(`"vedette services" lists ${gaps.length - GAPS_MAX} more`);
   if (lacking !== '') warn(`The list is incomplete: ${lacking}`);
   return findings;
+}
+
+/** For a host with only an agent, whose token may read neither dismissals nor alerts. */
+export function checkOwnServices({ data }: Settings): Finding[] {
+  const services = data === undefined ? null : readOwnList(data);
+  const lacking = services === null ? 'the agent has not saved what it has found' : '';
+  return checkCoverage({ services: coverageOf([{ hostId: 'this host', services: services ?? [] }]), lacking });
 }

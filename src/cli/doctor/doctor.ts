@@ -10,7 +10,7 @@ import { installedRoles, installedSettings, type Settings } from '../install/ins
 import { fetchCoverage } from '../services/fetch-coverage.ts';
 import { checkBrokers } from './check-brokers.ts';
 import { checkCertificates, checkDisk, checkFileLimit, checkService, checkTimeSync } from './check-host.ts';
-import { checkCoverage } from './check-services.ts';
+import { checkCoverage, checkOwnServices } from './check-services.ts';
 import { checkHeartbeat, checkUpkeep } from './check-upkeep.ts';
 import { SUMMARIES } from '../summaries.ts';
 
@@ -61,6 +61,7 @@ async function runDoctor(values: Values): Promise<number> {
     ...(certs === undefined ? [] : checkCertificates(certs)),
     ...(await checkBrokers(seeds, () => adminCredentialsOf(credentials), !isOnlyAgent)),
   ];
+  if (isOnlyAgent) findings.push(...installed.flatMap(checkOwnServices));
   // An agent's token may not list receivers.
   if (seeds.length > 0 && !isOnlyAgent) {
     const asking = findBrokers({ ...credentials, text: () => seeds.join() });
