@@ -1,6 +1,6 @@
 title: MySQL
 forks: [MariaDB]
-tried: MariaDB, read by the agent
+tried: MariaDB 10.11 with mysqld_exporter 0.14; MySQL 8.4
 kind: database
 speaksFirst: true
 family: [mysqld, mariadb, mariadbd, percona, galera]
@@ -74,6 +74,7 @@ rules:
     since: release-0.4
     # Some exporters could never log in, and the upgrade that brings this rule must page nobody.
     needsSeenUp: true
+    note: It must have been up in the last 30 days
 
   restarting:
     since: release-0.4
@@ -93,6 +94,7 @@ rules:
     words: MySQL refuses connections
     message: "{service} refuses connections: {labels.cause}"
     why: New clients get an error. SHOW PROCESSLIST shows who holds the connections. End idle ones, use a pool, or raise the limit.
+    note: The server or an account is at its limit, or files or threads are lacking
     fires: { 'mysql_refusing_connections{cause="it is at max_connections"}': 1 }
     quiet: { 'mysql_refusing_connections{cause="it is at max_connections"}': 1 stale }
 
@@ -105,6 +107,7 @@ rules:
     words: MySQL uses more than {share} of its connections
     message: "{service} uses {value} of its connections: {labels.limit}"
     why: At the limit of the server or of an account, it refuses new clients. SHOW PROCESSLIST shows who holds them. Use a pool, or raise the limit.
+    note: The limits of accounts count, too
     fires:
       - { 'mysql_account_connections_ratio{limit="the limit of the account shop"}': 0.9 }
       - { mysql_global_status_threads_connected: 90, mysql_global_variables_max_connections: 100 }
@@ -158,6 +161,7 @@ rules:
     words: MySQL takes no writes
     message: "{service} takes no writes: {labels.cause}"
     why: Writes hang or fail. Free its disk, for example with PURGE BINARY LOGS. If it is read-only on purpose, delete its file in the folder `services` of the agent.
+    note: Its disk is full, or InnoDB or all transactions have become read-only
     needsAgent: true
     fires: { 'mysql_refusing_writes{cause="its disk is full"}': 1 }
     quiet: { 'mysql_refusing_writes{cause="its disk is full"}': 1 stale }

@@ -61,6 +61,7 @@ rules:
     words: nginx is full
     message: "{service} is full, and refuses connections: {labels.cause}"
     why: Visitors get errors, or wait. Raise worker_connections and worker_rlimit_nofile, or look for a slow upstream or slow clients.
+    note: Its workers are out of connections or files
     needsAgent: true
     fires: { 'nginx_refusing_connections{cause="it is at worker_connections"}': 1 }
     quiet: { 'nginx_refusing_connections{cause="it is at worker_connections"}': 1 stale }
@@ -77,6 +78,7 @@ rules:
     words: An upstream on the host of nginx has stopped
     message: "{service} answers with errors: its upstream {labels.upstream} has stopped"
     why: Nothing listens at that address any more, so its visitors get 502. Start the application, or remove it from the configuration.
+    note: It must be on loopback or a socket. Other upstreams need a [check](../checks.md)
     needsAgent: true
     fires: { 'nginx_upstream_down{upstream="127.0.0.1:3000"}': 1 }
     quiet: { 'nginx_upstream_down{upstream="127.0.0.1:3000"}': 1 stale }

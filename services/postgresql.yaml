@@ -65,6 +65,7 @@ rules:
     words: PostgreSQL refuses connections
     message: "{service} refuses connections: {labels.cause}"
     why: "New clients get an error. At a limit, pg_stat_activity shows who holds the connections: end idle ones, use a pool, or raise the limit. If a database or a role is closed for good, drop it."
+    note: The server or a database is at its limit, no process can start, or a database or role in use has been locked
     needsAgent: true
     fires: { 'pg_refusing_connections{cause="it is at max_connections"}': 1 }
     quiet: { 'pg_refusing_connections{cause="it is at max_connections"}': 1 stale }
@@ -79,6 +80,7 @@ rules:
     words: PostgreSQL takes no writes
     message: "{service} takes no writes: {labels.cause}"
     why: Writes hang or fail. Compare synchronous_standby_names with pg_stat_replication, or look at default_transaction_read_only. If it is read-only on purpose, delete its file in the folder `services` of the agent.
+    note: Commits wait for a synchronous standby, or a primary or database has become read-only
     needsAgent: true
     fires: { 'pg_refusing_writes{cause="it is read-only"}': 1 }
     quiet: { 'pg_refusing_writes{cause="it is read-only"}': 1 stale }
@@ -95,6 +97,7 @@ rules:
     words: Queries have waited more than {n} s for a lock
     message: "Queries hang in the database {labels.datname} of {service}: they wait for a lock"
     why: "Their clients wait, or time out. pg_blocking_pids() names the session that has the lock: often a migration, or a transaction that was left open."
+    note: Advisory locks, `VACUUM` and `CREATE INDEX CONCURRENTLY` may wait
     needsAgent: true
     fires: { 'pg_lock_wait_seconds{datname="shop"}': 45 }
     quiet: { 'pg_lock_wait_seconds{datname="shop"}': 5 }
@@ -127,6 +130,7 @@ rules:
     words: PostgreSQL uses more than {share} of its connections
     message: "{service} uses {value} of its connections: {labels.limit}"
     why: At the limit of the server, a database or a role, it refuses new clients. pg_stat_activity shows who holds them. Use a pool, or raise the limit.
+    note: The limits of databases and roles count, too
     fires:
       - { 'pg_connections_ratio{limit="the limit of the role shop"}': 0.9 }
       - { 'pg_stat_database_numbackends{datname="shop"}': 90, pg_settings_max_connections: 100 }
@@ -152,6 +156,7 @@ rules:
     words: A replay, a subscription or a slot has stopped
     message: "Replication has stopped at {service}: {labels.cause}"
     why: Clients of the copy read old data, and WAL piles up. The log has the reason. A replica whose slot has lost WAL needs a new base backup.
+    note: A replay is paused, a subscription fails, or a slot has lost WAL or holds ten times `max_wal_size`
     needsAgent: true
     fires: { 'pg_replication_stopped{cause="its replay is paused"}': 1 }
     quiet: { 'pg_replication_stopped{cause="its replay is paused"}': 1 stale }
@@ -183,6 +188,7 @@ rules:
     words: A replica is more than {n} s behind
     message: "{service} is {value} behind its primary"
     why: Its clients read old data, and a failover takes long. Look for a slow disk, or for long queries that hold up the replay.
+    note: A deliberate delay does not count
     fires: { pg_settings_recovery_min_apply_delay_seconds: 0, pg_replication_lag_seconds: 900 }
     quiet: { pg_settings_recovery_min_apply_delay_seconds: 900, pg_replication_lag_seconds: 900 }
 

@@ -53,6 +53,7 @@ rules:
     words: Redis refuses clients
     message: "{service} refuses clients: {labels.cause}"
     why: They get errors. CLIENT LIST shows who holds the connections, SCRIPT KILL ends a script, and INFO persistence shows how far it has loaded.
+    note: It is at `maxclients`, runs a script, loads its data, or answers `MASTERDOWN`
     needsAgent: true
     fires: { 'redis_refusing_clients{cause="it is at maxclients"}': 1 }
     quiet: { 'redis_refusing_clients{cause="it is at maxclients"}': 1 stale }
@@ -68,6 +69,7 @@ rules:
     words: Redis refuses writes
     message: "{service} refuses writes: {labels.cause}: {labels.err}"
     why: "Its clients can store nothing. Depending on the cause: raise maxmemory, free the disk, start the replicas, send the clients to the primary, or run CLIENT UNPAUSE."
+    note: It is at `maxmemory`, cannot save, lacks replicas, is paused, or is a replica that keeps getting writes
     fires:
       - { 'redis_refusing_writes{cause="it is at maxmemory"}': 1 }
       - { 'redis_errors_total{err="OOM"}': 0+10x6 }
@@ -164,6 +166,7 @@ rules:
     words: Redis cannot save its data
     message: "{service} cannot save its data"
     why: By default it now refuses writes, and a restart loses changes. Look for a full disk, or too little memory for a fork.
+    note: The last snapshot, or write to the append-only file, has failed
     fires: { redis_rdb_last_bgsave_status: 0 }
     quiet: { redis_rdb_last_bgsave_status: 0 1 }
 

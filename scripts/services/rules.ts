@@ -18,6 +18,7 @@ export interface ServiceRule {
   readonly entry: RuleJson;
   /** The metrics of the service that it reads. */
   readonly metrics: readonly string[];
+  readonly note: string | undefined;
   readonly needsAgent: boolean;
   readonly isTried: boolean;
   readonly fires: readonly Example[];
@@ -37,9 +38,9 @@ const LIKE: Readonly<Record<NonNullable<WrittenRule['like']>, Partial<WrittenRul
 const TURNS_AWAY = 'turns-clients-away';
 const REFUSING = 'vedette_service_refusing_clients';
 
-const downRule = ({ title, up }: ServiceFile): Partial<WrittenRule> => ({
+const downRule = ({ title, up, rules }: ServiceFile): Partial<WrittenRule> => ({
   like: 'is-zero',
-  metric: up,
+  ...(rules['down']?.promql === undefined && { metric: up }),
   // A restart is no news.
   for: '20s',
   severity: 'critical',
@@ -76,8 +77,9 @@ export function withImpliedRules(file: ServiceFile): ServiceFile {
   const { down } = file.rules;
   if (down === undefined) throw invalidArgument('down', 'down is missing; write down: { since: FORMAT }');
   const rules: ServiceFile['rules'] = { ...file.rules, down: { ...downRule(file), ...down } };
-  const [cause] = file.probes?.flatMap(({ refuses = {} }) => Object.keys(refuses)) ?? [];
-  if (cause !== undefined) rules[TURNS_AWAY] = { ...turnsAwayRule(file, down.since, cause), ...rules[TURNS_AWAY] };
+  const [cause = 'it closes new connections'] = file.probes?.flatMap(({ refuses = {} }) => Object.keys(refuses)) ?? [];
+  if (file.probes !== undefined)
+    rules[TURNS_AWAY] = { ...turnsAwayRule(file, down.since, cause), ...rules[TURNS_AWAY] };
   return { ...file, rules };
 }
 
@@ -93,7 +95,18 @@ export function ruleNames({ name, rules }: ServiceFile, keys: readonly string[],
 export function ruleOf(file: ServiceFile, key: string, written: WrittenRule): ServiceRule {
   for (const field of ['words', 'message', 'why', 'fires', 'quiet'])
     if (!(field in written)) throw invalidArgument(field, `${field} is missing`);
-  const { since, like, former, holdsBack, needsAgent = false, tried, fires = [], quiet = [], ...fields } = written;
+  const {
+    since,
+    like,
+    former,
+    holdsBack,
+    note,
+    needsAgent = false,
+    tried,
+    fires = [],
+    quiet = [],
+    ...fields
+  } = written;
   const name = `${file.name}-${key}`;
   const server = `${file.title} {labels.port} on {host}`;
   const textsOf = ({ promql, message }: Partial<WrittenRule>): RuleJson => ({
@@ -125,5 +138,5 @@ export function ruleOf(file: ServiceFile, key: string, written: WrittenRule): Se
     throw invalidArgument('promql', 'promql names a job; leave it out, because users choose the names of their jobs');
   const read = [...metricsInQuery(rule), ...splitSelectors(rule.metric).map((text) => parseSelector(text).name)];
   const metrics = read.filter((metric) => metric.startsWith(file.prefix));
-  return { name, entry, metrics, needsAgent, isTried: tried !== false, fires, quiet };
+  return { name, entry, metrics, note, needsAgent, isTried: tried !== false, fires, quiet };
 }

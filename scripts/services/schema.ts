@@ -48,6 +48,8 @@ const rule = z
     message: text.regex(/\{service\}/, 'it must have {service}, which names the server and its host'),
     why: text,
     former: z.strictObject({ promql: text, message: text.optional() }),
+    /** For the reference: what `words` leaves out. */
+    note: text,
     /** For the reference: no exporter has the series. */
     needsAgent: z.boolean(),
     /** For the reference: the real program was not broken in this way. */

@@ -88,6 +88,22 @@ test('a service that stops sends one message, and a restart none', async () => {
   assert.match((await news(MINUTE)).join(), /^ops: over: PostgreSQL on db-1 is down$/);
 });
 
+test('the rules of a service are idle until it has series, also without its `up`, and again when they are gone', async () => {
+  const cache: Page = { up: 1 };
+  const { news, alerts, ask } = await watched({ 'db-1': cache });
+  const isIdle = async (rule: string) => (await ask(alerts().ruleHealth()))(rule).idle === true;
+  await news(EVERY_MS);
+  assert.ok(await isIdle('redis-saving-fails'));
+  assert.is(alerts().runs.get('redis-saving-fails'), undefined);
+  cache['redis_rdb_last_bgsave_status'] = 0;
+  assert.equal(await news(1.5 * MINUTE), ['ops: Redis on db-1 cannot save its data']);
+  assert.not(await isIdle('redis-down'));
+  assert.ok(await isIdle('mysql-down'));
+  cache['redis_rdb_last_bgsave_status'] = STALE;
+  assert.match((await news(6 * MINUTE)).join(), /^ops: over: Redis on db-1 cannot save/);
+  assert.ok(await isIdle('redis-saving-fails'));
+});
+
 test('each trouble has a plain message, and servers that only look troubled have none', async () => {
   const { news, alerts } = await watched({
     // Debian's postgres_exporter gives all series the label `server`, and later versions only some.

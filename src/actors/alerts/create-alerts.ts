@@ -116,7 +116,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     ...context,
     record: (changed) => context.record(changed).finally(() => explainer.wake()),
     readings,
-    excuses: createExcuses(context),
+    excuses: createExcuses({ ...context, rules: readings.neededRules }),
     router(): Router {
       const current = context.dispatch();
       return createRouter(current, { labelsOf, alertTies: alertTiesOf(current) });

@@ -42,7 +42,7 @@ export interface EvaluatorPorts
   extends WatchPorts,
     Pick<ApplyPorts, 'excuses' | 'evidence'>,
     Pick<AlertContext, 'isLeading' | 'rules' | 'tokenHosts' | 'recorded' | 'record' | 'warn'> {
-  readonly readings: Pick<Readings, 'read' | 'refresh'>;
+  readonly readings: Pick<Readings, 'read' | 'refresh'> & Partial<Pick<Readings, 'neededRules'>>;
   readonly router: () => Router;
   /** True with the format `release-0.5`. */
   readonly recordsUnknown?: () => boolean;
@@ -113,6 +113,13 @@ function createRoomCheck(watched: ReadonlyMap<string, WatchedAlert>, { tokenHost
   };
 }
 
+/** A rule with alerts is evaluated even if its service is gone, because only that ends them. */
+function rulesInUse({ rules, readings }: EvaluatorPorts, alerted: Iterable<string>): ReadonlyMap<string, Rule> {
+  const needed = readings.neededRules?.() ?? rules();
+  const others = [...alerted].flatMap((name) => (needed.has(name) ? [] : (rules().get(name) ?? [])));
+  return others.length === 0 ? needed : new Map([...needed, ...others.map((rule) => [rule.name, rule] as const)]);
+}
+
 export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRuns; stop(): void } {
   const { isLeading, readings, clock, recorded } = ports;
   const watched = new Map<string, WatchedAlert>();
@@ -122,6 +129,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
   const runner = createRuleRunner({
     ...ports,
     kind: 'alert rule',
+    inUse: () => rulesInUse(ports, byRule.keys()),
     onFailure: (rule) => schedule.retry(rule, clock.monotonic()),
   });
   let isBusy = false;
@@ -173,16 +181,17 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
 
   async function evaluate(): Promise<void> {
     const rules = ports.rules();
+    const inUse = rulesInUse(ports, byRule.keys());
     // This rule needs no query. It is recorded first, because an overloaded leader may not last until the queries are answered.
-    const overloadRule = [...rules.values()].find(tellsOfOverload);
+    const overloadRule = [...inUse.values()].find(tellsOfOverload);
     if (overloadRule !== undefined && isDue(overloadRule)) {
       await evaluateRule(overloadRule);
       if (isLeading()) await finishRound(rules, ({ facts }) => facts.rule === overloadRule.name);
     }
-    readPrometheusRules(rules);
+    readPrometheusRules(inUse);
     await readings.refresh();
     // In parallel, so that neither the timeouts of a dead broker nor the round trips of a slow link add up.
-    await forEachConcurrently([...rules.values()].filter(isDue), readConcurrency, async (rule) => {
+    await forEachConcurrently([...inUse.values()].filter(isDue), readConcurrency, async (rule) => {
       if (isLeading()) await evaluateRule(rule);
     });
     if (isLeading()) await finishRound(rules, () => true);

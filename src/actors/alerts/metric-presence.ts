@@ -1,24 +1,50 @@
-// Finds out which services and problems the cluster has, so that the built-in rules about the others need no queries.
+// Finds out which services and problems the cluster has, so that the built-in rules about the others cost nothing.
+import { SIGNS } from '../../../gen/services/signs.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { remembered } from '../../core/cached.ts';
 import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
 import { parseSelector, splitSelectors } from '../../core/names.ts';
 import { LOOKBACK_MS } from '../../core/promql/evaluate.ts';
 import { vedette } from '../../core/proto.ts';
+import { SERVICES } from '../../core/services/catalog.ts';
+import type { ServiceFacts } from '../../core/services/tables.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
+import type { AlertContext } from './context.ts';
 
-const namesOf = remembered(({ upMetric, metric }: Rule): string[] =>
-  upMetric === '' ? splitSelectors(metric).map((text) => parseSelector(text).name) : [upMetric],
+type PresencePorts = Pick<AlertContext, 'pool' | 'clock' | 'rules'>;
+type Rules = ReadonlyMap<string, Rule>;
+
+const SERVICES_EVERY_MS: Millis = 30_000;
+const SPARSE_MS: Millis = 60_000;
+
+const namesOf = remembered(({ metric }: Rule): string[] =>
+  splitSelectors(metric).map((text) => parseSelector(text).name),
 );
+const isLookedFor = ({ isSparse, promql, windowMs, off }: Rule): boolean =>
+  isSparse && !promql && !off && windowMs <= SPARSE_MS;
+const sparseMetrics = remembered((rules: Rules): string[] => [...rules.values()].filter(isLookedFor).flatMap(namesOf));
 
-/** Looks for the metrics of some rules. @param withinMs the age of the oldest sample that counts. */
-function createLook(pool: QueryPool, clock: Clock, everyMs: Millis, withinMs: Millis, isFor: (rule: Rule) => boolean) {
-  let present = Promise.resolve<readonly unknown[]>([]);
+/** The metrics that the rules of a service read. */
+const signsOf = ({ name }: ServiceFacts): readonly string[] => SIGNS[name] ?? [];
+const rulesOf = (ups: readonly string[]): ((all: Rules) => Rules) =>
+  remembered((all: Rules) => new Map([...all].filter(([, { upMetric }]) => upMetric === '' || ups.includes(upMetric))));
+
+/** Looks for some metrics. @param withinMs the age of the oldest sample that counts. */
+function createLook(pool: QueryPool, clock: Clock, everyMs: Millis, withinMs: Millis, onAnswer?: () => void) {
+  let latest: readonly unknown[] = [];
+  let present = Promise.resolve(latest);
   let askedAt = Number.NEGATIVE_INFINITY;
 
   async function ask(metrics: readonly string[], before: readonly unknown[]): Promise<readonly unknown[]> {
+    const { patternsMax } = limits.queries;
+    if (metrics.length > patternsMax) {
+      const parts = [metrics.slice(0, patternsMax), metrics.slice(patternsMax)];
+      const found = await Promise.all(parts.map((part) => ask(part, before)));
+      return [...new Set(found.flat())];
+    }
     const request = {
       metric: [...new Set(metrics)].join(),
       function: 'count',
@@ -33,21 +59,54 @@ function createLook(pool: QueryPool, clock: Clock, everyMs: Millis, withinMs: Mi
   }
 
   return {
-    isFor,
     /** Call this at the start of each round. */
-    refresh(rules: Iterable<Rule>): void {
+    refresh(wanted: () => readonly string[]): void {
       if (clock.monotonic() - askedAt < everyMs) return;
       askedAt = clock.monotonic();
-      const metrics = [...rules].filter((rule) => !rule.off && isFor(rule)).flatMap(namesOf);
-      if (metrics.length > 0) present = present.then((before) => ask(metrics, before));
+      const metrics = wanted();
+      present = present.then(async (before) => {
+        latest = metrics.length === 0 ? [] : await ask(metrics, before);
+        onAnswer?.();
+        return latest;
+      });
     },
-    /** True if no host has a metric of the rule. It never rejects. */
-    lacks: (rule: Rule) => present.then((found) => !namesOf(rule).some((name) => found.includes(name))),
+    /** Waits for a look that runs. It never rejects. */
+    found: () => present,
+    /** Does not wait. */
+    has: (metric: string): boolean => latest.includes(metric),
   };
 }
 
-/** Most sparse metrics appear with their problem, so each round looks for them. */
-export const createMetricLooks = (pool: QueryPool, clock: Clock) => [
-  createLook(pool, clock, 30_000, LOOKBACK_MS, ({ upMetric }) => upMetric !== ''),
-  createLook(pool, clock, 0, 60_000, ({ isSparse, promql, windowMs }) => isSparse && !promql && windowMs <= 60_000),
-];
+export interface MetricPresence {
+  /** Call this at the start of each round. */
+  refresh(): void;
+  /** Leaves out the rules of the services that nobody runs. */
+  neededRules(): Rules;
+  /** True for a sparse rule whose metrics no host has. */
+  lacks(rule: Rule): Promise<boolean> | false;
+}
+
+export function createMetricPresence({ pool, clock, rules }: PresencePorts): MetricPresence {
+  const ups = createLook(pool, clock, SERVICES_EVERY_MS, LOOKBACK_MS, noteServices);
+  // Without an agent, a program that serves its own metrics has no `up`. Its other series may be many, and must not hold up the first look.
+  const signs = createLook(pool, clock, SERVICES_EVERY_MS, LOOKBACK_MS, noteServices);
+  // Most sparse metrics appear with their problem, so each round looks for them.
+  const sparse = createLook(pool, clock, 0, SPARSE_MS);
+  let needed = rulesOf([]);
+
+  function noteServices(): void {
+    const running = SERVICES.filter((service) => ups.has(service.up) || signsOf(service).some(signs.has));
+    needed = rulesOf(running.map(({ up }) => up));
+  }
+
+  return {
+    refresh() {
+      ups.refresh(() => SERVICES.map(({ up }) => up));
+      signs.refresh(() => SERVICES.filter(({ up }) => !ups.has(up)).flatMap(signsOf));
+      sparse.refresh(() => sparseMetrics(rules()));
+    },
+    neededRules: () => needed(rules()),
+    lacks: (rule) =>
+      isLookedFor(rule) && sparse.found().then((found) => !namesOf(rule).some((name) => found.includes(name))),
+  };
+}

@@ -21,7 +21,7 @@ import { createPrometheusReading } from './prometheus-reading.ts';
 import { promqlValues } from './promql-values.ts';
 import { isReadBySeries, lastRange, ownerOf, screenedSamples } from './rule-samples.ts';
 import { createSeriesDetails, lastPoint, seriesByHost } from './series-values.ts';
-import { createMetricLooks } from './metric-presence.ts';
+import { createMetricPresence, type MetricPresence } from './metric-presence.ts';
 
 export interface Reading {
   /** The value of each subject. A subject is what an alert is about: a host, a broker, a receiver, a set of labels, or `cluster`. */
@@ -44,7 +44,7 @@ export interface Reading {
   readonly arrivedUntil?: (subject: string) => Observation['arrivedUntil'];
 }
 
-export interface Readings {
+export interface Readings extends Pick<MetricPresence, 'neededRules'> {
   /** Rejects with a VedetteError if nothing can be read now. @param alerted the hosts for which the rule has alerts. */
   read(rule: Rule, alerted?: ReadonlySet<string>): Promise<Reading>;
   /** Fetches the list of hosts. Call it before each round of `read`. */
@@ -62,7 +62,7 @@ const valuesFor =
 export function createReadings(ports: BuiltInPorts & Pick<AlertContext, 'externalLabels'>): Readings {
   const { pool, clock, state } = ports;
   const list = createHostList(ports);
-  const looks = createMetricLooks(pool, clock);
+  const presence = createMetricPresence(ports);
   const withDetails = createSeriesDetails(ports, list);
   const prometheusReading = createPrometheusReading(ports);
 
@@ -85,7 +85,7 @@ export function createReadings(ports: BuiltInPorts & Pick<AlertContext, 'externa
     isOwnHost(subject)
       ? ![...state.brokers.keys()].some((id) => id === shownName(subject))
       : list.isComplete() && !list.hosts().has(subject);
-  const builtInReading = createBuiltInReading(ports, list, isDeleted);
+  const builtInReading = createBuiltInReading({ ...ports, rules: presence.neededRules }, list, isDeleted);
 
   async function queryReading(rule: Rule): Promise<Reading> {
     const now = clock.now();
@@ -141,15 +141,15 @@ export function createReadings(ports: BuiltInPorts & Pick<AlertContext, 'externa
 
   return {
     list,
+    neededRules: presence.neededRules,
     refresh() {
-      for (const look of looks) look.refresh(ports.rules().values());
+      presence.refresh();
       return list.refresh();
     },
     async read(rule, alerted = new Set()) {
       if (isBuiltInMetric(rule.metric)) return builtInReading[rule.metric](rule, alerted);
       if (rule.prometheus !== null) return prometheusReading(rule, rule.prometheus);
-      const look = alerted.size === 0 ? looks.find(({ isFor }) => isFor(rule)) : undefined;
-      if (look !== undefined && (await look.lacks(rule))) return { values: new Map(), isGone: () => false };
+      if (alerted.size === 0 && (await presence.lacks(rule))) return { values: new Map(), isGone: () => false };
       return rule.promql === '' ? sampleReading(rule, alerted) : queryReading(rule);
     },
   };

@@ -73,8 +73,10 @@ function alertingRule(rule: Rule, alerts: readonly ActiveAlert[], runs: RuleRuns
 function listedRules({ alerts, recordingRules }: RuleSources): Listed[] {
   const active = new Map<string, ActiveAlert[]>();
   for (const alert of alerts.list().alerts) cached(active, alert.rule, () => []).push(alert);
+  const idle = new Set(alerts.runs.idle());
   const rules = alerts
     .rules()
+    .filter(({ name }) => !idle.has(name))
     .map(({ name, rule }) => parseStoredRule(name, rule))
     .filter(({ off }) => !off);
   const usualMs = defaultIntervalMs(rules.filter(({ prometheus }) => prometheus !== null).length);

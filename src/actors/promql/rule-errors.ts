@@ -11,17 +11,28 @@ export interface RunsByKind {
   readonly recordingRules: { readonly runs: RuleRuns };
 }
 
-export const ownRuleErrors = ({ alerts, recordingRules }: RunsByKind) => ({
+type Kind = 'alert' | 'recording';
+
+interface AllErrors extends Record<Kind, ReturnType<typeof failingRules>> {
+  /** The idle alert rules. A leader of release 0.4.0 leaves this out. */
+  readonly idle?: readonly string[];
+}
+
+export const ownRuleErrors = ({ alerts, recordingRules }: RunsByKind): AllErrors => ({
   alert: failingRules(alerts.runs),
   recording: failingRules(recordingRules.runs),
+  idle: alerts.runs.idle(),
 });
-type AllErrors = ReturnType<typeof ownRuleErrors>;
 
 /** Gives the fields that an answer about a rule gains. It has none while the rule works. */
-export type HealthOf = (name: string) => { readonly error?: string; readonly errorUnknown?: string };
+export type HealthOf = (name: string) => {
+  readonly error?: string;
+  readonly errorUnknown?: string;
+  readonly idle?: true;
+};
 
 /** Never rejects: without a leader, the rules can still be listed. */
-export type AskRuleErrors = (kind: keyof AllErrors) => Promise<HealthOf>;
+export type AskRuleErrors = (kind: Kind) => Promise<HealthOf>;
 
 export function createRuleErrors(leader: Leader, own: () => RunsByKind): AskRuleErrors {
   /** Resolves to a text if the errors are not known. */
@@ -37,7 +48,11 @@ export function createRuleErrors(leader: Leader, own: () => RunsByKind): AskRule
     const all = await ask().catch((error: unknown) => `the leader does not answer: ${describeError(error)}`);
     if (typeof all === 'string') return () => ({ errorUnknown: all });
     const errors = new Map(all[kind]);
-    return (name) => (errors.has(name) ? { error: errors.get(name) ?? '' } : {});
+    const idle = new Set(kind === 'alert' ? all.idle : []);
+    return (name) => ({
+      ...(errors.has(name) && { error: errors.get(name) ?? '' }),
+      ...(idle.has(name) && { idle: true }),
+    });
   };
 }
 

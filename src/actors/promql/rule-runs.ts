@@ -24,8 +24,10 @@ export interface RuleRun {
 export interface RuleRuns {
   /** The latest run of the rule with this name, perhaps of an earlier version of it. */
   get(name: string): RuleRun | undefined;
-  /** The error of each rule that is on: '' if it works, and null if it has not been evaluated here since it was changed. */
+  /** The error of each rule that is on and not idle: '' if it works, and null if it has not been evaluated here since it was changed. */
   errors(): ReadonlyMap<string, string | null>;
+  /** The names of the rules that are not evaluated, because nobody runs their service. */
+  idle(): string[];
   /** The evaluations that have failed since this broker started. */
   failures(): number;
 }
@@ -40,6 +42,8 @@ export interface RuleRunner<Rule> {
 export interface RuleRunnerPorts<Rule> {
   readonly kind: 'alert rule' | 'recording rule';
   readonly rules: () => ReadonlyMap<string, Rule>;
+  /** Those that are not idle; by default, all. */
+  readonly inUse?: () => ReadonlyMap<string, Rule>;
   readonly isLeading: () => boolean;
   readonly clock: Clock;
   readonly warn: (message: string) => void;
@@ -47,12 +51,12 @@ export interface RuleRunnerPorts<Rule> {
 }
 
 export function createRuleRunner<Rule extends NamedRule>(ports: RuleRunnerPorts<Rule>): RuleRunner<Rule> {
-  const { kind, rules, isLeading, clock, warn, onFailure } = ports;
+  const { kind, rules, inUse = rules, isLeading, clock, warn, onFailure } = ports;
   const runs = new Map<string, RuleRun>();
   let failures = 0;
 
   function errors(): ReadonlyMap<string, string | null> {
-    const all = rules();
+    const all = inUse();
     for (const name of runs.keys()) if (!all.has(name)) runs.delete(name);
     const found = new Map<string, string | null>();
     for (const [name, rule] of all) {
@@ -62,8 +66,13 @@ export function createRuleRunner<Rule extends NamedRule>(ports: RuleRunnerPorts<
     return found;
   }
 
+  function idle(): string[] {
+    const used = isLeading() ? inUse() : rules();
+    return [...rules().keys()].filter((name) => !used.has(name));
+  }
+
   return {
-    runs: { get: (name) => runs.get(name), errors, failures: () => failures },
+    runs: { get: (name) => runs.get(name), errors, idle, failures: () => failures },
     async run(rule, atMs, evaluate) {
       const [{ name }, began] = [rule, clock.monotonic()];
       let error = '';

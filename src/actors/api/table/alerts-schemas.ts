@@ -78,6 +78,7 @@ const RuleAnswer = z.object({
   description: text
     .exactOptional()
     .describe('The condition of a built-in rule in words, also if its threshold was changed.'),
+  idle: z.boolean().exactOptional().describe('True for a built-in rule about a service that no host runs.'),
   rule: Rule,
   warnings: texts,
   ...health,

@@ -146,7 +146,7 @@ export function Active(props: { data: AlertsData; search: () => string }) {
   return (
     <>
       <Show when={activeAlerts().length === 0}>
-        <Calm rules={props.data.rules().filter(({ rule }) => !rule.off).length} />
+        <Calm rules={props.data.rules().filter(({ rule, idle }) => !rule.off && !idle).length} />
       </Show>
       <Show when={activeAlerts().length > 0}>
         <section class="card alert-list">

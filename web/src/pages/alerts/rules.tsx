@@ -20,8 +20,11 @@ const placeOf = ({ error, builtIn, description }: RuleAnswer): number => (error 
 
 export function Rules(props: { data: AlertsData; search: () => string; onEdit: (entry: RuleAnswer) => void }) {
   const own = () => props.data.rules().filter(({ builtIn }) => !builtIn).length;
+  const usual = createMemo(() => props.data.rules().filter(({ idle, builtIn }) => !(idle && builtIn)));
   const found = createMemo(() =>
-    findIn(props.data.rules(), textOf, props.search()).toSorted((a, b) => placeOf(a) - placeOf(b)),
+    findIn(props.search() ? props.data.rules() : usual(), textOf, props.search()).toSorted(
+      (a, b) => placeOf(a) - placeOf(b),
+    ),
   );
   const list = createPaging(found, SHOWN);
   const firingRules = createMemo(() => firing().map(({ rule }) => rule));
@@ -34,7 +37,10 @@ export function Rules(props: { data: AlertsData; search: () => string; onEdit: (
     <section class="card alert-list">
       <header>
         <p>
-          {own()} yours · {props.data.rules().length - own()} built in
+          {own()} yours · {usual().length - own()} built in
+          <Show when={props.data.rules().length - usual().length}>
+            {(idle) => <> · the search finds {idle()} more, for services that no host runs</>}
+          </Show>
         </p>
       </header>
       <For

@@ -28,8 +28,14 @@ const hasMetric = (host: ShownHost, metric: string): boolean => host.metrics()?.
 
 const metricsIn = (promql: string): string[] => promql.match(/\w+(?=\{\$host)/g) ?? [];
 
+/** One side of an `or` suffices: versions of an exporter may have different names. */
+function canDraw(host: ShownHost, promql: string): boolean {
+  const sides = promql.split(' or ').map(metricsIn);
+  return sides.some((metrics) => metrics.length > 0 && metrics.every((metric) => hasMetric(host, metric)));
+}
+
 const linesOf = (host: ShownHost, { lines }: ServiceChart) =>
-  Object.entries(lines).filter(([, promql]) => metricsIn(promql).every((metric) => hasMetric(host, metric)));
+  Object.entries(lines).filter(([, promql]) => canDraw(host, promql));
 
 const chartsOf = (host: ShownHost, { name }: ServiceFacts) =>
   CHARTS[name]?.filter((chart) => linesOf(host, chart).length > 0) ?? [];
