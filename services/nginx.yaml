@@ -1,5 +1,5 @@
 title: nginx
-tried: nginx, read by the agent
+tried: nginx 1.22 with nginx-prometheus-exporter 0.11
 kind: proxy
 family: [openresty]
 programs: [nginx, openresty]

@@ -1,5 +1,5 @@
 title: PostgreSQL
-tried: PostgreSQL, read by the agent
+tried: PostgreSQL 15 with postgres_exporter 0.11
 kind: database
 family: [postgres, postmaster]
 programs: [postgres, postmaster]

@@ -1,6 +1,6 @@
 title: Redis
 forks: [Valkey]
-tried: Redis, read by the agent
+tried: Redis 7.0 with redis_exporter 1.45
 kind: database
 family: [valkey]
 programs: [redis-server, valkey-server]

@@ -6,6 +6,7 @@ import type { Example } from '../../scripts/services/schema.ts';
 import { builtInRules } from '../../src/core/alerts/built-in.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { parsePromql } from '../../src/core/promql/parse.ts';
+import { forEachConcurrently } from '../../src/streams/concurrency.ts';
 import { STALE, writeBody } from './exporters.ts';
 import { expand } from './promql-script.ts';
 import { allReady, answerOf } from './scenes.ts';
@@ -63,10 +64,12 @@ export async function playExamples(services: readonly Service[]) {
   const errors = new Map<string, string>();
 
   /** Most of the time would go to rules whose examples are over. */
-  function keepRulesOf(running: readonly Play[]): Promise<unknown> {
+  function keepRulesOf(running: readonly Play[]): Promise<void> {
     const done = [...on].filter((name) => !running.some(({ rule }) => rule === name));
-    for (const name of done) on.delete(name);
-    return Promise.all(done.map((name) => alerts.putRule(name, { off: true }, undefined)));
+    return forEachConcurrently(done, 50, async (name) => {
+      on.delete(name);
+      await alerts.putRule(name, { off: true }, undefined);
+    });
   }
 
   function write(series: readonly Series[], step: number): Promise<unknown> {

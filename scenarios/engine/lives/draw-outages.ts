@@ -172,7 +172,10 @@ export function drawOutages(seed: number): Life {
   const { rules, checks, silences, steps } = draft;
   // Most of the cost of an idle broker is that of its rules.
   const needed = [...ALSO_FIRING, ...steps.map(({ raises }) => String(raises).split('/')[0])];
-  for (const name of builtInRules.keys()) if (!needed.includes(name)) rules[name] = { off: true };
+  // The rules of other services are idle, so a new service changes no life.
+  const services = ['', ...needed.map((name = '') => builtInRules.get(name)?.service)];
+  for (const [name, { service }] of builtInRules)
+    if (services.includes(service) && !needed.includes(name)) rules[name] = { off: true };
   const route = { receiver: 'hook', group_by: pick(random, [['alertname'], ['...']]), group_interval: '30s' };
   return {
     name: `seed ${seed}`,
