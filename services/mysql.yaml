@@ -7,6 +7,16 @@ family: [mysqld, mariadb, mariadbd, percona, galera]
 programs: [mysqld, mariadbd]
 ports: [3306]
 exporter: { name: mysqld, port: 9104 }
+probes:
+  # From other addresses, a login that is not finished counts towards max_connect_errors.
+  - via: local
+    expect: '^...\0\x0a'
+    refuses:
+      it has reached max_connections: '^....\xff\x10\x04'
+      it cannot start more threads: '^....\xff\x6f\x04'
+    # MariaDB logs a client that leaves without a name, and each login that it denies. This has a name, and then breaks off before any account is tried.
+    goodbye: "\x37\0\0\x01\x01\x82\x18\0\0\0\0\0\x2d\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0vedette-probe\0\0none\0\xfc\xff\xff"
+    spare: 1
 prefix: mysql_
 up: mysql_up
 # The exporter gives them no type.

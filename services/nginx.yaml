@@ -5,6 +5,8 @@ family: [openresty]
 programs: [nginx, openresty]
 ports: [80, 443]
 exporter: { name: nginx, port: 9113 }
+# A connection without a request reaches no upstream and no log.
+probes: [{}]
 prefix: nginx_
 up: nginx_up
 counters:

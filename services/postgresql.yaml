@@ -5,6 +5,23 @@ family: [postgres, postmaster]
 programs: [postgres, postmaster]
 ports: [5432]
 exporter: { name: postgres, port: 9187 }
+probes:
+  # Begins a login, and leaves when it is asked for a password. The server does not log that.
+  - send: "\0\0\0\x2e\0\x03\0\0user\0vedette-probe\0database\0postgres\0\0"
+    via: tcp
+    expect: '^R\0\0\0.\0\0\0[\x05\x0a]'
+    refuses:
+      it has reached max_connections: '\0C53300\0'
+      it cannot start more processes: '^E[^\0]'
+    down:
+      it is starting, stopping, or recovering from a crash: '\0C57P03\0'
+    spare: 3
+  # Any other login would be logged. This only asks whether it speaks TLS, and a Unix socket never does.
+  - send: "\0\0\0\x08\x04\xd2\x16\x2f"
+    expect: '^N'
+    refuses:
+      it cannot start more processes: '^E[^\0]'
+  - {}
 prefix: pg_
 up: pg_up
 counters:

@@ -6,6 +6,12 @@ family: [valkey]
 programs: [redis-server, valkey-server]
 ports: [6379]
 exporter: { name: redis, port: 9121 }
+probes:
+  - send: "PING\r\n"
+    expect: '^[-+].*\r\n'
+    refuses:
+      it has reached maxclients: '^-ERR max number of clients'
+      a script keeps it busy: '^-BUSY'
 prefix: redis_
 up: redis_up
 # The exporter calls some of them gauges.

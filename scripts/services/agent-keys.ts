@@ -19,7 +19,7 @@ const probe = z.strictObject({
   down: z.record(text, pattern).optional(),
   goodbye: text.optional(),
   via: z.enum(['tcp', 'local']).optional(),
-  logs: z.boolean().optional(),
+  logs: z.union([z.boolean(), z.int().min(15).max(3_600)]).optional(),
   spare: z.int().min(1).max(20).optional(),
 });
 

@@ -151,7 +151,14 @@ async function runAgent(values: Values): Promise<number> {
     const errorsFile = counterFileAt(`${directory}/unit-errors`, { mayWrite });
     const logs = startLogs?.({ clock, warn, containerLogs: containers?.logs });
     const naming = containers && { listContainers: containers.listContainers };
-    const servers = services.start({ hostId, clock, warn, intervalMs: scrapeMs, ...naming });
+    const servers = services.start({
+      hostId,
+      clock,
+      warn,
+      inspector: ports.inspector,
+      intervalMs: scrapeMs,
+      ...naming,
+    });
     const found = servers && withContainers(servers, containers, { clock, root: host.root, values });
     const { nodeMetrics, server } = node?.start({ hostId, clock, warn, ...host, ...naming }) ?? {};
     if (isInstalledAs('agent', values)) keepOwnList(directory, clock, found);

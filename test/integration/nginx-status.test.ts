@@ -16,6 +16,7 @@ import { openLocalSocket } from '../../src/actors/transports/local-socket.ts';
 import type { HostService } from '../../src/core/services/host-service.ts';
 import { isLoopbackHost } from '../../src/core/services/listeners.ts';
 import { createRealClock } from '../../src/streams/real-clock.ts';
+import { createInspector } from '../../src/streams/inspector.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 
@@ -43,7 +44,17 @@ async function outcomeOf(servers: string, curl?: string): Promise<HostService> {
   const directory = tempDirectory('services');
   const ports = { clock: createRealClock(), warn() {}, intervalMs: 1_000 };
   const remembered = rememberedIn(directory);
-  const own = { ...ports, hostId: 'web', user: 'me', directory, remembered, fetchPage, connect: openLocalSocket };
+  const own = {
+    ...ports,
+    root: '',
+    inspector: createInspector(ports),
+    hostId: 'web',
+    user: 'me',
+    directory,
+    remembered,
+    fetchPage,
+    connect: openLocalSocket,
+  };
   let running: RunningService | undefined;
   const services = watchServices({
     ...ports,

@@ -15,6 +15,7 @@ import { readerOf } from '../../src/actors/agent/services/scan-host.ts';
 import { watchServices } from '../../src/actors/agent/services/watch-services.ts';
 import { isLoopbackHost, parseListeners } from '../../src/core/services/listeners.ts';
 import { parseServiceSettings } from '../../src/core/services/settings.ts';
+import { createInspector } from '../../src/streams/inspector.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
@@ -35,6 +36,7 @@ function makeHost({ reads = true, settings = '', root = tempDirectory('services'
   /** The addresses of all connections, and what was sent. */
   const [asked, sent]: [string[], string[]] = [[], []];
   const servers = new Map<string, (request: string, socket: Duplex) => string | Buffer>();
+  const hanging = new Set<string>();
   function write(path: string, text: string): void {
     mkdirSync(dirname(root + path), { recursive: true });
     writeFileSync(root + path, text);
@@ -58,9 +60,13 @@ function makeHost({ reads = true, settings = '', root = tempDirectory('services'
     asked.push(address);
     const socket: Duplex = new Duplex({
       read() {},
+      final(done) {
+        if (!hanging.has(address)) socket.push(null);
+        done();
+      },
       write(piece: Buffer, _, done) {
         sent.push(piece.toString());
-        socket.push(servers.get(address)?.(piece.toString(), socket) ?? '');
+        if (!hanging.has(address)) socket.push(servers.get(address)?.(piece.toString(), socket) ?? '');
         done();
       },
     });
@@ -75,10 +81,11 @@ function makeHost({ reads = true, settings = '', root = tempDirectory('services'
   }
   const common = { clock, warn() {}, intervalMs: 15_000, hostId: 'db', user: 'me', directory, connect, fetchPage };
   const remembered = rememberedIn(directory);
+  const inspector = createInspector({ clock });
   const plans: PlannedService[] = [];
   function start(plan: PlannedService, changed: () => void): RunningService {
     plans.push(plan);
-    return new RunningService(plan, { ...common, remembered, changed });
+    return new RunningService(plan, { ...common, root, inspector, remembered, changed });
   }
   const services = watchServices({
     ...{ ...common, root, services: KNOWN_SERVICES, settings: settingsOf(settings), isOwnHost: isLoopbackHost },
@@ -110,6 +117,8 @@ function makeHost({ reads = true, settings = '', root = tempDirectory('services'
     directory,
     services,
     servers,
+    hanging,
+    inspector,
     plans,
     asked,
     sent,

@@ -18,7 +18,7 @@ export const serviceFlags: Flags = {
   services: {
     value: 'find|auto|off',
     default: 'find',
-    help: 'find lists services such as PostgreSQL, Redis and nginx, and connects to none; auto also reads their metrics',
+    help: 'find lists services such as PostgreSQL, Redis and nginx, and connects to none; auto also watches them',
   },
   service: {
     value: 'KEY=VALUE',
@@ -74,7 +74,7 @@ function userName(): string {
   }
 }
 
-type Ports = Pick<RunningServicePorts, 'hostId' | 'clock' | 'warn' | 'intervalMs'> &
+type Ports = Pick<RunningServicePorts, 'hostId' | 'clock' | 'warn' | 'intervalMs' | 'inspector'> &
   Pick<ServicesPorts, 'listContainers'>;
 
 async function loadReading(directory: string): Promise<(ports: Ports) => ServicesPorts['reading']> {
@@ -83,7 +83,7 @@ async function loadReading(directory: string): Promise<(ports: Ports) => Service
   const { fetchPage } = await import('../../actors/transports/fetch-page.ts');
   const { openLocalSocket: connect } = await import('../../actors/transports/local-socket.ts');
   const remembered = rememberedIn(directory);
-  const more = { directory, remembered, fetchPage, connect, user: userName() };
+  const more = { root: '', directory, remembered, fetchPage, connect, user: userName() };
   return (ports) => ({
     remembered,
     start: (plan, changed) => new RunningService(plan, { ...ports, ...more, changed }),

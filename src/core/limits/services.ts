@@ -35,6 +35,25 @@ export const services = {
   retryMs: 30_000,
   quickRetries: 10,
   rareRetryMs: 15 * 60_000,
+  /** The pauses after the refused logins of a server that has never let the agent in. The last one repeats. */
+  loginPausesMs: [30_000, 2 * 60_000, 10 * 60_000, 60 * 60_000],
+  /** A server that starts after the agent is watched after so many readings, if it has an unusual port, or none. It may be a temporary one. */
+  settleReadings: { unusualPort: 2, noPort: 8 },
+  /** A server outside a unit or container has moved, if its user starts it on another port within this time. */
+  moveMs: 60_000,
+  /** While the host boots or installs packages, a server may be away for this time before it counts as down. */
+  excuseMs: 90_000,
+  probe: {
+    /** A probe that has never had an answer waits for this time. A longer answer is not read. */
+    firstWaitMs: 3_000,
+    answerBytesMax: 16 * KIB,
+    /** The interval of a probe that the server logs, while nothing is wrong. */
+    loggedEveryMs: 5 * 60_000,
+    /** At most once in this time, a probe holds the connections that a server keeps for admins, for a moment. */
+    spareEveryMs: 25_000,
+    /** A server without a probe turns clients away, if some wait in its queue at so many looks in a row. */
+    queue: { looks: 5, pauseMs: 500 },
+  },
   /** The configuration files of one nginx together, and the depth of their includes. The rest is left out. */
   configBytesMax: 32 * MIB,
   includesDeepMax: 8,

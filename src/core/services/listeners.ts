@@ -6,10 +6,15 @@ export interface Listener {
   readonly port: number;
   readonly uid: number;
   readonly inode: number;
+  /** The connections that it has not accepted yet. */
+  readonly waiting: number;
 }
 
 export interface ServiceProcess {
   readonly pid: number;
+  readonly parent: number;
+  /** Its systemd unit, or ''. */
+  readonly unit: string;
   readonly uid: number;
   /** Its arguments, joined by spaces. Many servers replace them with a title. */
   readonly title: string;
@@ -17,7 +22,7 @@ export interface ServiceProcess {
   readonly sockets: ReadonlySet<number> | null;
 }
 
-const TCP_LINE = /^ *\d+: ([\dA-F]{8}|[\dA-F]{32}):([\dA-F]{4}) \S+ 0A \S+ \S+ \S+ +(\d+) +\d+ (\d+)/gm;
+const TCP_LINE = /^ *\d+: ([\dA-F]{8}|[\dA-F]{32}):([\dA-F]{4}) \S+ 0A \w+:(\w+) \S+ \S+ +(\d+) +\d+ (\d+)/gm;
 
 /** The kernel prints each four bytes as a little-endian number. */
 function hostOf(hex: string): string {
@@ -32,15 +37,22 @@ export const isLoopbackHost = (host: string): boolean => /^(?:127(?:\.\d+){3}|\[
 
 /** Returns those on loopback first. @param text the lines of /proc/net/tcp and tcp6. */
 export function parseListeners(text: string): Listener[] {
-  return Array.from(text.matchAll(TCP_LINE), ([, hex = '', port = '', uid, inode]) => ({
-    ...{ host: hostOf(hex), port: Number.parseInt(port, 16) },
-    ...{ uid: Number(uid), inode: Number(inode) },
+  return Array.from(text.matchAll(TCP_LINE), ([, hex = '', port = '', waiting = '', uid, inode]) => ({
+    host: hostOf(hex),
+    port: Number.parseInt(port, 16),
+    uid: Number(uid),
+    inode: Number(inode),
+    waiting: Number.parseInt(waiting, 16),
   })).sort((a, b) => Number(isLoopbackHost(b.host)) - Number(isLoopbackHost(a.host)));
 }
 
 /** Returns the paths of the listening sockets. @param text /proc/net/unix. */
 export const parseSocketPaths = (text: string): string[] =>
   Array.from(text.matchAll(/^\S+ \S+ \S+ 00010000 0001 01 +\d+ (\/.*)$/gm), ([, path = '']) => path);
+
+/** Returns a path for each connection that has not been accepted yet. Those have no inode. @param text /proc/net/unix. */
+export const parseWaitingPaths = (text: string): string[] =>
+  Array.from(text.matchAll(/^\S+ \S+ \S+ 00000000 0001 02 +0 (\/.*)$/gm), ([, path = '']) => path);
 
 /** Returns the listeners that may belong to a process. If its sockets are hidden, those are all of its user. */
 export const listenersOf = ({ uid, sockets }: ServiceProcess, listeners: readonly Listener[]): Listener[] =>

@@ -57,6 +57,14 @@ function hostsFor({ host: name, port, socketPath }: Listen, { listeners, address
   return name !== 'localhost' && (isLoopbackHost(name) || addresses.includes(name)) ? [name] : open;
 }
 
+/** The addresses at which it speaks HTTP. With the PROXY protocol, it may log a connection that sends nothing. */
+export function endpointsOf(config: NginxConfig, host: NginxHost): string[] {
+  const listens = config.servers.flatMap((server) => openListens(server, host));
+  const proxied = new Set(listens.filter(({ options }) => options.includes('proxy_protocol')).map(({ port }) => port));
+  const plain = listens.filter(({ port }) => !proxied.has(port));
+  return [...new Set(plain.map((at) => at.socketPath ?? `${hostsFor(at, host)[0]}:${at.port}`))];
+}
+
 function namesFor({ names }: NginxServer): (string | undefined)[] {
   const examples = names
     .slice(0, pagesMax)

@@ -2,7 +2,7 @@
 // a trouble ended with a reboot, its last sample would keep its alert firing for five more minutes.
 
 const TROUBLE =
-  /^([a-z]+_(?:refusing_\w+|upstream_down|replication_stopped|(?:lock_wait|prepared_xact_age|archiver_stalled)_seconds)(?:\{.*\})?) \S+$/gm;
+  /^((?:vedette_)?[a-z]+_(?:refusing_\w+|upstream_down|replication_stopped|(?:lock_wait|prepared_xact_age|archiver_stalled)_seconds)(?:\{.*\})?) \S+$/gm;
 
 /** Returns their names with their labels, as the page has them. */
 export const troublesIn = (page: string): string[] => Array.from(page.matchAll(TROUBLE), ([, series = '']) => series);

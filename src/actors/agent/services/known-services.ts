@@ -1,64 +1,49 @@
-// The services that an agent knows. docs/services.md lists them.
-import type { KnownService } from './reader.ts';
+// The services that an agent knows: those of the files in services/, and their exporters.
+import { FOUND_BY } from '../../../../gen/services/agent.ts';
+import type { KnownService, Reader } from './reader.ts';
+
+interface ServiceFile extends Omit<KnownService, 'exporter'> {
+  readonly exporter?: { readonly name: string; readonly port: number; readonly lacksUp?: boolean };
+}
+
+const FILES: readonly ServiceFile[] = FOUND_BY;
+
+const READERS: Readonly<Record<string, () => Promise<Reader>>> = {
+  postgresql: async () => (await import('./readers/postgresql.ts')).postgresql,
+  redis: async () => (await import('./readers/redis.ts')).redis,
+  nginx: async () => (await import('./readers/nginx.ts')).nginx,
+  mysql: async () => (await import('./readers/mysql.ts')).mysql,
+};
+
+function serverOf(file: ServiceFile): KnownService {
+  const { name, ports, page, exporter } = file;
+  const load = READERS[name];
+  return {
+    ...file,
+    ports: [...(page?.ports ?? []), ...ports],
+    clientPorts: ports,
+    exporter: exporter && `${exporter.name}_exporter`,
+    // The reader of nginx gets a page, too.
+    hasOwnProtocol: page === undefined && name !== 'nginx',
+    ...(load && { load }),
+  };
+}
 
 /** Debian calls redis_exporter prometheus-redis-exporter. */
-const exporter = (of: string, port: number, more: Partial<KnownService> = {}): KnownService => ({
-  name: `${of}_exporter`,
-  programs: [`${of}_exporter`, `${of}-exporter`, `prometheus-${of}-exporter`, `${of}-prometheus-exporter`],
-  ports: [port],
-  ...more,
-});
+function exporterOf({ name: exports, up, exporter }: ServiceFile): KnownService | [] {
+  if (exporter === undefined) return [];
+  const { name, port, lacksUp } = exporter;
+  return {
+    name: `${name}_exporter`,
+    programs: [`${name}_exporter`, `${name}-exporter`, `prometheus-${name}-exporter`, `${name}-prometheus-exporter`],
+    ports: [port],
+    page: { ports: [port] },
+    exports,
+    exportedUp: lacksUp ? undefined : up,
+  };
+}
 
-export const KNOWN_SERVICES: readonly KnownService[] = [
-  {
-    ...{ name: 'postgresql', programs: ['postgres', 'postmaster'], ports: [5432], up: 'pg_up', hasOwnProtocol: true },
-    load: async () => (await import('./readers/postgresql.ts')).postgresql,
-  },
-  {
-    ...{
-      name: 'redis',
-      programs: ['redis-server', 'valkey-server'],
-      ports: [6379],
-      up: 'redis_up',
-      hasOwnProtocol: true,
-    },
-    load: async () => (await import('./readers/redis.ts')).redis,
-  },
-  {
-    ...{ name: 'nginx', programs: ['nginx', 'openresty'], ports: [80, 443], up: 'nginx_up' },
-    load: async () => (await import('./readers/nginx.ts')).nginx,
-  },
-  {
-    name: 'mysql',
-    programs: ['mysqld', 'mariadbd'],
-    ports: [3306],
-    up: 'mysql_up',
-    hasOwnProtocol: true,
-    load: async () => (await import('./readers/mysql.ts')).mysql,
-  },
-  exporter('postgres', 9187, { exports: 'postgresql' }),
-  exporter('redis', 9121, { exports: 'redis' }),
-  exporter('nginx', 9113, { exports: 'nginx' }),
-  exporter('haproxy', 9101, { exports: 'haproxy' }),
-  exporter('mysqld', 9104, { exports: 'mysql' }),
-  exporter('apache', 9117),
-  exporter('bind', 9119),
-  exporter('elasticsearch', 9114),
-  exporter('memcached', 9150),
-  exporter('mongodb', 9216),
-  exporter('pgbouncer', 9127),
-  exporter('php-fpm', 9253),
-  exporter('postfix', 9154),
-  { name: 'caddy', programs: ['caddy'], ports: [2019] },
-  { name: 'coredns', programs: ['coredns'], ports: [9153] },
-  { name: 'etcd', programs: ['etcd'], ports: [2381, 2379], setup: '--listen-metrics-urls http://127.0.0.1:2381' },
-  {
-    ...{ name: 'haproxy', programs: ['haproxy'], ports: [8405] },
-    setup:
-      'frontend metrics\n  mode http\n  bind 127.0.0.1:8405\n  no log\n  http-request use-service prometheus-exporter if { path /metrics }',
-  },
-  {
-    ...{ name: 'traefik', programs: ['traefik'], ports: [8082] },
-    setup: 'entryPoints:\n  metrics:\n    address: 127.0.0.1:8082\nmetrics:\n  prometheus:\n    entryPoint: metrics',
-  },
-];
+const withReader = Object.keys(READERS).flatMap((name) => FILES.filter((file) => file.name === name));
+const ordered = [...new Set([...withReader, ...FILES])];
+
+export const KNOWN_SERVICES: readonly KnownService[] = [...ordered.map(serverOf), ...ordered.flatMap(exporterOf)];

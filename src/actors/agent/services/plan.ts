@@ -2,6 +2,7 @@
 import { limits } from '../../../core/limits.ts';
 import type { RunsIn } from '../../../core/services/host-service.ts';
 import { endpointOf, type ServiceSettings } from '../../../core/services/settings.ts';
+import { isSuccessor, type Sighting, type Sightings } from './identity.ts';
 import type { Found, KnownService } from './reader.ts';
 import type { FoundService } from './scan-host.ts';
 
@@ -14,7 +15,11 @@ export interface PlannedService {
   readonly settings: Partial<ServiceSettings>;
   readonly runsIn: RunsIn;
   readonly wasRead: boolean;
-  /** Its file, if it was read. */
+  /** For so many readings, it may be a temporary server. */
+  readonly settleReadings: number;
+  /** For an exporter, the server of this host that it reads. */
+  readonly server?: PlannedService | undefined;
+  /** Its file, if it was read or probed. */
   readonly remembered: RememberedService | undefined;
   /** The server that its password is meant for, as it was first read. */
   readonly trusted: RememberedService | undefined;
@@ -36,6 +41,12 @@ export interface RememberedService {
   readonly worked?: readonly string[];
   /** The series in its last page that stand for a trouble (trouble-series.ts). */
   readonly troubles?: readonly string[];
+  /** True if its figures were never read. */
+  readonly isProbed?: boolean;
+  /** The probe that it has answered (prober.ts). */
+  readonly way?: string | undefined;
+  /** A file of 0.4.0 gets this when the service is next seen working. */
+  readonly health?: 'up' | 'down' | undefined;
   /** True if the agent no longer reads it. Then only its owner counts. */
   readonly isFormer?: boolean;
 }
@@ -54,6 +65,7 @@ export interface Facts {
   readonly settings: readonly ServiceSettings[];
   readonly found: readonly FoundService[];
   readonly remembered: readonly RememberedService[];
+  readonly sightings: Sightings;
   readonly scraped: readonly ScrapedPort[];
   readonly isOwnHost: (host: string) => boolean;
   /** Tells whether the agent's last try to read a service has failed. */
@@ -78,18 +90,31 @@ function chosen(found: readonly FoundService[], remembered: readonly RememberedS
     const isOwn = one.owner === before?.owner;
     const isHome = isOwn && one.home !== undefined && one.home === before?.home;
     if (isStray(one) && before !== undefined && !isHome && !(isOwn && before.home === '')) continue;
-    const signs = [isHome, one.lacksPort !== true, isOwn, SYSTEM_SOCKET.test(one.address)];
+    const signs = [
+      isHome && !(before?.isProbed && isStray(one)),
+      one.lacksPort !== true,
+      isOwn,
+      SYSTEM_SOCKET.test(one.address),
+    ];
     const rank = signs.reduce((sum, sign) => 2 * sum + Number(sign), 0);
     if (rank > (best.get(one.port)?.rank ?? -1)) best.set(one.port, { one, rank });
   }
   return Array.from(best.values(), ({ one }) => one);
 }
 
+/** Packages and tests start servers for a moment, without a port or on an unusual one. */
+function settleReadingsOf(server: FoundService, sighting: Sighting | undefined): number {
+  const { noPort, unusualPort } = limits.services.settleReadings;
+  if (sighting?.isLate !== true) return 0;
+  if (isStray(server)) return noPort;
+  return server.lacksPort === true || !server.known.ports.includes(server.port) ? unusualPort : 0;
+}
+
 function ofKind(known: KnownService, facts: Facts): PlannedService[] {
   const { name, ports } = known;
   const given = facts.settings.filter((one) => one.name === name);
   const remembered = facts.remembered.filter((one) => one.name === name && !one.isFormer);
-  const owned = facts.remembered.filter((one) => one.name === name && one.owner !== '');
+  const owned = facts.remembered.filter((one) => one.name === name && one.owner !== '' && !one.isProbed);
   const all = new Map<number, Pick<PlannedService, 'found' | 'settings'>>();
   const general = given.find(({ port }) => port === null);
   const found = chosen(
@@ -100,7 +125,7 @@ function ofKind(known: KnownService, facts: Facts): PlannedService[] {
   const isBarred = (one: Found) =>
     general?.['password-file'] !== undefined &&
     isStray(one) &&
-    remembered.find(({ port }) => port === one.port)?.home !== '';
+    remembered.find(({ port, isProbed }) => port === one.port && !isProbed)?.home !== '';
   const usual = ports.filter((port) => !found.some((one) => one.port === port && isBarred(one)));
   const settingsOf = (port: number): Partial<ServiceSettings> =>
     given.find((one) => one.port === port) ?? (usual.includes(port) ? general : undefined) ?? {};
@@ -109,17 +134,23 @@ function ofKind(known: KnownService, facts: Facts): PlannedService[] {
     if (address === undefined) continue;
     const port = settings.port ?? endpointOf(address)?.port ?? 0;
     const same = found.find((one) => one.port === port || (settings.port === null && ports.includes(one.port)));
-    all.set(port, { found: { port, address, master: same?.master }, settings });
+    const endpoints = known.hasOwnProtocol ? undefined : [`${endpointOf(address)?.host}:${endpointOf(address)?.port}`];
+    all.set(port, { found: { port, address, endpoints, master: same?.master }, settings });
   }
   for (const one of found) {
     const isReplaced = general?.address !== undefined && ports.includes(one.port);
     if (!all.has(one.port) && !isReplaced) all.set(one.port, { found: one, settings: settingsOf(one.port) });
   }
   for (const { port } of remembered) if (!all.has(port)) all.set(port, { found: null, settings: settingsOf(port) });
+  const sightingOf = (port: number) => facts.sightings.of(name, port);
+  const stopped = remembered.filter(({ port }) => all.get(port)?.found === null);
   return [...all].flatMap(([port, one]) => {
     const before = remembered.find((other) => other.port === port);
     const isOff = given.some((other) => other.isOff && (other.port ?? port) === port);
-    const hasMoved = one.found === null && found.some((other) => other.port === port || other.home === before?.home);
+    const server = found.find((other) => other.port === port);
+    const hasSuccessor = before !== undefined && found.some((other) => isSuccessor(other, before, sightingOf));
+    const hasMoved = one.found === null && (server !== undefined || hasSuccessor);
+    const isExpected = server !== one.found || stopped.some((other) => isSuccessor(server, other, sightingOf));
     if (isOff && before === undefined) return [];
     // Settings without a port give one password to all usual ports.
     const isShared = one.settings['password-file'] !== undefined;
@@ -127,7 +158,7 @@ function ofKind(known: KnownService, facts: Facts): PlannedService[] {
       owned.find((other) => other.port === port) ??
       owned.find((other) => isShared && settingsOf(other.port) === one.settings);
     const { ownersAt } = facts;
-    const runsIn = found.find((other) => other.port === port)?.runsIn ?? before?.runsIn ?? {};
+    const runsIn = server?.runsIn ?? before?.runsIn ?? {};
     return [
       {
         known,
@@ -135,7 +166,8 @@ function ofKind(known: KnownService, facts: Facts): PlannedService[] {
         port,
         ...one,
         runsIn,
-        wasRead: before !== undefined,
+        wasRead: before !== undefined && !before.isProbed,
+        settleReadings: isExpected ? 0 : settleReadingsOf(server, sightingOf(port)),
         remembered: before,
         trusted,
         ownersAt,
@@ -156,19 +188,29 @@ function isAddressOf({ known, port, found }: PlannedService, address: string, fa
  * The environment of an exporter is hidden. So unless its flags or its job name a server, it is taken to read the one on the usual port, or
  * the only one of its kind.
  */
+function isMeantBy(
+  address: string | undefined,
+  service: PlannedService,
+  all: readonly PlannedService[],
+  facts: Facts,
+): boolean {
+  if (address !== undefined) return isAddressOf(service, address, facts);
+  const { known, port, wasRead } = service;
+  // One that the agent reads may be alone only because the exporter's server has stopped.
+  const isAlone = !wasRead && !all.some((other) => other.known === known && other !== service);
+  return isAlone || known.ports.includes(port);
+}
+
 function readBy(service: PlannedService, all: readonly PlannedService[], facts: Facts): string | undefined {
   const { known, port, found } = service;
   const pagePort = endpointOf(found?.address ?? '')?.port ?? port;
   const pagesAt = (at: number) => facts.scraped.filter((page) => page.port === at);
-  if (known.up === undefined && pagesAt(pagePort).length > 0) return SCRAPED;
+  if (known.page !== undefined && found?.obstacle === undefined && pagesAt(pagePort).length > 0) return SCRAPED;
   const exporter = facts.services.find(({ exports }) => exports === known.name);
-  if (exporter === undefined) return undefined;
-  // One that the agent reads may be alone only because the exporter's server has stopped.
-  const isAlone = !service.wasRead && !all.some((other) => other.known === known && other !== service);
-  const isMeant = (address: string | undefined) =>
-    address === undefined ? isAlone || known.ports.includes(port) : isAddressOf(service, address, facts);
-  // The agent stops reading a service only for an exporter that has answered.
-  const isUsable = (other: PlannedService) => other.wasRead || !(service.wasRead || facts.fails(idOf(other)));
+  if (exporter?.exportedUp === undefined) return undefined;
+  const isMeant = (address: string | undefined) => isMeantBy(address, service, all, facts);
+  // The agent stops watching a service only for an exporter that has answered.
+  const isUsable = (other: PlannedService) => other.wasRead || !(service.remembered || facts.fails(idOf(other)));
   const exporters = all.filter((other) => other.known === exporter && other.found !== null);
   const runs = exporters.some(
     (other) => pagesAt(other.port).length === 0 && isUsable(other) && isMeant(other.found?.reads),
@@ -185,10 +227,14 @@ function readBy(service: PlannedService, all: readonly PlannedService[], facts: 
 export function planServices(facts: Facts): Map<string, PlannedService> {
   const all = facts.services.flatMap((known) => ofKind(known, facts).sort((a, b) => a.port - b.port));
   const staying = all.filter(({ isLeaving }) => !isLeaving);
+  const serverOf = ({ known, found }: PlannedService) =>
+    staying.find((other) => other.name === known.exports && isMeantBy(found?.reads, other, staying, facts));
   const planned = all.map((service) =>
-    service.isLeaving ? service : { ...service, readBy: readBy(service, staying, facts) },
+    service.isLeaving ? service : { ...service, readBy: readBy(service, staying, facts), server: serverOf(service) },
   );
-  // If there are too many, new ones must not push out those that are read.
-  let room = limits.services.listMax - planned.filter(({ wasRead }) => wasRead).length;
-  return new Map(planned.filter(({ wasRead }) => wasRead || room-- > 0).map((service) => [idOf(service), service]));
+  // If there are too many, new ones must not push out those that are watched.
+  let room = limits.services.listMax - planned.filter(({ remembered }) => remembered).length;
+  return new Map(
+    planned.filter(({ remembered }) => remembered || room-- > 0).map((service) => [idOf(service), service]),
+  );
 }

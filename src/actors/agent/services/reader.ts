@@ -2,25 +2,39 @@
 import type { Duplex } from 'node:stream';
 import type { Millis } from '../../../core/ids.ts';
 import type { Labels } from '../../../core/labels.ts';
+import type { PortUnits } from '../../../core/services/host-service.ts';
 import type { Listener, ServiceProcess } from '../../../core/services/listeners.ts';
 import type { PageAddress } from '../../../core/services/nginx-pages.ts';
 import { Page } from '../../../core/services/page.ts';
+import type { Probe, Way } from '../../../core/services/probe.ts';
 import type { NamedService, ServiceSettings } from '../../../core/services/settings.ts';
 import type { NginxMaster } from './readers/nginx-workers.ts';
+import type { Outcome } from './send-probe.ts';
 
 export interface KnownService extends NamedService {
-  /** The names of its programs. */
+  /** The names of its programs. A final `*` stands for any ending. */
   readonly programs: readonly string[];
-  /** Its usual ports, the preferred one first. */
+  /** A pattern that its command line must have. */
+  readonly commandLine?: string;
+  /** Its usual ports, the preferred one first: those of its page, and then those for clients. */
   readonly ports: readonly number[];
-  /** The metric that is 0 while it is down. Without one, the service has its own page, and the job's `up` says that. */
+  readonly clientPorts?: readonly number[];
+  /** It listens on these, too, but they never stand for it. */
+  readonly otherPorts?: readonly number[];
+  /** A pattern for the paths of its Unix sockets. */
+  readonly sockets?: string;
+  readonly probes?: readonly Probe[];
+  /** The metric that is 0 while it is down. An exporter has none, and the job's `up` says that. */
   readonly up?: string;
-  /** Loads its reader. Without one, the agent scrapes its /metrics. */
+  /** Loads its reader. */
   readonly load?: () => Promise<Reader>;
-  /** For an exporter, the name of the service whose reader it replaces. */
+  /** Set if it serves /metrics. `setup` is the piece of its configuration that turns that on, at the first of these ports. */
+  readonly page?: { readonly ports: readonly number[]; readonly setup?: string };
+  /** The name of its exporter. */
+  readonly exporter?: string | undefined;
+  /** For an exporter, the name of its service. If it has that one's `up` metric, it replaces the reader and the probe. */
   readonly exports?: string;
-  /** The piece of its configuration that turns /metrics on, at the first of its ports. */
-  readonly setup?: string;
+  readonly exportedUp?: string | undefined;
 }
 
 /** A server on this host. */
@@ -30,13 +44,17 @@ export interface Found {
   readonly address: string;
   /** The name of the user that runs it. No other user gets its password. It is unknown if the settings give the address. */
   readonly owner?: string;
+  /** The addresses for a probe, if they differ from `address`: HOST:PORT, or the path of a socket. */
+  readonly endpoints?: readonly string[] | undefined;
+  /** Its main process. */
+  readonly pid?: number;
   /** The places at which its page may be, if there are several. */
   readonly pages?: readonly PageAddress[];
   /** Identifies it, if its port may change, or another server may claim the same one. */
   readonly home?: string;
   /** True if it does not listen on its port. Then `address` is a socket. */
   readonly lacksPort?: boolean;
-  /** Set if it cannot be read, as a sentence. Then the agent does not connect. */
+  /** Set if it cannot be read, as a sentence. Then the agent only probes it. */
   readonly obstacle?: string;
   /** The step that makes it serve its page. */
   readonly remedy?: string | undefined;
@@ -52,6 +70,10 @@ export interface HostView {
   /** The directory that stands for `/`; '' except in tests. */
   readonly root: string;
   readonly listeners: readonly Listener[];
+  readonly socketPaths: readonly string[];
+  readonly portUnits: PortUnits;
+  /** The endpoints of the servers of other kinds that were found before. */
+  readonly taken: ReadonlySet<string>;
   userName(uid: number): string;
 }
 
@@ -63,7 +85,7 @@ export interface HttpAccess extends Omit<PageAddress, 'address'> {
 }
 
 export interface Network {
-  readonly connect: (address: string, signal: AbortSignal) => Promise<Duplex>;
+  readonly connect: (address: string, signal: AbortSignal, hasTls?: boolean) => Promise<Duplex>;
   readonly fetchPage: (url: string, signal: AbortSignal, access: HttpAccess) => AsyncIterable<string>;
 }
 
@@ -103,6 +125,10 @@ export interface Reader {
   open(access: Access, known: KnownService): () => Promise<string>;
   /** Tells a server that is full from one that hangs, when it has not answered in time. */
   whySilent?(access: Access): Full | undefined;
+  /** Gives a refusal that a probe has found the series that a reading would give it. */
+  full?(access: Access, cause: string): Full;
+  /** Returns the series that it knows of a server that it cannot read. */
+  withoutLogin?(access: Access, send: (way: Way) => Promise<Outcome>): Promise<string>;
 }
 
 /** The server works, but will not let the agent read until somebody changes something. @param message a sentence. */

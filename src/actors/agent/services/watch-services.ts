@@ -8,23 +8,24 @@
 import { describeError } from '../../../core/errors.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
-import type { HostService, PortUnits } from '../../../core/services/host-service.ts';
+import type { Forgetting, HostService, PortUnits } from '../../../core/services/host-service.ts';
 import { endpointOf, type ServiceSettings } from '../../../core/services/settings.ts';
 import { keepClosedPorts, parsePortUnits, SS_ARGUMENTS } from '../../../core/systemd/port-units.ts';
 import { isUrl, toUrl } from '../../../core/url.ts';
-import type { Timer } from '../../../streams/clock.ts';
+import { poll } from '../../../streams/poll.ts';
 import { alignedDelay } from '../../../streams/repeat.ts';
 import { createPace } from '../../../streams/run-work.ts';
 import type { AgentServices } from '../agent.ts';
 import type { ListContainers } from '../host/container-names.ts';
 import { createProblemLog } from '../problem-log.ts';
 import type { FoundTargets } from '../scrape/scraper.ts';
+import { identified, Sightings } from './identity.ts';
 import { ownersAt } from './owners.ts';
 import { idOf, type PlannedService, planServices, SCRAPED, type ScrapedPort } from './plan.ts';
 import type { KnownService } from './reader.ts';
 import type { Remembered } from './remembered.ts';
 import type { RunningService, RunningServicePorts } from './running-service.ts';
-import { type FoundService, readListeners, scanHost } from './scan-host.ts';
+import { type FoundService, readListeners, readSocketPaths, scanHost } from './scan-host.ts';
 
 export interface ServicesPorts extends Pick<RunningServicePorts, 'clock' | 'warn' | 'intervalMs'> {
   /** The directory that stands for `/`; '' except in tests. */
@@ -67,6 +68,39 @@ function followPorts({ ss, clock }: ServicesPorts): (listeners: string) => Promi
   };
 }
 
+/** Returns a function that tells what runs on the host. @param isWaiting true while somebody may be repairing a service. */
+function followHost(ports: ServicesPorts) {
+  const { clock, root, services, reading, listContainers } = ports;
+  const readPortUnits = followPorts(ports);
+  let found: readonly FoundService[] = [];
+  let scanned = { at: 0 as Millis, sockets: '', isSettled: false };
+  return async (isWaiting: boolean, signal: AbortSignal) => {
+    const at = clock.monotonic();
+    const listeners = readListeners(root);
+    const inodes = listeners.map(({ inode }) => inode).join();
+    const sockets = `${inodes} ${reading === null ? '' : readSocketPaths(root).join()}`;
+    const portUnits = await readPortUnits(inodes);
+    const isSame = sockets === scanned.sockets;
+    // A server that has just begun to listen may not have its title or its socket yet, so the next round looks again.
+    if (!isSame || !scanned.isSettled || at - scanned.at >= (isWaiting ? waitingScanMs : scanMs)) {
+      found = await scanHost(root, services, listeners, createPace(clock, signal), listContainers, portUnits);
+      scanned = { at, sockets, isSettled: isSame };
+    }
+    return { found, portUnits };
+  };
+}
+
+/** A server that still listens is then found anew. */
+function forget(plan: PlannedService, service: RunningService, remembered: Remembered): Forgetting {
+  if (service.hasNewOwner) remembered.erase(plan.trusted ?? plan);
+  else if (!service.hasTarget) return 'unknown';
+  else if (!service.hasTrouble) return 'running';
+  remembered.remove(plan);
+  if (remembered.list().some((one) => idOf(one) === idOf(plan) && !one.isFormer))
+    throw new Error('the agent cannot write to its data directory');
+  return 'forgotten';
+}
+
 const withTies =
   (plan: PlannedService, service: RunningService | undefined) =>
   (how: HostService): HostService => ({ ...how, ...plan.runsIn, ...service?.needs });
@@ -80,24 +114,29 @@ export function watchServices(ports: ServicesPorts): Services {
   /** Null until the first scan has ended. */
   let found: readonly FoundService[] | null = null;
   let scraped: readonly ScrapedPort[] = [];
-  let scanned = { at: 0 as Millis, listeners: '', isSettled: false };
-  const readPortUnits = followPorts(ports);
+  const lookAtHost = followHost(ports);
+  const sightings = new Sightings();
   let portUnits: PortUnits = {};
   let changed = () => {};
-  let timer: Timer;
 
   function plan(): void {
     if (found === null || stopping.signal.aborted) return;
     const fails = (id: string) => running.get(id)?.shown.reason !== undefined;
     const remembered = reading?.remembered.list() ?? [];
-    planned = planServices({ ...ports, found, scraped, fails, remembered, ownersAt: (at) => ownersAt(root, at) });
-    for (const before of remembered) {
-      const { runsIn = {} } = planned.get(idOf(before)) ?? {};
-      const isSame = runsIn.unit === before.runsIn?.unit && runsIn.container === before.runsIn?.container;
-      if (!isSame && !before.isFormer && planned.has(idOf(before))) reading?.remembered.add({ ...before, runsIn });
+    planned = planServices({
+      ...ports,
+      found,
+      sightings,
+      scraped,
+      fails,
+      remembered,
+      ownersAt: (at) => ownersAt(root, at),
+    });
+    const wanted = new Map([...planned].filter(([, one]) => one.remembered !== undefined || one.readBy === undefined));
+    for (const [id, service] of running) {
+      const isForgotten = service.hasTarget && wanted.get(id)?.remembered === undefined;
+      if ((isForgotten || !wanted.has(id)) && running.delete(id)) service.stop();
     }
-    const wanted = new Map([...planned].filter(([, { wasRead, readBy }]) => wasRead || readBy === undefined));
-    for (const [id, service] of running) if (!wanted.has(id) && running.delete(id)) service.stop();
     for (const [id, one] of wanted) {
       const service = running.get(id) ?? reading?.start(one, planAndTell);
       if (service !== undefined) running.set(id, service);
@@ -120,37 +159,34 @@ export function watchServices(ports: ServicesPorts): Services {
     return [isRead ? { name, port, state: 'read', reason: `${readBy} reads it.` } : { ...how, name, port }];
   }
 
-  async function round(): Promise<void> {
-    const all = readListeners(root);
-    const [at, listeners] = [clock.monotonic(), all.map(({ inode }) => inode).join()];
+  async function round(signal: AbortSignal): Promise<void> {
     const isWaiting = [...running.values()].some(({ shown }) => shown.state !== 'read' || shown.reason !== undefined);
-    const isSame = listeners === scanned.listeners;
-    // A server that has just begun to listen may not have its title or its socket yet, so the next round looks again.
-    if (found === null || !isSame || !scanned.isSettled || at - scanned.at >= (isWaiting ? waitingScanMs : scanMs)) {
-      found = await scanHost(root, ports.services, all, createPace(clock, stopping.signal), ports.listContainers);
-      scanned = { at, listeners, isSettled: isSame };
-    }
+    const host = await lookAtHost(isWaiting, signal);
+    const remembered = reading?.remembered.list() ?? [];
+    portUnits = host.portUnits;
+    found = identified(host.found, remembered);
+    sightings.note(found, remembered, clock.monotonic());
     planAndTell();
-    portUnits = await readPortUnits(listeners);
   }
 
-  function roundAfter(delayMs: Millis): Timer {
-    return clock.after(delayMs, () => {
-      void round()
-        .then(() => '', describeError)
-        .then((problem) => {
-          if (stopping.signal.aborted) return;
-          report(problem);
-          timer = roundAfter(alignedDelay(clock, Math.min(listenersEveryMs, ports.intervalMs)));
-        });
-    });
-  }
-  timer = roundAfter(0);
+  const pauseMs = (): Millis => alignedDelay(clock, Math.min(listenersEveryMs, ports.intervalMs));
+  const rounds = poll(clock, { pauseMs, first: 0 }, async (signal) => {
+    const problem = await round(signal).then(() => '', describeError);
+    if (!signal.aborted) report(problem);
+  });
 
   return {
     list: () => found && [...planned].flatMap(([id, one]) => shown(id, one).map(withTies(one, running.get(id)))),
     portUnits: () => portUnits,
     targets: () => [...running.values()].flatMap((service) => (service.hasTarget ? [service.target] : [])),
+    forget(name, port) {
+      const one = planned.get(idOf({ name, port }));
+      const service = running.get(idOf({ name, port }));
+      if (reading === null || one === undefined || service === undefined) return 'unknown';
+      const result = forget(one, service, reading.remembered);
+      planAndTell();
+      return result;
+    },
     follow(onChange) {
       changed = onChange;
     },
@@ -164,7 +200,7 @@ export function watchServices(ports: ServicesPorts): Services {
     },
     stop() {
       stopping.abort();
-      timer.cancel();
+      rounds.stop();
       for (const service of running.values()) service.stop();
     },
   };

@@ -12,6 +12,7 @@ import type { Millis } from '../../ids.ts';
 import { instanceName } from '../../instances.ts';
 import { findLabel } from '../../labels.ts';
 import { limits } from '../../limits.ts';
+import { serviceNamed } from '../../services/catalog.ts';
 import type { HostService, PortUnits } from '../../services/host-service.ts';
 import type { Ties } from '../alert-log.ts';
 import { TARGET_DOWN_METRIC } from '../built-in.ts';
@@ -136,7 +137,7 @@ function thingTies(alert: Tied, rule: Rule, { hosts, findHost }: Surroundings): 
     isUpstream ? undefined : (service?.port ?? label('port')),
     ...(label(isUpstream ? 'upstream_ports' : 'container.ports')?.split(',') ?? []),
     // A database has one port. The others of its unit belong to other programs.
-    ...(service === undefined || service.name === 'nginx' ? portsOfUnit(host, unit) : []),
+    ...(service === undefined || serviceNamed(service.name)?.kind === 'proxy' ? portsOfUnit(host, unit) : []),
   ];
   const isProxy = (one: HostService): boolean =>
     isUpstream ? one === server : one.upstreams?.some((port) => ports.includes(`${port}`)) === true;

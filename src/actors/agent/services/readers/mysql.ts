@@ -2,12 +2,12 @@
 // no connections left.
 import { readFileSync, statSync } from 'node:fs';
 import { limits } from '../../../../core/limits.ts';
-import { addressOf, listenersOf, parseSocketPaths } from '../../../../core/services/listeners.ts';
+import { addressOf, listenersOf } from '../../../../core/services/listeners.ts';
 import { mysqlOptions, type OptionFiles } from '../../../../core/services/mysql-options.ts';
 import { ServerError, WrongPacket } from '../../../../core/services/mysql-packets.ts';
 import { AT_MAX_CONNECTIONS, NO_FILE, NO_THREAD, REFUSING } from '../../../../core/services/mysql-troubles.ts';
 import { shellWord } from '../../../../core/services/shell.ts';
-import { namesIn, readText } from '../../host/files.ts';
+import { namesIn } from '../../host/files.ts';
 import { uidOfFile } from '../owners.ts';
 import { type Access, Busy, Full, type Located, type Reader, Refusal } from '../reader.ts';
 import { MysqlClient, UnknownPlugin } from './mysql-client.ts';
@@ -36,22 +36,33 @@ const userOf = ({ settings, user }: Access): string => settings.user ?? user;
 const isUnixSocket = ({ found }: Access): boolean => found.address.startsWith('/');
 const quoted = (name: string): string => `\`${name.replaceAll('`', '``')}\``;
 
-function grantsFor(account: string, version: string): string {
+function grantsFor(account: string, version: string): string[] {
   const replication = isMariadb(version) && versionNumber(version) >= 100_509 ? 'SLAVE MONITOR' : 'REPLICATION CLIENT';
-  return `GRANT PROCESS, ${replication} ON *.* TO ${account}; GRANT SELECT (User, max_user_connections) ON mysql.user TO ${account};`;
+  return [
+    `GRANT PROCESS, ${replication} ON *.* TO ${account};`,
+    `GRANT SELECT (User, max_user_connections) ON mysql.user TO ${account};`,
+  ];
 }
 
-/** The account stays out of the binary log: on a replica it would be an errant transaction, and from a primary it could stop one. */
+/**
+ * The account stays out of the binary log: on a replica it would be an errant transaction, and from a primary it could stop one.
+ * MySQL cannot install a plugin only if it is missing, so a client must go on after that error.
+ */
+export function accountStatements(user: string, version: string): string[] {
+  const account = `${quoted(user)}@localhost`;
+  return [
+    'SET sql_log_bin = 0;',
+    ...(isMariadb(version) ? [] : ['INSTALL PLUGIN auth_socket SONAME "auth_socket.so";']),
+    `CREATE USER IF NOT EXISTS ${account} IDENTIFIED WITH ${isMariadb(version) ? 'unix_socket' : 'auth_socket'};`,
+    ...grantsFor(account, version),
+  ];
+}
+
 function accountRemedy(access: Access, version: string): string {
-  const account = `${quoted(userOf(access))}@localhost`;
   const program = isMariadb(version) && versionNumber(version) >= 100_500 ? 'mariadb' : 'mysql';
-  const plugin = isMariadb(version) ? 'unix_socket' : 'auth_socket';
-  // MySQL cannot install a plugin only if it is missing, so the client must go on after that error.
-  const install = isMariadb(version) ? '' : 'INSTALL PLUGIN auth_socket SONAME "auth_socket.so"; ';
-  const create = `CREATE USER IF NOT EXISTS ${account} IDENTIFIED WITH ${plugin};`;
-  const sql = `SET sql_log_bin = 0; ${install}${create} ${grantsFor(account, version)}`;
+  const sql = accountStatements(userOf(access), version).join(' ');
   // Any user can run a server, and it must not be able to ask root's client for a file.
-  const run = `printf %s "$1" | ${program}${install === '' ? '' : ' --force'} --local-infile=0 -u root -S "$0"`;
+  const run = `printf %s "$1" | ${program}${isMariadb(version) ? '' : ' --force'} --local-infile=0 -u root -S "$0"`;
   return `sudo sh -c '${run} || ${run} -p' ${shellWord(access.found.address)} ${shellWord(sql)} && ${access.retryCommand}`;
 }
 
@@ -73,7 +84,7 @@ function explained(error: unknown, access: Access, version: string): unknown {
       ? new Refusal(`The account ${user} may not read its statistics.`, accountRemedy(access, version))
       : new Refusal(
           `The account ${user} may not read its statistics; run this in its client, with the host of the account.`,
-          grantsFor(`${quoted(user)}@localhost`, version),
+          grantsFor(`${quoted(user)}@localhost`, version).join(' '),
         );
   if (!ACCESS_DENIED.includes(number)) return new Refusal(`It answers: ${message.replace(/\.$/, '')}.`);
   if (mayUseSocket)
@@ -97,15 +108,14 @@ const optionFiles = (root: string): OptionFiles => ({
 });
 
 export const mysql: Reader = {
-  find(processes, { root, listeners, userName }, { ports }) {
-    const paths = parseSocketPaths(readText(`${root}/proc/net/unix`));
+  find(processes, { root, listeners, socketPaths, userName }, { ports }) {
     return processes.flatMap((process): Located[] => {
       // These set up or upgrade a data directory, and end soon.
       if (/ --(?:bootstrap|initialize|wsrep[-_]recover)/.test(process.title)) return [];
       const options = mysqlOptions(process.title, optionFiles(root));
       const port = Number(options.port) || (ports[0] ?? 0);
       const socket = (options.socket === undefined ? USUAL_SOCKETS : [options.socket]).find(
-        (path) => paths.includes(path) && uidOfFile(root + path) === process.uid,
+        (path) => socketPaths.includes(path) && uidOfFile(root + path) === process.uid,
       );
       // The agent may see only the user of a listener, and that user may run a second server.
       const own = / --skip[-_]networking(?:=(?:1|on|true))?(?: |$)/i.test(process.title)
@@ -119,12 +129,14 @@ export const mysql: Reader = {
           port,
           address,
           owner: userName(process.uid),
+          pid: process.pid,
           lacksPort: listener === undefined,
           ...(socket && { home: socket }),
         },
       ];
     });
   },
+  full: (_, cause) => new Full(REFUSING, cause),
   open(access) {
     let client: MysqlClient | undefined;
     let read: (() => Promise<string>) | undefined;

@@ -2,12 +2,12 @@
 import { describeError } from '../../../../core/errors.ts';
 import type { Millis } from '../../../../core/ids.ts';
 import { ErrorSpell } from '../../../../core/services/error-spell.ts';
-import { parseSocketPaths } from '../../../../core/services/listeners.ts';
 import { withoutVar } from '../../../../core/services/nginx-upstreams.ts';
-import type { Page } from '../../../../core/services/page.ts';
-import { readText } from '../../host/files.ts';
+import { Page } from '../../../../core/services/page.ts';
+import { type Probe, type Way, waysOf } from '../../../../core/services/probe.ts';
 import { type Access, type Found, Full } from '../reader.ts';
-import { readListeners } from '../scan-host.ts';
+import { readListeners, readSocketPaths } from '../scan-host.ts';
+import type { Outcome } from '../send-probe.ts';
 import { countCrashes, type NginxMaster, type Worker, workersOf } from './nginx-workers.ts';
 
 /** The figures of stub_status, such as `accepted`. */
@@ -49,11 +49,11 @@ function lacksUpstreams(status: Status, workers: readonly Worker[], { connection
   return free >= 0 && free < 2 * workers.length && workers.every(({ files }) => files >= connectionsMax);
 }
 
-export function addWorkers(page: Page, status: Status, access: Access): void {
-  const dropped = (status.get('accepted') ?? 0) - (status.get('handled') ?? 0);
+export function addWorkers(page: Page, status: Status, access: Access, dropsClients = false): void {
+  const dropped = (status.get('accepted') ?? Number.NaN) - (status.get('handled') ?? 0);
   const { master } = access.found;
   const workers = master === undefined ? [] : workersOf(master);
-  const lacksConnections = master !== undefined && lacksUpstreams(status, workers, master);
+  const lacksConnections = dropsClients || (master !== undefined && lacksUpstreams(status, workers, master));
   const seen = allLackFiles(workers) ? NO_FILES : lacksConnections ? NO_CONNECTIONS : undefined;
   const cause = access.kept(createFullness).note(seen, dropped, access.now());
   if (cause !== undefined) page.add(REFUSING, 1, { cause });
@@ -67,7 +67,7 @@ export function addUpstreams(page: Page, access: Access): void {
   const { root = '', upstreams = [] } = access.found.master ?? {};
   if (upstreams.length === 0) return;
   const hasSockets = upstreams.some(({ places }) => places.some((place) => typeof place === 'string'));
-  const sockets = hasSockets ? parseSocketPaths(readText(`${root}/proc/net/unix`)).map(withoutVar) : [];
+  const sockets = hasSockets ? readSocketPaths(root).map(withoutVar) : [];
   const open = new Set([...readListeners(root).map(({ port }) => port), ...sockets]);
   const { worked } = access;
   for (const name of worked) if (!upstreams.some((upstream) => upstream.name === name)) worked.delete(name);
@@ -79,7 +79,22 @@ export function addUpstreams(page: Page, access: Access): void {
   }
 }
 
-function full(access: Access, cause: string): Full {
+/** nginx answers it itself, also on a port with TLS. It is a line in the access log. */
+const BAD_REQUEST: Probe = { send: 'OPTIONS * HTTP/1.0\r\n\r\n', expect: '.' };
+
+/** Only a request tells whether workers with so many files are full, because nginx closes idle connections to make room. */
+export async function withoutLogin(access: Access, send: (way: Way) => Promise<Outcome>): Promise<string> {
+  const { master, endpoints = [] } = access.found;
+  const [way] = waysOf([BAD_REQUEST], endpoints);
+  const mayBeFull = master !== undefined && workersOf(master).some(({ files }) => files >= master.connectionsMax);
+  const dropsClients = mayBeFull && way !== undefined && (await send(way)).kind === 'closed';
+  const page = new Page();
+  addWorkers(page, new Map(), access, dropsClients);
+  addUpstreams(page, access);
+  return page.text;
+}
+
+export function full(access: Access, cause: string): Full {
   access.kept(createFullness).note(cause, Number.NaN, access.now());
   return new Full(REFUSING, cause);
 }

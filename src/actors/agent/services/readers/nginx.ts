@@ -7,6 +7,7 @@ import { compileGlob } from '../../../../core/names.ts';
 import * as sockets from '../../../../core/services/listeners.ts';
 import { type NginxConfig, parseNginxConfig } from '../../../../core/services/nginx-config.ts';
 import {
+  endpointsOf,
   type NginxHost,
   openListens,
   OUR_PATH,
@@ -20,7 +21,7 @@ import { shellWord } from '../../../../core/services/shell.ts';
 import { namesIn } from '../../host/files.ts';
 import { uidOfFile } from '../owners.ts';
 import { type Access, Busy, type HostView, type Located, type Reader, Refusal } from '../reader.ts';
-import { addUpstreams, addWorkers, type Status, whyClosed, whySilent } from './nginx-troubles.ts';
+import { addUpstreams, addWorkers, full, type Status, whyClosed, whySilent, withoutLogin } from './nginx-troubles.ts';
 
 const CONFIG_FILES = ['/etc/nginx', '/usr/local/nginx/conf', '/usr/local/openresty/nginx/conf'];
 /** SELinux lets nginx listen on the first two. */
@@ -92,16 +93,26 @@ function obstacleOf({ hidden }: ReadConfig, isBlocked: boolean): string {
   return `The agent may not read ${hidden}, and the other files have no page with stub_status.`;
 }
 
-function remedyFor(master: sockets.ServiceProcess, path: string, config: NginxConfig, host: HostView): string {
-  const port = OUR_PORTS.find((free) => !host.listeners.some((listener) => listener.port === free));
-  const block = `server { listen 127.0.0.1:${port}; access_log off; location = ${OUR_PATH} { stub_status; } }`;
+/** A server with a page for the agent, at a free port. */
+export function statusServer(listeners: readonly sockets.Listener[]): string {
+  const port = OUR_PORTS.find((free) => !listeners.some((listener) => listener.port === free));
+  return `server { listen 127.0.0.1:${port}; access_log off; location = ${OUR_PATH} { stub_status; } }`;
+}
+
+/** A file for that server, which the block `http` would include. @param path that of the main file. */
+export function statusFile(path: string, config: NginxConfig): string | undefined {
   const pattern = config.includes.find((included) => /^[^*]*\/\*(?:\.conf)?$/.test(included));
+  return pattern && resolve(dirname(path), dirname(pattern), 'vedette-status.conf');
+}
+
+function remedyFor(master: sockets.ServiceProcess, path: string, config: NginxConfig, host: HostView): string {
+  const block = statusServer(host.listeners);
+  const file = statusFile(path, config);
   // Root must not load the configuration of another user.
-  if (pattern === undefined || master.uid !== 0) return `# Add this to the block "http", and reload nginx.\n${block}`;
-  const file = shellWord(resolve(dirname(path), dirname(pattern), 'vedette-status.conf'));
+  if (file === undefined || master.uid !== 0) return `# Add this to the block "http", and reload nginx.\n${block}`;
   const flags = / -c/.test(master.title) ? ` -c ${shellWord(path)}` : '';
   const program = shellWord(/process (\S+)/.exec(master.title)?.[1] ?? 'nginx');
-  return `echo '${block}' | sudo tee ${file} && sudo ${program}${flags} -s reload`;
+  return `echo '${block}' | sudo tee ${shellWord(file)} && sudo ${program}${flags} -s reload`;
 }
 
 function serverOf(master: sockets.ServiceProcess, host: HostView, usual: readonly number[]): Located[] {
@@ -124,16 +135,23 @@ function serverOf(master: sockets.ServiceProcess, host: HostView, usual: readonl
   if (port === undefined) return [];
   if (config === null) {
     const obstacle = `The agent cannot read ${home}; give it the address of a stub_status page with this flag.`;
-    return [
-      { port, home, address: '', obstacle, remedy: `--service nginx:${port}.address=http://127.0.0.1/stub_status` },
-    ];
+    const remedy = `--service nginx:${port}.address=http://127.0.0.1/stub_status`;
+    const endpoints = own.filter((one) => one.port === port).map(sockets.addressOf);
+    return [{ port, home, pid: master.pid, address: '', endpoints, obstacle, remedy }];
   }
   const remedy = remedyFor(master, home, config, host);
   // Each socket that listens takes a connection, and so does the channel to the master.
   const listens = new Set(config.servers.flatMap((server) => server.listens.map(([address]) => address)));
   const connectionsMax = config.workerConnections - listens.size - 1;
   const upstreams = localUpstreams(config);
-  const found = { port, home, remedy, master: { root: host.root, pid: master.pid, connectionsMax, upstreams } };
+  const found = {
+    port,
+    home,
+    pid: master.pid,
+    endpoints: endpointsOf(config, view),
+    remedy,
+    master: { root: host.root, pid: master.pid, connectionsMax, upstreams },
+  };
   const { pages, isBlocked } = statusPagesOf(config, view);
   const [page] = pages;
   if (page === undefined) return [{ ...found, address: '', obstacle: obstacleOf(config, isBlocked) }];
@@ -186,5 +204,7 @@ export const nginx: Reader = {
       throw busy ?? errors.find((one) => one instanceof Refusal) ?? errors[0];
     };
   },
+  full,
   whySilent,
+  withoutLogin,
 };

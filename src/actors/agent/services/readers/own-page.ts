@@ -1,42 +1,60 @@
-// Exporters, and programs that have their own /metrics. The scraper reads their pages; this only checks that there is one.
-import { addressOf, listenersOf } from '../../../../core/services/listeners.ts';
-import { type Located, type Reader, Refusal } from '../reader.ts';
+// Exporters, and all programs without a reader of their own. The scraper reads their /metrics; this only checks that there is such a page.
+import { addressOf, listenersOf, type ServiceProcess } from '../../../../core/services/listeners.ts';
+import { findServer } from '../find-server.ts';
+import { type HostView, type KnownService, type Located, type Reader, Refusal } from '../reader.ts';
 
 const FIRST_CHARACTERS = 200;
 /** An exporter that cannot read its server has a page of about 10 KB. */
 const EXPORTER_CHARACTERS = 100_000;
 
+/** Matches the line of a page that says that a server is down. */
+export const downLine = (up: string): RegExp => new RegExp(`^${up}(?:\\{.*\\})? 0(?:\\.0)?\\n`, 'm');
+
+function pageOf(process: ServiceProcess, { listeners, userName }: HostView, { page }: KnownService): Located[] {
+  if (page === undefined) return [];
+  const told = /-web\.listen-address[= ]\S*:(\d+)/.exec(process.title)?.[1];
+  const path = /-web\.telemetry-path[= ](\/[\w./-]*)/.exec(process.title)?.[1] ?? '/metrics';
+  const reads = /-(?:redis\.addr|memcached\.address)(?:=| (?!-)|$)(\S*)/.exec(process.title)?.[1];
+  const own = listenersOf(process, listeners);
+  const ports = told === undefined ? page.ports : [Number(told)];
+  const [at] = ports.flatMap((port) => own.filter((one) => one.port === port));
+  if (at === undefined) return [];
+  // A master and its workers may have different users, but they share the socket.
+  const address = `http://${addressOf(at)}${path}`;
+  return [{ port: at.port, address, endpoints: [addressOf(at)], owner: userName(at.uid), remedy: page.setup, reads }];
+}
+
+function whyNoFigures({ page, exporter }: KnownService): string {
+  if (page === undefined) return `Its figures need ${exporter ?? 'an exporter'}.`;
+  const step = page.setup === undefined ? '' : '; add this to its configuration, and restart it';
+  return `It serves no metrics on port ${page.ports[0]}${step}.`;
+}
+
 export const ownPage: Reader = {
-  find(processes, { listeners, userName }, { ports, setup }) {
-    const found = processes.flatMap((process): Located[] => {
-      const told = /-web\.listen-address[= ]\S*:(\d+)/.exec(process.title)?.[1];
-      const path = /-web\.telemetry-path[= ](\/[\w./-]*)/.exec(process.title)?.[1] ?? '/metrics';
-      const reads = /-redis\.addr(?:=| (?!-)|$)(\S*)/.exec(process.title)?.[1];
-      const own = listenersOf(process, listeners);
-      const [at] = (told === undefined ? ports : [Number(told)]).flatMap((port) =>
-        own.filter((one) => one.port === port),
-      );
-      if (at === undefined) return [];
-      // A master and its workers may have different users, but they share the socket.
-      const address = `http://${addressOf(at)}${path}`;
-      return [{ port: at.port, address, owner: userName(at.uid), remedy: setup, reads }];
+  find(processes, host, known) {
+    if (known.exports !== undefined) return processes.flatMap((process) => pageOf(process, host, known));
+    const pids = new Set(processes.map(({ pid }) => pid));
+    const mains = processes.filter(({ parent }) => !pids.has(parent));
+    return mains.flatMap((main): Located[] => {
+      const workers = processes.filter(({ parent }) => parent === main.pid);
+      const server = findServer(main, workers, host, known);
+      const [page] = [main, ...workers].flatMap((process) => pageOf(process, host, known));
+      if (page !== undefined) return [{ ...page, pid: main.pid, endpoints: server?.endpoints ?? [] }];
+      return server === undefined ? [] : [{ ...server, obstacle: whyNoFigures(known), remedy: known.page?.setup }];
     });
-    const [port = 0] = ports;
-    const isServer = processes.some((process) => listenersOf(process, listeners).length > 0);
-    if (found.length > 0 || setup === undefined || !isServer) return found;
-    const obstacle = `It serves no metrics on port ${port}; add this to its configuration, and restart it.`;
-    return [{ port, address: '', obstacle, remedy: setup }];
   },
   open: (access, known) => async () => {
-    const wanted = known.exports === undefined ? FIRST_CHARACTERS : EXPORTER_CHARACTERS;
+    const { page, exports, exportedUp } = known;
+    if (page === undefined) throw new Refusal(whyNoFigures(known));
+    const wanted = exportedUp === undefined ? FIRST_CHARACTERS : EXPORTER_CHARACTERS;
     let text = '';
     for await (const piece of access.fetchPage()) if ((text += piece).length >= wanted) break;
     // A package starts its exporter before anybody has given it a password. It must not report a healthy server as down.
-    if (known.exports !== undefined && /^(?:pg|mysql|redis|nginx|haproxy)_up(?:\{.*\})? 0$/m.test(text))
-      throw new Refusal(`It cannot read ${known.exports}; its log has the reason.`);
+    if (exportedUp !== undefined && downLine(exportedUp).test(`${text}\n`))
+      throw new Refusal(`It cannot read ${exports}; its log has the reason.`);
     // It may serve only jobs that name a `target`.
-    if (known.exports !== undefined && text.length < wanted && text.startsWith('#') && !/^[a-z]+_up[{ ]/m.test(text))
-      throw new Refusal(`Its page ${access.found.address} has no series of ${known.exports}.`);
+    if (exportedUp !== undefined && text.length < wanted && text.startsWith('#') && !text.includes(`\n${exportedUp}`))
+      throw new Refusal(`Its page ${access.found.address} has no series of ${exports}.`);
     if (/^\s*(?:#|[a-z_][\w:]*(?:\{| [-\d]))/i.test(text)) return '';
     throw new Refusal(`${access.found.address} is not a page of metrics.`, access.found.remedy);
   },

@@ -3,10 +3,9 @@
 import type Postgres from 'postgres';
 import { cached } from '../../../../core/cached.ts';
 import { limits } from '../../../../core/limits.ts';
-import { addressOf, listenersOf, parseSocketPaths } from '../../../../core/services/listeners.ts';
+import { addressOf, listenersOf } from '../../../../core/services/listeners.ts';
 import { Page } from '../../../../core/services/page.ts';
 import { shellWord } from '../../../../core/services/shell.ts';
-import { readText } from '../../host/files.ts';
 import { uidOfFile } from '../owners.ts';
 import { type Access, Busy, Full, type Located, type Reader, Recovering, Refusal } from '../reader.ts';
 import { knock } from './postgresql-knock.ts';
@@ -160,16 +159,18 @@ const withEarlierValue = (rows: readonly Row[], [earlier]: readonly Row[] = [], 
   column === undefined ? rows : rows.map((row) => ({ ...row, [column]: row[column] ?? earlier?.[column] ?? 0 }));
 
 export const postgresql: Reader = {
-  find(processes, { root, listeners, userName }, { ports }) {
+  find(processes, { root, listeners, socketPaths, userName }, { ports }) {
     const users = new Set(processes.map(({ uid }) => uid));
-    const paths = parseSocketPaths(readText(`${root}/proc/net/unix`)).filter((path) => SOCKET.test(path));
+    const paths = socketPaths.filter((path) => SOCKET.test(path));
     // Anybody can write to /tmp, so the other places come first. PgBouncer has such a socket, too, but no lock beside it.
     paths.sort((a, b) => Number(a.startsWith('/tmp/')) - Number(b.startsWith('/tmp/')));
     const bySocket = paths.flatMap((address): Located[] => {
       const uid = uidOfFile(`${root}${address}.lock`) ?? -1;
       const port = Number(SOCKET.exec(address)?.[1]);
-      const lacksPort = !listeners.some((one) => one.port === port && one.uid === uid);
-      return users.has(uid) ? [{ port, address, owner: userName(uid), home: address, lacksPort }] : [];
+      const own = listeners.filter((one) => one.port === port && one.uid === uid);
+      const endpoints = [address, ...own.map(addressOf)];
+      const lacksPort = own.length === 0;
+      return users.has(uid) ? [{ port, address, endpoints, owner: userName(uid), home: address, lacksPort }] : [];
     });
     const servers = processes.filter(({ title }) => !title.startsWith('postgres: '));
     // If all servers of a user have a socket, the usual port may be that of PgBouncer.
@@ -184,6 +185,7 @@ export const postgresql: Reader = {
     });
     return [...bySocket, ...byPort];
   },
+  full: (access, cause) => new Full(REFUSING, cause, { server: serverOf(access) }),
   open(access) {
     const server = serverOf(access);
     const followers = access.kept(createFollowers);

@@ -76,13 +76,17 @@ async function connect(access: Access): Promise<Ask> {
 export const redis: Reader = {
   find: (processes, { listeners, userName }, { ports }) =>
     processes.flatMap((process): Located[] => {
-      const [title, owner] = [process.title, userName(process.uid)];
+      const { title, pid } = process;
+      const owner = userName(process.uid);
+      // The child that saves the data is no server.
+      if (processes.some((other) => other.pid === process.parent)) return [];
       const socket = /^\S+ unixsocket:(\/\S+)/.exec(title)?.[1];
-      if (socket !== undefined) return [{ port: 0, address: socket, owner, home: socket, lacksPort: true }];
+      if (socket !== undefined) return [{ port: 0, address: socket, owner, pid, home: socket, lacksPort: true }];
       const port = Number((/^\S+ \S*:(\d+)(?: |$)/.exec(title) ?? / --port (\d+)/.exec(title))?.[1] ?? ports[0]);
       const listener = listenersOf(process, listeners).find((one) => one.port === port);
-      return listener === undefined ? [] : [{ port, address: addressOf(listener), owner }];
+      return listener === undefined ? [] : [{ port, address: addressOf(listener), owner, pid }];
     }),
+  full: (_, cause) => new Full(REFUSING_CLIENTS, cause),
   open(access) {
     let connection: Promise<Ask> | undefined;
     const forbidden = new Set<string>();
