@@ -6,7 +6,7 @@ import type { ServiceRule } from '../services/rules.ts';
 import { code, page, prose, table } from './markdown.ts';
 
 const INTRODUCTION = `The guide is [Watch a service](../services.md). The rules read the series of the agent, of the usual exporter, or of the program itself, in any scrape job.
-Those in bold are critical. "Tried with" names the real programs that were broken to see the alerts. "Only read about" means that the rules
+Those in bold are critical. "Tried with" names the real server that was broken, and its exporter. "Only read about" means that the rules
 follow the program's documentation or source, and have seen only example series.`;
 
 function summaryOf({ title, programs, ports, exporter, page: own, tried }: Service): string[] {

@@ -1,4 +1,4 @@
-// Plays the examples in services/*.yaml on a whole broker, on virtual time. They arrive by remote write, all at once, each as a host of its own.
+// Plays the examples in services/*.yaml on a whole broker, on virtual time. They arrive by remote write, all at once.
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { Service } from '../../scripts/services/read.ts';
 import type { ServiceRule } from '../../scripts/services/rules.ts';
@@ -52,8 +52,11 @@ function playsOf(rule: ServiceRule, nextHost: () => string): Play[] {
 
 /** Also returns the errors of rules, by their names. */
 export async function playExamples(services: readonly Service[]) {
-  let hosts = 0;
-  const plays = services.flatMap(({ rules }) => rules.flatMap((rule) => playsOf(rule, () => `host-${++hosts}`)));
+  const plays = services.flatMap(({ rules }) => {
+    // Each query goes through all hosts, so the services share them.
+    let hosts = 0;
+    return rules.flatMap((rule) => playsOf(rule, () => `host-${++hosts}`));
+  });
   const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1 });
   const id = cluster.ids[0] as BrokerId;
   cluster.start(id);
@@ -84,7 +87,7 @@ export async function playExamples(services: readonly Service[]) {
   // The broker must know the services before the examples begin, or a short harmless event would pass unseen.
   const signs = services.flatMap(({ up }) => seriesOf({ [up]: '1' }, 'healthy'));
   await answerOf(cluster, 'the broker answers', Promise.all([keepRulesOf(plays), write(signs, 0)]));
-  await cluster.advance(35_000);
+  await cluster.until('the rules run', () => plays.every(({ rule }) => alerts.runs.get(rule)), 60_000);
   for (let step = 0; ; step++) {
     const running = plays.filter(({ steps }) => step < steps);
     if (running.length === 0) return { plays, errors };

@@ -1,6 +1,8 @@
+// level: full
 // The files in services/. `SERVICE=redis npm test -- service-files` plays the examples of only one, and prints its messages.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { SERVICE_METRICS } from '../../gen/services/metrics.ts';
 import { parseService, readServices } from '../../scripts/services/read.ts';
 import { builtInWords } from '../../src/core/alerts/built-in-words.ts';
 import { builtInRules } from '../../src/core/alerts/built-in.ts';
@@ -41,6 +43,10 @@ test('each query of a chart selects its host, and parses', () => {
     assert.match(query, '{$host');
     parsePromql(query.replaceAll('$host', 'instance="db-1"').replaceAll('$__rate_interval', '1m'));
   }
+});
+
+test('the patterns of all counters fit into the one matcher of "What changed?"', () => {
+  parsePromql(`{__name__=~${JSON.stringify(SERVICE_METRICS.counters)}}`);
 });
 
 const FILE = `title: Queue
