@@ -77,10 +77,26 @@ test('by default, the agent lists the services, and connects to none', async () 
   assert.is(await host.run('cat /var/log/nginx/access.log'), '');
 });
 
-test('following only the hints gives the series of all three', async () => {
+test('without a role or a status page, a server that hangs or is full shows, and probes leave no lines in its log', async () => {
   await restartAgent('--services auto');
   await statesBecome('postgresql 5432 refused', 'redis 6379 read', 'nginx 80 refused');
-  await valuesBecome('{__name__=~"(pg|redis|nginx)_up"}', 1);
+  await valuesBecome('min(sum_over_time(pg_up[1m])) > bool 4', 1);
+  const log = await host.run("sed '1,/ready to accept/d' /var/log/postgresql/*; cat /var/log/nginx/*");
+  assert.match(log, /^(?:.*role "nobody" does not exist\n){1,2}$/);
+  const servers =
+    '$(head -1 /var/lib/postgresql/*/main/postmaster.pid) $(cat /proc/$(cat /run/nginx.pid)/task/*/children)';
+  await host.run(`kill -STOP ${servers}`);
+  await valuesBecome('{__name__=~"(pg|nginx)_up"}', 0, 0);
+  await host.run(`kill -CONT ${servers}`);
+  // Only the three connections for superusers stay free.
+  await host.run(`pg_ctlcluster ${MAIN} restart -o '-c max_connections=4'`);
+  await session('only', 'SELECT');
+  await causesBecome('pg_refusing_connections', 'it has reached max_connections');
+  await host.run(`pg_ctlcluster ${MAIN} restart`);
+  await causesBecome('pg_refusing_connections');
+});
+
+test('following only the hints gives the series of all three', async () => {
   await follow(5432, /no role "nobody"/);
   await follow(80, /no page with stub_status/);
   await statesBecome('postgresql 5432 read', 'redis 6379 read', 'nginx 80 read');
@@ -326,7 +342,7 @@ test('a server without free connections is still read, and one that hangs delays
   await valuesBecome('redis_up{job="redis"}', 1, 1);
 });
 
-test('a server that stops is down, also after a restart of the agent, until it returns or its file is deleted', async () => {
+test('a server that stops is down, also after a restart of the agent, until it returns or is forgotten', async () => {
   await host.run(`pg_ctlcluster ${MAIN} stop; nginx -s stop`);
   await valuesBecome('pg_up{port="5432"} or on (job) nginx_up{job="nginx"}', 0, 0);
   await host.stop('agent');
@@ -351,7 +367,7 @@ test('a server that stops is down, also after a restart of the agent, until it r
   await host.run(`pg_ctlcluster ${MAIN} start`);
   await valuesBecome('pg_up{port="5432"}', 1);
   const { reason = '' } = (await listed()).services.find(({ name }) => name === 'nginx') ?? {};
-  await host.run(`rm ${/delete (\S+)\.$/.exec(reason)?.[1]}`);
+  await host.run(`${/run "(.*)"/.exec(reason)?.[1]}`);
   await valuesBecome('{job="nginx",__name__!="ALERTS"}');
   await becomes('the list', async () => (await listed()).services.filter(({ name }) => name === 'nginx'), []);
 });

@@ -1,5 +1,5 @@
 // The services of a made-up /proc, with servers in memory and a virtual clock. test/integration/services.test.ts has the real ones.
-import { mkdirSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, statSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { Duplex } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
@@ -56,8 +56,10 @@ function makeHost({ reads = true, settings = '', root = tempDirectory('services'
     write(`/proc/${pid}/cmdline`, title.replaceAll(' ', '\0'));
     write(`/proc/${pid}/status`, `Name:\tx\nUid:\t${uid}\t${uid}\t${uid}\t${uid}\n`);
   }
-  function connect(address: string): Promise<Duplex> {
+  function connect(address: string, _: AbortSignal, hasTls = false): Promise<Duplex> {
     asked.push(address);
+    const code = hasTls ? 'ECONNRESET' : address.startsWith('/run/php/') && 'EACCES';
+    if (code) return Promise.reject(Object.assign(new Error(code), { code }));
     const socket: Duplex = new Duplex({
       read() {},
       final(done) {
@@ -264,7 +266,7 @@ test('a listener is reached on loopback if it can be, and else at its own addres
   );
 });
 
-test('a refusal gives no series and is tried rarely, but at once after its remedy; a server that loads is tried often', async () => {
+test('a refused login is tried rarely, but at once after its remedy; a server that loads is tried often', async () => {
   const host = makeHost();
   host.redis(6379, (request) =>
     request.includes('pässword') ? '+OK\r\n' : host.sent.at(-2)?.includes('AUTH') ? INFO : '-NOAUTH\r\n',
@@ -272,9 +274,10 @@ test('a refusal gives no series and is tried rarely, but at once after its remed
   host.redis(6380, () => '-LOADING Redis is loading the dataset in memory\r\n');
   await host.pass(3_600);
   assert.equal(host.states(), ['redis 6379 refused', 'redis 6380 found']);
-  assert.equal(host.services.targets(), []);
+  assert.equal([await host.scrape(6379), await host.scrape(6380)], ['# TYPE redis_up gauge\nredis_up 1\n', '']);
+  const probes = host.sent.filter((request) => request === 'PING\r\n').length;
   const tries = (port: number) => host.asked.filter((address) => address.endsWith(`${port}`)).length;
-  assert.equal([tries(6379), tries(6380)], [14, 121]);
+  assert.equal([tries(6379) - probes, tries(6380)], [4, 121]);
   assert.not.ok(host.sent.some((request) => request.includes('AUTH')));
   host.listen(6380, null);
   await host.pass(10);
@@ -320,7 +323,7 @@ test('a PostgreSQL without free connections is full, and is asked once each time
   assert.is(host.asked.length, 2);
 });
 
-test('a server that is full when the agent starts is full, and never down before it has been read', async () => {
+test('a server that is full when the agent starts is full, and not down when it then asks for a password', async () => {
   const host = makeHost();
   let answer = '-ERR max number of clients reached\r\n';
   host.redis(6379, () => answer);
@@ -331,8 +334,8 @@ test('a server that is full when the agent starts is full, and never down before
   );
   assert.is(host.list()[0]?.down, undefined);
   answer = '-NOAUTH\r\n';
-  assert.match(await host.scrape(6379), /redis_up NaN\n$/);
-  assert.equal([host.states(), host.services.targets()], [['redis 6379 refused'], []]);
+  assert.match(await host.scrape(6379), /redis_up 1\n$/);
+  assert.equal(host.states(), ['redis 6379 refused']);
   answer = '-BUSY Redis is busy running a script\r\n';
   await host.pass(40);
   assert.match(await host.scrape(6379), 'a script keeps it busy');
@@ -444,10 +447,10 @@ test("another user's Redis on the same port gets no password, until the admin al
   host.listen(6379, 1000);
   await host.pass(60);
   assert.match(await host.scrape(6379), 'redis_up 0');
-  assert.equal([host.asked.length, host.list()[0]?.remedy], [1, `sudo rm ${host.directory}/redis-6379`]);
-  rmSync(`${host.directory}/redis-6379`);
+  assert.equal([host.asked.length, host.list()[0]?.remedy], [1, 'vedette services forget db redis:6379']);
+  host.services.forget?.('redis', 6379);
   await host.pass(60);
-  assert.match(await host.scrape(6379), 'redis_up 1');
+  assert.match(await host.scrape(6379), 'redis_connected_clients 7');
 });
 
 for (const [name, port, title, page] of [
@@ -465,9 +468,10 @@ for (const [name, port, title, page] of [
       await host.pass(10);
     }
     assert.match(await host.scrape(port).catch(String), /nginx_up 0|gets no password/);
-    assert.equal([host.sent, host.list()[0]?.remedy], [['hush'], `sudo rm ${host.directory}/${name}-${port}`]);
-    rmSync(`${host.directory}/${name}-${port}`);
+    assert.equal([host.sent, host.list()[0]?.remedy], [['hush'], `vedette services forget db ${name}:${port}`]);
+    host.services.forget?.(name, port);
     await host.pass(60);
+    assert.equal(host.states(), [`${name} ${port} read`]);
     assert.match(await host.scrape(port), '_up 1');
   });
 
@@ -482,7 +486,7 @@ for (const settings of ['', 'nginx.address=http://localhost:8080/metrics'])
     await host.pass(10);
     host.listen(8080, 1000);
     assert.match(await host.scrape(8080), 'nginx_up 0');
-    assert.equal([host.sent, host.list()[0]?.remedy], [['hush'], `sudo rm ${host.directory}/nginx-8080`]);
+    assert.equal([host.sent, host.list()[0]?.remedy], [['hush'], 'vedette services forget db nginx:8080']);
   });
 
 test("another user's server on the second usual port gets no password", async () => {
@@ -495,7 +499,10 @@ test("another user's server on the second usual port gets no password", async ()
     host.listen(port, port);
     await host.pass(10);
   }
-  assert.equal([host.states(), host.sent], [['etcd 2379 read', 'etcd 2381 refused'], ['hush']]);
+  assert.equal(
+    [host.states(), host.sent.filter((one) => one.includes('hush'))],
+    [['etcd 2379 read', 'etcd 2381 refused'], ['hush']],
+  );
 });
 
 test('the agent still knows the owner of a server after an exporter has read it', async () => {
@@ -513,10 +520,11 @@ test('the agent still knows the owner of a server after an exporter has read it'
   host.run(6379, 1000, 'redis-server', 'redis-server *:6379');
   host.listen(6379, 1000);
   await host.pass(60);
-  assert.equal([host.sent, host.list()[0]?.remedy], [[], `sudo rm ${host.directory}/redis-6379.former`]);
-  rmSync(`${host.directory}/redis-6379.former`);
+  assert.not.match(host.sent.join(), 'hush');
+  assert.is(host.list()[0]?.remedy, 'vedette services forget db redis:6379');
+  host.services.forget?.('redis', 6379);
   await host.pass(60);
-  assert.match(await host.scrape(6379), 'redis_up 1');
+  assert.match(await host.scrape(6379), 'redis_connected_clients 7');
 });
 
 test('a reason does not repeat the password that Redis quotes', async () => {
@@ -683,7 +691,10 @@ test('the page of nginx is found in its configuration, and a new port is no seco
   host.run(1, 0, 'nginx', 'nginx: master process /usr/sbin/nginx -g daemon on;');
   for (const port of [22, 25, 8443, 8008]) host.listen(port, 0);
   await host.pass(10);
-  assert.equal([host.states(), [...new Set(host.asked)]], [['nginx 8443 refused'], ['https://127.0.0.1:8443/s']]);
+  assert.equal(
+    [host.states(), [...new Set(host.asked)]],
+    [['nginx 8443 refused'], ['https://127.0.0.1:8443/s', '127.0.0.1:8443']],
+  );
   assert.match(
     host.list()[0]?.remedy ?? '',
     /:8009;.* tee \/etc\/nginx\/sites\/vedette-status.conf && sudo \/usr\/sbin\/nginx -s reload$/,
@@ -724,12 +735,14 @@ test('a program with its own page is scraped, or told how to turn it on', async 
   host.listen(2019, 7);
   host.servers.set('http://127.0.0.1:2019/metrics', () => '<html>');
   await host.pass(10);
-  assert.equal([host.states(), host.asked.length], [['caddy 2019 refused', 'haproxy 8405 refused'], 1]);
+  assert.equal(host.states(), ['caddy 2019 refused', 'haproxy 80 refused']);
+  assert.not.ok(host.asked.includes('127.0.0.1:80'));
   assert.match(host.list()[1]?.remedy ?? '', 'bind 127.0.0.1:8405');
   host.listen(8405, 0);
   host.servers.set('http://127.0.0.1:8405/metrics', () => 'haproxy_process_nbproc 1\n');
   await host.pass(10);
-  assert.is(await host.scrape(8405), 'haproxy_process_nbproc 1\n');
+  assert.is(await host.scrape(80), 'haproxy_up NaN\n');
+  assert.is(await host.scrape(8405), '# TYPE haproxy_up gauge\nhaproxy_up 1\nhaproxy_process_nbproc 1\n');
 });
 
 test('MariaDB is found by its options, and an exporter that an earlier agent has read keeps its series', async () => {
@@ -858,6 +871,160 @@ test('a database that an earlier agent has seen writable refuses writes, whateve
     return rows?.length;
   }
   assert.equal([true, false, true, true].map(newAgentSees), [0, 0, 1, 1]);
+});
+
+const NOAUTH = '-NOAUTH Authentication required.\r\n';
+type Host = ReturnType<typeof makeHost>;
+
+/** Lets enough time pass for a server that says nothing. */
+async function scrapeSlowly(host: Host, port: number): Promise<string> {
+  const page = host.scrape(port);
+  await host.pass(20);
+  return page;
+}
+
+function memcached(host: Host, port = 11_211): void {
+  host.run(port, 111, 'memcached', '/usr/bin/memcached');
+  host.listen(port, 111);
+  host.servers.set(`127.0.0.1:${port}`, () => 'VERSION 1.6\r\n');
+}
+
+test('a server that never let the agent in is down when it hangs or stops, also for the next agent, until it is forgotten', async () => {
+  const before = makeHost();
+  before.redis(6379, () => NOAUTH);
+  await before.pass(10);
+  assert.match(await before.scrape(6379), /redis_up 1\n$/);
+  assert.equal([before.list()[0]?.downOnly, before.services.targets()[0]?.outage?.()], [true, '']);
+  assert.is(before.services.forget?.('redis', 6379), 'running');
+  assert.match(JSON.stringify(before.inspector.list()), 'agent/db/service/redis-6379');
+  before.services.stop();
+  const host = makeHost({ root: before.root });
+  host.hanging.add('127.0.0.1:6379');
+  await host.pass(0);
+  assert.match(await scrapeSlowly(host, 6379), 'redis_up 0');
+  assert.is(host.list()[0]?.reason, 'It serves no clients: no answer in 10 s.');
+  host.listen(6379, null);
+  await host.pass(10);
+  assert.match(await host.scrape(6379), 'redis_up 0');
+  assert.is(host.services.forget?.('redis', 6379), 'forgotten');
+  assert.equal([host.list(), host.services.targets(), host.services.forget?.('redis', 6379)], [[], [], 'unknown']);
+});
+
+test('a probe that never had an answer is sent rarely, and its server is down only when it stops', async () => {
+  const host = makeHost();
+  memcached(host, 4711);
+  host.hanging.add('127.0.0.1:4711');
+  await host.pass(30);
+  for (let reading = 0; reading < 30; reading++) assert.match(await scrapeSlowly(host, 4711), 'memcached_up 1');
+  assert.ok(host.asked.length <= 15);
+  host.listen(4711, null);
+  await host.pass(10);
+  assert.match(await host.scrape(4711), 'memcached_up 0');
+});
+
+test('a server that begins to close connections without an answer turns clients away', async () => {
+  const host = makeHost();
+  memcached(host);
+  await host.pass(10);
+  host.servers.set('127.0.0.1:11211', (_, socket) => (socket.push(null), ''));
+  assert.match(await host.scrape(11_211), /memcached_up 1\n.*\nvedette_service_refusing_clients\{cause="it closes/);
+});
+
+test('two versions of PHP-FPM are watched apart, although the agent may not use their sockets', async () => {
+  const host = makeHost();
+  await host.pass(30);
+  const sockets = ['/run/php/php7.4-fpm.sock', '/run/php/php8.2-fpm.sock'] as const;
+  host.run(1, 0, 'php-fpm7.4', 'php-fpm: master process (/etc/php/7.4/fpm/php-fpm.conf)');
+  host.run(2, 0, 'php-fpm8.2', 'php-fpm: master process (/etc/php/8.2/fpm/php-fpm.conf)');
+  host.write('/proc/net/unix', socketLines(...sockets));
+  await host.pass(60);
+  host.write('/proc/net/unix', `${socketLines(...sockets)}0: 2 0 00000000 0001 02 0 ${sockets[0]}\n`);
+  assert.match(await scrapeSlowly(host, 0), 'new connections wait');
+  host.write('/proc/net/unix', socketLines(sockets[1]));
+  await host.pass(10);
+  assert.match(await host.scrape(0), 'phpfpm_up 0');
+  assert.match(await host.scrape(1), /phpfpm_up 1\n$/);
+  host.write('/proc/2/status', 'State:\tT (stopped)\n');
+  assert.match(await host.scrape(1), 'phpfpm_up 0');
+});
+
+test('a temporary server and a moved port are no outage, but the end of one of two servers is', async () => {
+  const host = makeHost();
+  for (const port of [6379, 6380]) host.redis(port, () => NOAUTH);
+  await host.pass(10);
+  host.redis(40_000, () => INFO);
+  await host.pass(20);
+  host.listen(40_000, null);
+  host.listen(6380, null);
+  host.redis(6381, () => NOAUTH);
+  await host.pass(10);
+  assert.is(await host.scrape(6380), 'redis_up NaN\n');
+  assert.equal(host.states(), ['redis 6379 refused', 'redis 6381 refused']);
+  host.listen(6379, null);
+  await host.pass(10);
+  assert.match(await host.scrape(6379), 'redis_up 0');
+});
+
+for (const event of ['boots', 'installs packages'])
+  test(`while the host ${event}, a server may be away for a while, unless it was down before`, async () => {
+    const host = makeHost();
+    for (const port of [6379, 6380]) host.redis(port, () => INFO);
+    await host.pass(10);
+    for (const port of [6379, 6380]) host.listen(port, null);
+    await host.pass(10);
+    await host.scrape(6380);
+    await host.pass(10);
+    host.services.stop();
+    const lock = '/var/lib/dpkg/lock-frontend';
+    host.write(lock, '');
+    if (event === 'boots') host.write('/proc/uptime', '12.5 20.0\n');
+    else host.write('/proc/locks', `1: POSIX ADVISORY WRITE 9 fe:00:${statSync(host.root + lock).ino} 0 EOF\n`);
+    const next = makeHost({ root: host.root });
+    await next.pass(0);
+    assert.is(await next.scrape(6379), '');
+    assert.match(await next.scrape(6380), 'redis_up 0');
+    await next.pass(90);
+    assert.match(await next.scrape(6379), 'redis_up 0');
+  });
+
+test('an exporter that fails together with its server says that the server is down', async () => {
+  const host = makeHost();
+  memcached(host);
+  host.run(1, 9, 'memcached_exporter', 'memcached_exporter');
+  host.listen(9150, 9);
+  host.servers.set('http://127.0.0.1:9150/metrics', () => 'memcached_up 1\n');
+  await host.pass(10);
+  assert.is(host.services.targets().length, 1);
+  host.servers.delete('http://127.0.0.1:9150/metrics');
+  assert.match(await host.scrape(9150).catch(String), 'HTTP 404');
+  host.hanging.add('127.0.0.1:11211');
+  assert.match(await scrapeSlowly(host, 9150), 'memcached_up 0');
+});
+
+test('a program that was down for an agent of 0.4.0 gets no new series until it has worked', async () => {
+  const host = makeHost();
+  host.write('/data/caddy-2019', '\n#7\n\n\n');
+  await host.pass(30);
+  assert.match(await host.scrape(2019).catch(String), 'does not listen');
+  host.run(2, 7, 'caddy', 'caddy run');
+  host.listen(2019, 7);
+  host.servers.set('http://127.0.0.1:2019/metrics', () => 'go_threads 5\n');
+  await host.pass(10);
+  assert.match(await host.scrape(2019), 'caddy_up 1');
+  host.listen(2019, null);
+  await host.pass(20);
+  assert.match(await host.scrape(2019), 'caddy_up 0');
+});
+
+test('an nginx without a status page tells that its upstream has stopped', async () => {
+  const host = makeHost();
+  host.write('/etc/nginx/nginx.conf', 'http { server { location / { proxy_pass http://127.0.0.1:3000; } } }');
+  host.run(1, 0, 'nginx', 'nginx: master process nginx');
+  for (const port of [80, 3000]) host.listen(port, 0);
+  await host.pass(0);
+  host.listen(3000, null);
+  assert.match(await host.scrape(80), /nginx_up 1\n.*\nnginx_upstream_down/);
+  assert.equal(host.sent, []);
 });
 
 test.run();

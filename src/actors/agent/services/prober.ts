@@ -89,13 +89,16 @@ export class Prober {
   }
 
   async #findWay(ways: readonly Way[]): Promise<Verdict | undefined> {
+    let silence: Outcome | undefined;
     for (const way of ways) {
       const outcome = await this.#send(way, firstWaitMs);
+      if (outcome.kind === 'silent') silence = outcome;
       const verdict = outcome.kind === 'guarded' ? UP : outcome;
       if (verdict.kind !== 'up' && verdict.kind !== 'refuses' && verdict.kind !== 'down') continue;
       this.way = way.key;
       return verdict;
     }
+    this.#last = silence ?? this.#last;
     return undefined;
   }
 

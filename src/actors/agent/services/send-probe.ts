@@ -72,7 +72,7 @@ export async function sendProbe(ports: ProbePorts, way: Way, waitMs: Millis, con
   const ends = sockets
     .filter((socket) => !socket.destroyed)
     .map((socket) => new Promise((resolve) => socket.once('close', resolve)));
-  for (const socket of sockets) if (socket.writable) socket.end(Buffer.from(way.probe.goodbye ?? '', 'latin1'));
+  for (const socket of sockets) if (socket.writable) socket.end(way.probe.goodbye, 'latin1');
   void Promise.all(ends).then(() => timer.cancel());
   return outcome;
 }
