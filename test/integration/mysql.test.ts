@@ -86,6 +86,12 @@ test.before(async () => {
 });
 test.after(() => host.close());
 
+test('without an account, it is watched, and only the refused login is in its log', async () => {
+  await valuesBecome('sum_over_time(mysql_up{port="3306"}[1m]) > bool 4', 1);
+  const lines = await host.run("grep -E 'Aborted|denied' /var/log/primary.log");
+  assert.match(lines, /^(?:.*Access denied for user 'nobody'.*\n){1,2}$/);
+});
+
 test('following only the hints gives the series of a primary and its replica', async () => {
   await follow(3306, /no account nobody/);
   await follow(3307, /no account nobody/);

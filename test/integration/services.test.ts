@@ -366,8 +366,7 @@ test('a server that stops is down, also after a restart of the agent, until it r
   await becomes('the targets', down, ['nginx', 'postgresql']);
   await host.run(`pg_ctlcluster ${MAIN} start`);
   await valuesBecome('pg_up{port="5432"}', 1);
-  const { reason = '' } = (await listed()).services.find(({ name }) => name === 'nginx') ?? {};
-  await host.run(`${/run "(.*)"/.exec(reason)?.[1]}`);
+  await host.run('vedette services forget db nginx:80');
   await valuesBecome('{job="nginx",__name__!="ALERTS"}');
   await becomes('the list', async () => (await listed()).services.filter(({ name }) => name === 'nginx'), []);
 });

@@ -63,7 +63,7 @@ test('a service that the agent cannot read is told with the reason, and is not c
     { name: 'postgresql', port: 5432, state: 'read', down: true, reason: 'It has stopped.' },
   ]);
   const redis = 'Redis 6392 on db runs, but the agent cannot read it. It needs a password';
-  assert.equal(await news(90), ['PostgreSQL on db is down. It has stopped', redis]);
+  assert.equal(await news(90), ['PostgreSQL on db is down', redis]);
   values['redis_up{job=redis,port=6392}'] = 1;
   assert.equal(await news(60), [`over: ${redis}`]);
 });

@@ -40,13 +40,13 @@ export function* seriesByHost(series: readonly Entry[], valueOf = lastPoint): Wo
 export const relatedTo = <T extends { readonly labels: Labels }>(own: Labels, others: readonly T[] = []) =>
   others.find(({ labels }) => Object.entries(labels).every(([name, text]) => (labelOf(own, name) ?? text) === text));
 
-/** Adds why a server is down. The text follows the name of the service in its message. */
+/** Tells a server that shuts the agent out from one that is down. The text follows the name of the service in its message. */
 function withCondition(one: SeriesValue, rule: Rule, services: readonly HostService[] = []): SeriesValue {
   const service = serviceOf(one, rule, services);
   // The series of an exporter may be 0 for another reason.
   if (service?.reason === undefined || service.name !== one.labels['job']) return one;
-  const state = service.state === 'refused' ? 'runs, but the agent cannot read it' : 'is down';
-  return { ...one, reason: `${state}. ${service.reason.replace(/\.$/, '')}` };
+  if (service.state !== 'refused' || service.downOnly) return { ...one, reason: 'is down' };
+  return { ...one, reason: `runs, but the agent cannot read it. ${service.reason.replace(/\.$/, '')}` };
 }
 
 /** Adds a text that the agent reports in series of its own. Their values are times, so the highest is the newest. */

@@ -110,7 +110,7 @@ export class RunningService {
   }
 
   get shown(): HostService {
-    return shownOf(this.#plan, this.#chart.snapshot, this.#ports.hostId);
+    return shownOf(this.#plan, this.#chart.snapshot);
   }
 
   /** What it needs of its host. */

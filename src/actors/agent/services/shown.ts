@@ -2,21 +2,17 @@
 import type { SnapshotFrom } from 'xstate';
 import type { HostService } from '../../../core/services/host-service.ts';
 import type { serviceMachine } from '../../../machines/service.ts';
-import { forgetCommand } from './access.ts';
 import type { PlannedService } from './plan.ts';
 
 export type ServiceSnapshot = SnapshotFrom<typeof serviceMachine>;
 
-export function shownOf(plan: PlannedService, { value, context }: ServiceSnapshot, hostId: string): HostService {
+export function shownOf(plan: PlannedService, { value, context }: ServiceSnapshot): HostService {
   const { name, port, found } = plan;
   const { failure, trouble } = context;
   const isProbed = value.watch === 'probed';
   const state = value.watch === 'read' ? 'read' : 'found';
   const service: HostService = { name, port, state, ...(isProbed && { downOnly: true }) };
-  if (found === null) {
-    const reason = `It has stopped. If it was removed on purpose, run "${forgetCommand(hostId, plan)}".`;
-    return { ...service, down: true, reason };
-  }
+  if (found === null) return { ...service, down: true, reason: 'It has stopped.' };
   if (trouble !== '') return { ...service, reason: trouble, ...(value.health !== 'up' && { down: true }) };
   if (failure === null) return service;
   const { kind, message, remedy } = failure;
