@@ -2,7 +2,7 @@
 //
 //   watch     new ──settleMs──▶ found ──alive──▶ probed ──read──▶ read        found ──read──▶ read
 //   reading   due ──read.failed──▶ paused ──pause, or cued──▶ due
-//   health    up ──dead──▶ down        up ──dead, with an excuse──▶ excused ──excuseMs──▶ down        alive and read lead to up
+//   health    up ──dead──▶ down        up ──dead, with an excuse──▶ excused ──excuseMs, or no more excuse──▶ down        alive and read lead to up
 //
 // Invariants
 //   1. `watch` never goes back. A service that is forgotten gets a new chart.
@@ -74,7 +74,7 @@ export const serviceMachine = setup({
     wasDown: ({ context }) => context.wasDown,
     isSettled: ({ context }) => context.settleMs === 0,
     needsNoPause: ({ context }) => context.pauseMs === 0,
-    hasExcuse: ({ event }) => event.type === 'dead' && event.hasExcuse,
+    lacksExcuse: ({ event }) => event.type === 'dead' && !event.hasExcuse,
   },
   actions: {
     remember: () => {},
@@ -147,14 +147,15 @@ export const serviceMachine = setup({
           description: 'It runs, although it may turn clients away.',
           on: {
             dead: [
-              { guard: 'hasExcuse', target: 'excused', actions: 'noteTrouble' },
-              { target: 'down', actions: 'noteTrouble' },
+              { guard: 'lacksExcuse', target: 'down', actions: 'noteTrouble' },
+              { target: 'excused', actions: 'noteTrouble' },
             ],
           },
         },
         excused: {
           description: 'It is away while the host boots or installs packages. Its series say nothing yet.',
           after: { excuse: 'down' },
+          on: { dead: { guard: 'lacksExcuse', target: 'down', actions: 'noteTrouble' } },
         },
         down: {
           description: 'It has stopped, hangs, or shuts the agent out.',

@@ -56,7 +56,7 @@ function makeHost({ reads = true, settings = '', root = tempDirectory('services'
     write(`/proc/${pid}/cmdline`, title.replaceAll(' ', '\0'));
     write(`/proc/${pid}/status`, `Name:\tx\nUid:\t${uid}\t${uid}\t${uid}\t${uid}\n`);
   }
-  function connect(address: string, _: AbortSignal, hasTls = false): Promise<Duplex> {
+  function connect(address: string, signal: AbortSignal, hasTls = false): Promise<Duplex> {
     asked.push(address);
     const code = hasTls ? 'ECONNRESET' : address.startsWith('/run/php/') && 'EACCES';
     if (code) return Promise.reject(Object.assign(new Error(code), { code }));
@@ -72,6 +72,7 @@ function makeHost({ reads = true, settings = '', root = tempDirectory('services'
         done();
       },
     });
+    signal.addEventListener('abort', () => socket.on('error', () => {}).destroy(new Error('it was closed')));
     return Promise.resolve(socket);
   }
   async function* fetchPage(url: string, _: AbortSignal, { headers, basicAuth }: HttpAccess) {

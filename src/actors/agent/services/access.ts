@@ -10,7 +10,7 @@ import type { Clock } from '../../../streams/clock.ts';
 import { readUserFile } from '../../stores/user-file.ts';
 import { createProblemLog } from '../problem-log.ts';
 import { findMountpoint } from './mountpoint.ts';
-import { idOf, type PlannedService } from './plan.ts';
+import { idOf, logNameOf, type PlannedService } from './plan.ts';
 import { type Access, type Found, type Network, Refusal } from './reader.ts';
 import { servicePage } from './service-page.ts';
 
@@ -40,11 +40,10 @@ export class ServiceAccess {
   mountpoint: string | undefined;
 
   constructor(plan: () => PlannedService, ports: AccessPorts) {
-    const { name, port, remembered } = plan();
     this.#plan = plan;
     this.#ports = ports;
-    this.#warnOfPart = createProblemLog(`${name} on port ${port}`, ports);
-    this.worked = new Set(remembered?.worked);
+    this.#warnOfPart = createProblemLog(logNameOf(plan()), ports);
+    this.worked = new Set(plan().remembered?.worked);
   }
 
   get passwordFile(): string {

@@ -14,7 +14,8 @@ function listenersOfServer(main: ServiceProcess, users: ReadonlySet<number>, hos
     main.sockets === null && users.has(uid) && host.portUnits[port] === undefined;
   const possible = free.filter((one) => (isSure(one) || mayHave(one)) && !host.taken.has(addressOf(one)));
   const isOnlyPortOfUser = possible.every(({ port, uid }) => uid !== 0 && port === possible[0]?.port);
-  return { possible, sure: isOnlyPortOfUser ? possible : possible.filter(isSure) };
+  const isOfOwnUser = ({ uid }: Listener): boolean => host.userName(uid) === known.name;
+  return { possible, sure: possible.filter((one) => isOnlyPortOfUser || isSure(one) || isOfOwnUser(one)) };
 }
 
 /** Versions of one program run side by side, and have their numbers in their paths. */

@@ -12,6 +12,8 @@ export interface Sighting {
   readonly isLate: boolean;
   /** True if an earlier agent knew it. */
   readonly isOld: boolean;
+  /** Its unit or container. With another one, it is a new server. */
+  readonly place: string | undefined;
 }
 
 export class Sightings {
@@ -24,10 +26,13 @@ export class Sightings {
   note(found: readonly FoundService[], remembered: readonly RememberedService[], at: Millis): void {
     const watched = new Set(remembered.flatMap(({ name, port, isFormer }) => (isFormer ? [] : `${name} ${port}`)));
     const all = new Map([...(this.#all ?? [])].filter(([key]) => watched.has(key)));
-    for (const { known, port } of found) {
-      const key = `${known.name} ${port}`;
-      const first = this.#all?.get(key) ?? { firstAt: at, isLate: this.#all !== undefined, isOld: watched.has(key) };
-      all.set(key, { ...first, lastAt: at });
+    for (const server of found) {
+      const key = `${server.known.name} ${server.port}`;
+      const before = this.#all?.get(key);
+      const place = placeOf(server);
+      const isSame = before !== undefined && (place ?? before.place) === (before.place ?? place);
+      const first = { firstAt: at, isLate: this.#all !== undefined, isOld: !before && watched.has(key), place };
+      all.set(key, { ...(isSame ? before : first), lastAt: at });
     }
     this.#all = all;
   }

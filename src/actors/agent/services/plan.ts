@@ -53,6 +53,8 @@ export interface RememberedService {
 
 export const idOf = ({ name, port }: Pick<RememberedService, 'name' | 'port'>): string => `${name}-${port}`;
 
+export const logNameOf = ({ name, port }: PlannedService): string => (port === 0 ? name : `${name} on port ${port}`);
+
 /** A page on this host that --scrape or --scrape-config has. */
 export interface ScrapedPort {
   readonly port: number;

@@ -24,7 +24,7 @@ import type { ScrapedTarget } from '../scrape/running-target.ts';
 import { type AccessPorts, forgetCommand, ServiceAccess } from './access.ts';
 import { ExporterPage } from './exporter-page.ts';
 import { isHostChanging } from './host-signs.ts';
-import { idOf, type PlannedService } from './plan.ts';
+import { idOf, logNameOf, type PlannedService } from './plan.ts';
 import { Prober, type ProberPorts } from './prober.ts';
 import { Busy, type Found, Full, Refusal } from './reader.ts';
 import type { Remembered } from './remembered.ts';
@@ -74,7 +74,7 @@ export class RunningService {
     const { known, remembered, wasRead } = plan;
     this.#plan = plan;
     this.#ports = ports;
-    this.#report = createProblemLog(`${plan.name} on port ${plan.port}`, ports);
+    this.#report = createProblemLog(logNameOf(plan), ports);
     this.#access = new ServiceAccess(() => this.#plan, ports);
     this.#session = createSession(known, this.#access, ports.clock);
     this.#prober = new Prober(known.probes ?? [], ports, remembered?.way);

@@ -126,8 +126,9 @@ export async function scanHost(
     userName: (uid) => cached(users, uid, () => userName(root, uid)),
   };
   const found: FoundService[] = [];
-  // Readers and exporters know their ports, so they choose first.
-  const guesses = ({ load, exports }: KnownService): number => Number(load === undefined && exports === undefined);
+  // Readers and exporters know their ports, so they choose first. Those without a probe need theirs least.
+  const guesses = ({ load, exports, probes = [] }: KnownService): number =>
+    load || exports ? 0 : probes.length > 0 ? 1 : 2;
   for (const [known, processes] of [...running].sort(([a], [b]) => guesses(a) - guesses(b))) {
     const reader = await readerOf(known);
     const find = (some: readonly ServiceProcess[]) => reader.find(some, host, known);

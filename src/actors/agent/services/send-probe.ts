@@ -1,10 +1,12 @@
 // Sends one probe to a server.
+import { setMaxListeners } from 'node:events';
 import type { Duplex } from 'node:stream';
 import { describeError } from '../../../core/errors.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { type Verdict, verdictOf, type Way } from '../../../core/services/probe.ts';
 import type { Clock } from '../../../streams/clock.ts';
+import { whenAborted } from '../../../streams/run-work.ts';
 import { isClosedUnread, type Network } from './reader.ts';
 
 export interface ProbePorts extends Pick<Network, 'connect'> {
@@ -30,7 +32,7 @@ function outcomeOfError(error: unknown): Outcome {
   return isClosedUnread(error) ? { kind: 'closed' } : { kind: 'unreachable', cause: describeError(error) };
 }
 
-function exchange(socket: Duplex, { probe, hasTls }: Way, expired: Promise<Outcome>): Promise<Outcome> {
+function exchange(socket: Duplex, { probe, hasTls }: Way, timeout: AbortSignal, silent: Outcome): Promise<Outcome> {
   return new Promise((resolve) => {
     let answer = '';
     const end = (outcome: Outcome): void => resolve(answer === '' ? outcome : { kind: 'unfit' });
@@ -43,7 +45,8 @@ function exchange(socket: Duplex, { probe, hasTls }: Way, expired: Promise<Outco
       if (verdict !== undefined) resolve(verdict);
       if (answer.length > answerBytesMax) socket.destroy(new Error('its answer is too long'));
     });
-    void expired.then(end);
+    // This comes before the error with which the timeout closes the socket.
+    whenAborted(timeout, () => end(silent));
     if (probe.send !== undefined) socket.write(probe.send, 'latin1');
     if (probe.expect === undefined) socket.end();
   });
@@ -52,21 +55,19 @@ function exchange(socket: Duplex, { probe, hasTls }: Way, expired: Promise<Outco
 /** @param connections are opened in turn and held, until one gets another outcome than `up`. */
 export async function sendProbe(ports: ProbePorts, way: Way, waitMs: Millis, connections = 1): Promise<Outcome> {
   const closing = new AbortController();
+  setMaxListeners(2 * connections, closing.signal);
   const timer = ports.clock.after(waitMs, () => closing.abort());
-  const expired = new Promise<Outcome>((resolve) => {
-    const cause = `no answer in ${waitMs / 1000} s`;
-    closing.signal.addEventListener('abort', () => resolve({ kind: 'silent', cause }));
-  });
+  const silent: Outcome = { kind: 'silent', cause: `no answer in ${waitMs / 1000} s` };
   const sockets: Duplex[] = [];
   let outcome: Outcome = { kind: 'up' };
   try {
     while (sockets.length < connections && outcome.kind === 'up') {
       const socket = await ports.connect(way.address, closing.signal, way.hasTls);
       sockets.push(socket);
-      outcome = await exchange(socket, way, expired);
+      outcome = await exchange(socket, way, closing.signal, silent);
     }
   } catch (error) {
-    outcome = closing.signal.aborted ? await expired : outcomeOfError(error);
+    outcome = closing.signal.aborted ? silent : outcomeOfError(error);
   }
   // The server closes first, because it may log a reset. If it does not, the timer closes the connection.
   const ends = sockets

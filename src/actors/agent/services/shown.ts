@@ -17,5 +17,8 @@ export function shownOf(plan: PlannedService, { value, context }: ServiceSnapsho
   if (failure === null) return service;
   const { kind, message, remedy } = failure;
   if (kind === 'refused') return { ...service, state: 'refused', reason: message, ...(remedy && { remedy }) };
-  return { ...service, reason: `The agent cannot read it: ${message}.`, ...(!isProbed && { down: true }) };
+  const reason = `The agent cannot read it: ${message}.`;
+  return isProbed
+    ? { ...service, reason, ...(found.remedy && { remedy: found.remedy }) }
+    : { ...service, reason, down: true };
 }

@@ -26,8 +26,8 @@ function pageOf(process: ServiceProcess, { listeners, userName }: HostView, { pa
 
 function whyNoFigures({ page, exporter }: KnownService): string {
   if (page === undefined) return `Its figures need ${exporter ?? 'an exporter'}.`;
-  const step = page.setup === undefined ? '' : '; add this to its configuration, and restart it';
-  return `It serves no metrics on port ${page.ports[0]}${step}.`;
+  const step = page.setup?.startsWith('sudo ') ? 'run this' : 'add this to its configuration, and restart it';
+  return `It serves no metrics on port ${page.ports[0]}${page.setup === undefined ? '' : `; ${step}`}.`;
 }
 
 export const ownPage: Reader = {
