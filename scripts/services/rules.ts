@@ -64,7 +64,7 @@ function turnsAwayRule({ name, title, rules }: ServiceFile, since: string, cause
     holdsBack: 'connections-full' in rules ? ['connections-full'] : [],
     knowsCause: true,
     needsAgent: true,
-    words: `${title} turns the agent's probe away`,
+    words: `${title} turns new clients away`,
     message: '{service} turns clients away: {labels.cause}',
     why: 'It runs, but new clients get an error. Look at its log. At a limit, find out who holds the connections, or raise the limit.',
     fires: [{ [series]: '1' }],
@@ -72,14 +72,13 @@ function turnsAwayRule({ name, title, rules }: ServiceFile, since: string, cause
   };
 }
 
-/** Adds the rules that follow from `up` and `probes`. The file may change their fields. */
+/** Adds the rules that every service has. The file may change their fields. */
 export function withImpliedRules(file: ServiceFile): ServiceFile {
   const { down } = file.rules;
   if (down === undefined) throw invalidArgument('down', 'down is missing; write down: { since: FORMAT }');
   const rules: ServiceFile['rules'] = { ...file.rules, down: { ...downRule(file), ...down } };
   const [cause = 'it closes new connections'] = file.probes?.flatMap(({ refuses = {} }) => Object.keys(refuses)) ?? [];
-  if (file.probes !== undefined)
-    rules[TURNS_AWAY] = { ...turnsAwayRule(file, down.since, cause), ...rules[TURNS_AWAY] };
+  rules[TURNS_AWAY] = { ...turnsAwayRule(file, down.since, cause), ...rules[TURNS_AWAY] };
   return { ...file, rules };
 }
 
@@ -119,7 +118,8 @@ export function ruleOf(file: ServiceFile, key: string, written: WrittenRule): Se
     needsWatching: true,
     service: file.name,
     upMetric: file.up,
-    usualPorts: [file.ports, file.page?.ports ?? [], file.exporter?.port ?? []].flat().map(String),
+    // A server that has only a Unix socket has the port 0.
+    usualPorts: [0, file.ports, file.page?.ports ?? [], file.exporter?.port ?? []].flat().map(String),
     ...(since !== OLDEST && { since }),
     ...(like && LIKE[like]),
     ...fields,

@@ -98,7 +98,8 @@ test('each guide has under 1,000 words', () => {
   assert.deepEqual(long, []);
 });
 
-const ABOUT_RELEASES = ['CHANGELOG.md', 'docs/compatibility.md'];
+/** The last one has the releases of other programs. */
+const ABOUT_RELEASES = ['CHANGELOG.md', 'docs/compatibility.md', 'docs/reference/service-rules.md'];
 
 test('the manual leaves older releases to compatibility.md', () => {
   const releases = readdirSync('test/compatibility').filter((name) => /^\d/.test(name));

@@ -77,8 +77,8 @@ test('a chart keeps the servers of its host apart', () => {
   );
 });
 
-test('a probe gives a rule about clients that are turned away', () => {
-  const [queue] = parseService('queue.yaml', `${FILE}probes: [{ expect: OK, refuses: { it is full: FULL } }]`).services;
+test('each service gets a rule about clients that are turned away', () => {
+  const [queue] = parseService('queue.yaml', FILE).services;
   assert.is(queue?.rules.map(({ name }) => name).join(), 'queue-down,queue-long,queue-turns-clients-away');
 });
 
