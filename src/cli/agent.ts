@@ -161,14 +161,14 @@ async function runAgent(values: Values): Promise<number> {
     });
     const found = servers && withContainers(servers, containers, { clock, root: host.root, values });
     const { nodeMetrics, server } = node?.start({ hostId, clock, warn, ...host, ...naming }) ?? {};
-    if (isInstalledAs('agent', values)) keepOwnList(directory, clock, found);
+    const listed = isInstalledAs('agent', values) ? keepOwnList(directory, clock, found) : found;
     return createAgent({
       ...ports,
       hostId,
       labels: allLabels,
       ...(watchNode && { changingLabels: watchNode(ports) }),
       intervalMs,
-      ...(found && { services: found }),
+      ...(listed && { services: listed }),
       ...hostFacts(clock, host.root),
       collector: createProcCollector({
         clock,

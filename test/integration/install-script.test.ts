@@ -38,7 +38,7 @@ test('the chosen name, labels and boxes reach the agent as they were typed', () 
   const flags = agentFlags({ name, labels: { role: 'db; exit 3', note: '$HOME, ~' }, ticked: ['services', 'logs'] });
   assert.match(
     runScript('tar czf download -C .. vedette && printf 200', flags).stdout,
-    `--host-id=${name} --label role=db; exit 3 --label note=$HOME, ~ --services auto --containers off --logs * --certs`,
+    `--host-id=${name} --label role=db; exit 3 --label note=$HOME, ~ --watch all --containers off --connections off --logs * --certs`,
   );
   assert.throws(() => agentFlags({ name: '', labels: { 'a;b': 'c' }, ticked: [] }), /the name “a;b”/);
 });

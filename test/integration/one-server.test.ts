@@ -75,7 +75,8 @@ function createServer(number: number) {
 
   async function installServer(...args: string[]): Promise<string> {
     const ports = ['--grpc', grpc, '--http', http, '--listen', listen, '--quic', 'off'];
-    const first = isInstalled('broker') ? [] : [...ports, '--data', data, '--host-id', hostname];
+    // The agents must not connect to the servers of other tests.
+    const first = isInstalled('broker') ? [] : [...ports, '--data', data, '--host-id', hostname, '--services', 'find'];
     const installed = Object.fromEntries(ROLES.filter(isInstalled).map((role) => [role, valuesOf(role, {})]));
     const identity = readIdentity(createNodeDisk(), data);
     const facts = { hostname, address, certificateDirectory: certs, installed, data, identity };

@@ -98,6 +98,8 @@ test('the package upgrades a server of the last release, and the list of hosts s
   const upgrade = await shop.run(APT_INSTALL);
   assert.match(upgrade, `replacing vedette ${LAST} with ${version}`);
   assert.match(upgrade, 'vedette-dashboard stays stopped');
+  assert.match(upgrade, 'To add services and connections: sudo vedette install agent --watch all');
+  assert.not.match(await shop.run('cat /etc/vedette/agent.yaml'), 'watch');
   const versions = async () =>
     (await get<Json<'HostList'>>(shop, '/api/v1/hosts'))?.hosts.map((host) => host.agentVersion).join();
   await until('both versions are listed', async () => (await versions()) === `${version},${LAST}`, WAIT_MS);
@@ -165,14 +167,14 @@ test('systemd restarts a process that hangs, and a failed backup is told once', 
 
 let settings = '';
 
-test('removing the package keeps the data, and the next installation has all settings, also a certificate of the user', async () => {
+test('purging the package keeps the data, and the next installation has all settings, also a certificate of the user', async () => {
   const brought = await createSelfSigned(90);
   await shop.write('/etc/vedette/certs/dashboard.crt', brought.certificate);
   await shop.write('/etc/vedette/certs/dashboard.key', brought.key);
   await shop.run(`install -m 640 -g vedette-agent /dev/null /etc/vedette/password.txt && vedette install server`);
   settings = await settingsOf(shop);
   assert.match(settings, 'broker.yaml:retention: "30d"');
-  await shop.run('apt remove -y vedette');
+  assert.match(await shop.run('apt purge -y vedette'), /sudo rm -r \/var\/lib\/vedette .*sudo userdel vedette-agent/s);
   assert.is(await shop.run('ls /opt /usr/local/bin /etc/systemd/system | grep vedette; true'), '');
   await shop.run(`${APT_INSTALL} && vedette install server`);
   assert.is(await settingsOf(shop), settings);

@@ -4,10 +4,15 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Identity } from '../../src/actors/stores/identity.ts';
 import type { AskBrokers } from '../../src/cli/common/ask-brokers.ts';
-import type { Values } from '../../src/cli/common/flags.ts';
+import { agentCommand } from '../../src/cli/agent.ts';
+import { parseFlags, type Values } from '../../src/cli/common/flags.ts';
+import { withWatched } from '../../src/cli/common/watch.ts';
+import { withNginxLines } from '../../src/cli/install/beside-web-server.ts';
 import { planInstall } from '../../src/cli/install/plan.ts';
 import { planServer, type ServerFacts } from '../../src/cli/install/server-plan.ts';
+import { openService } from '../../src/cli/install/service.ts';
 import { createToken } from '../../src/cli/install/set-up-server.ts';
+import { choicesComment } from '../../src/cli/install/watched.ts';
 import { tempDirectory } from '../support/temp.ts';
 
 const archive = { root: '/root/vedette', node: '/root/vedette/node/node' };
@@ -223,6 +228,48 @@ test('after a restore, a server has its new address, and no flag that the old on
     ['0.0.0.0:7500', '10.0.0.5:7500', '10.0.0.5:7600'],
   );
   assert.equal([broker['retention-bytes'], agent['run-checks']], [undefined, undefined]);
+});
+
+const agentWith = (line: string): Values => parseFlags(agentCommand, `--brokers b:1 ${line}`.trim().split(' '), {});
+
+test('a new server watches all, and an upgraded or restored one keeps its choice', () => {
+  const watchOf = (...given: Parameters<typeof server>) => server(...given).flags.agent['watch'];
+  const identity = identityWith({ mon: '10.0.0.1:7411' });
+  assert.is(watchOf({}), 'all');
+  assert.is(watchOf({ watch: 'basic' }), 'basic');
+  assert.is(watchOf({}, { identity, installed: { agent: flagsOf({}) } }), undefined);
+  assert.is(watchOf({}, { identity, kept: { agent: flagsOf({}) } }), undefined);
+});
+
+test('a single flag overrides --watch in both directions, and no choice sends logs', () => {
+  function watched(line: string): string {
+    const values = withWatched(agentWith(line));
+    assert.not.ok(values.switch('journal') || values.optional('logs'));
+    return `${values.text('services')} ${values.switch('connections')}`;
+  }
+  assert.is(watched(''), 'find false');
+  assert.is(watched('--watch all'), 'auto true');
+  assert.is(watched('--watch all --services find'), 'find true');
+  assert.is(watched('--connections off --watch all'), 'auto false');
+  assert.is(watched('--watch basic --connections --services auto'), 'auto true');
+  assert.throws(() => watched('--watch most'), /--watch must be all or basic, not "most"/);
+});
+
+test('an installation stores the choice and its exceptions, and says what all would add', async () => {
+  const { settings } = await openService('agent');
+  const stored = (line: string) => Object.fromEntries(settings(agentWith(line)));
+  assert.equal(stored('--watch all --services find'), { brokers: 'b:1', watch: 'all', services: 'find' });
+  assert.equal(stored('--watch basic'), { brokers: 'b:1' });
+  assert.match(
+    choicesComment(agentWith('--services auto')),
+    'To add connections: sudo vedette install agent --watch all',
+  );
+  assert.not.match(choicesComment(agentWith('--watch all --connections=off')), /To add|connections/);
+});
+
+test('--domain beside a web server prints the lines for nginx, and the flag that fits them', async () => {
+  const error = await withNginxLines(new Error('port 80 (0.0.0.0:80) is in use'), 'mon.example.com', undefined);
+  assert.match(String(error), /server_name mon.example.com;.*proxy_pass http:\/\/(\S+); .*--acme-listen \1$/s);
 });
 
 test('only an agent that runs checks may ping', () => {

@@ -5,15 +5,16 @@
 //                                      /opt/vedette                               the program, if it has its own Node.js
 //
 // Running it again changes the flags that are given and keeps the others. With a newer program, that is an upgrade.
-import type { Command, Flag, Values } from '../common/flags.ts';
-import { carryOut } from './carry-out.ts';
+import { type Command, type Flag, type Values, withDefaults } from '../common/flags.ts';
+import { carryOut, report } from './carry-out.ts';
 import { checkAgentToken } from './check-token.ts';
 import { reportCertificate } from './domain-wait.ts';
-import { installedRoles } from './installed.ts';
+import { installedRoles, readSettings } from './installed.ts';
 import { describePlan } from './plan.ts';
 import { warnOfRetention } from './retention-warnings.ts';
 import { checkRoot, CHOICES, isRole, noRole, type Role, SERVER } from './roles.ts';
 import { openService, printFlag, type Service } from './service.ts';
+import { choicesComment, watchedText } from './watched.ts';
 import { SUMMARIES } from '../summaries.ts';
 
 const keepStoppedFlag: Flag = {
@@ -40,8 +41,20 @@ export async function installCommand(role: string | undefined): Promise<Command>
     words: '',
     flags: { ...flags, 'keep-stopped': keepStoppedFlag, print: printFlag },
     ...(config === undefined ? {} : { config }),
-    run: (values) => install(role, service, values),
+    run: (values) =>
+      install(role, service, role === 'agent' ? withDefaults(values, { watch: watchOf(config) }) : values),
   };
+}
+
+/** A new agent watches all. Another one keeps its choice, even if --config replaces its flags. @param config has its earlier flags. */
+function watchOf(config: string | undefined): string {
+  if (config === undefined) return 'all';
+  try {
+    return readSettings(config)['watch'] ?? 'basic';
+  } catch {
+    // --config may replace a damaged file.
+    return 'basic';
+  }
 }
 
 async function install(role: Role, service: Service, values: Values): Promise<number> {
@@ -52,12 +65,13 @@ async function install(role: Role, service: Service, values: Values): Promise<nu
   const plan = service.plan(values);
   if (role === 'broker') await warnOfRetention(values, !onlyPrint);
   if (onlyPrint) {
-    process.stdout.write(describePlan(plan));
+    process.stdout.write(describePlan(plan) + (role === 'agent' ? choicesComment(values) : ''));
     return 0;
   }
   await service.checkAddresses(values);
   const others = installedRoles().filter((other) => other !== role);
   await carryOut(role, plan, others, values.switch('keep-stopped'));
   await reportCertificate(values);
+  if (role === 'agent') report(await watchedText());
   return 0;
 }

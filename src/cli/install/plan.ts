@@ -57,8 +57,8 @@ const CERTIFICATES: Readonly<Record<Role, readonly string[]>> = {
   dashboard: ['ca.crt', 'dashboard.crt', 'dashboard.key'],
 };
 
-/** Flags with addresses that a service listens on. */
-export const LISTEN_FLAGS = ['grpc', 'http', 'listen', 'acme-listen', 'node-metrics-listen'] as const;
+/** Flags with addresses that a service listens on. The advice for a used port 80 covers `listen`, too, so it comes first. */
+export const LISTEN_FLAGS = ['grpc', 'http', 'acme-listen', 'listen', 'node-metrics-listen'] as const;
 
 /** The directory from which services run the program. */
 export const homeOf = ({ root, node }: Program): string => (node === null ? root : PROGRAM_DIRECTORY);

@@ -48,6 +48,8 @@ export const PASSED_ON = {
   agent: [
     'host-id',
     'label',
+    'watch',
+    'containers',
     'services',
     'service',
     'annotate',
@@ -136,13 +138,14 @@ export function planServer(given: Values, facts: ServerFacts): ServerPlan {
   const basePath = parseBasePath(flagOf('base-path') ?? '');
   // A limit would delete history that an existing broker, or its data directory, has been told to keep.
   const isNew = broker === undefined && facts.kept?.broker === undefined && facts.identity === null;
-  const checks = agent === undefined && facts.kept?.agent === undefined ? { 'run-checks': 'true' } : {};
+  const ofNewAgent =
+    agent === undefined && facts.kept?.agent === undefined ? { watch: 'all', 'run-checks': 'true' } : {};
   const limit = isNew ? { 'retention-bytes': HISTORY_SHARE } : {};
   return {
     flags: {
       broker: { id, ...addresses, certs, ...cluster, ...limit, ...passed('broker') },
       dashboard: { ...seeds(dashboard), listen, certs, ...passed('dashboard') },
-      agent: { ...seeds(agent), certs, ...checks, ...passed('agent') },
+      agent: { ...seeds(agent), certs, ...ofNewAgent, ...passed('agent') },
     },
     certs,
     isFirst: facts.identity === null && 'peers' in cluster,

@@ -22,6 +22,7 @@ import { DEFAULT_PORTS, HISTORY_SHARE, PASSED_ON, planServer, SERVER_SHARDS, typ
 import { openService, printFlag, type Service } from './service.ts';
 import { lacksToken, needsCertificates, setUpServer } from './set-up-server.ts';
 import { dataDirectoryOf } from './unit.ts';
+import { choicesComment, watchedText } from './watched.ts';
 
 /** The broker comes first, because it makes the agent's token. */
 const ORDER = ['broker', 'dashboard', 'agent'] as const;
@@ -115,7 +116,8 @@ async function installServer(services: Services, given: Values): Promise<number>
   if (onlyPrint) {
     const certificates = makesCertificates ? `# ${plan.certs}: new certificates for ${plan.names.join(', ')}\n\n` : '';
     const texts = plans.map((each, at) => describePlan(at === 0 ? each : { ...each, copyFrom: null }));
-    process.stdout.write(`${certificates}${texts.join('\n')}\n# the dashboard: ${plan.url}\n`);
+    const choices = choicesComment(valuesOf('agent', plan.flags.agent));
+    process.stdout.write(`${certificates}${texts.join('\n')}${choices}\n# the dashboard: ${plan.url}\n`);
     return 0;
   }
   // Services must be able to read the certificates.
@@ -135,6 +137,8 @@ async function installServer(services: Services, given: Values): Promise<number>
   } finally {
     await stopBroker();
   }
+  // Scripts take the first word with vedette_ for the token, and the step for nginx has such a word.
+  report(await watchedText());
   if (!isSystemdRunning()) report('\nNothing runs yet: start the three services with the commands above.');
   return 0;
 }

@@ -5,8 +5,11 @@ import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../../actors/stores/package-root.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { splitAddress } from '../../core/units.ts';
+import { parseDomain } from '../access/domain.ts';
 import { checkFree } from '../common/check-free.ts';
 import type { Command, Flag, Flags, Values } from '../common/flags.ts';
+import { installedWatchFlag, WATCHED_BY_ALL } from '../common/watch.ts';
+import { withNginxLines } from './beside-web-server.ts';
 import { installedSettings } from './installed.ts';
 import { earlierFlags } from './kept.ts';
 import { PACKAGE_DIRECTORY, PROGRAM_DIRECTORY } from './paths.ts';
@@ -71,14 +74,17 @@ export async function openService(role: Role): Promise<Service> {
     const chosen = new Map<string, string>();
     for (const [name, { default: preset }] of Object.entries(flags)) {
       const value = values.optional(name);
-      if (value !== undefined && value !== preset) chosen.set(name, isPath(name, value) ? resolve(value) : value);
+      // Such a flag overrides --watch, even with its default.
+      const overrides = WATCHED_BY_ALL.some(({ flag }) => flag === name) && values.isSet(name);
+      if (value !== undefined && (value !== preset || overrides))
+        chosen.set(name, isPath(name, value) ? resolve(value) : value);
     }
     return chosen;
   }
   return {
     command: {
       ...command,
-      flags: { ...flags, ...('data' in flags ? data : {}) },
+      flags: { ...flags, ...('data' in flags ? data : {}), ...(role === 'agent' && { watch: installedWatchFlag }) },
       ...earlierFlags(role),
     },
     async check(values) {
@@ -96,7 +102,11 @@ export async function openService(role: Role): Promise<Service> {
         const { port } = splitAddress(address);
         // The running service holds its own port, so only the host can be checked.
         const isOwnPort = before !== undefined && splitAddress(before).port === port;
-        await checkFree(isOwnPort ? address.replace(/\d+$/, '0') : address, flag);
+        await checkFree(isOwnPort ? address.replace(/\d+$/, '0') : address, flag).catch(async (error: unknown) => {
+          if (flag !== 'acme-listen') throw error;
+          const listen = installed === undefined ? values.text('listen') : undefined;
+          throw await withNginxLines(error, parseDomain(values.text('domain')), listen);
+        });
       }
     },
     settings,

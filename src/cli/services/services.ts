@@ -96,17 +96,23 @@ async function dismiss(values: Values, words: Words): Promise<number> {
   return done(values, answer, dismissed ? `Dismissed: ${names}. --undo takes that back` : `Not dismissed: ${names}`);
 }
 
+/** Loaded on demand, because it brings the readers of the agent with it. */
+const connect = async (values: Values, words: Words): Promise<number> =>
+  (await import('./connect.ts')).connect(values, words);
+
 export const servicesCommand: Command = {
   name: 'services',
   summary: SUMMARIES.services,
-  words: 'list [HOST] | forget HOST NAME[:PORT] | dismiss HOST NAME[:PORT]',
+  words: 'list [HOST] | connect [NAME[:PORT]] | forget HOST NAME[:PORT] | dismiss HOST NAME[:PORT]',
   details:
-    'forget ends the alert about a service that was removed on purpose. dismiss accepts that a service is not watched, or has no figures. HOST may be a glob.',
+    'connect creates the role, account, status page or password file that the agent of this host lacks; it needs root, and asks first. forget ends the alert about a service that was removed on purpose. dismiss accepts that a service is not watched, or has no figures. HOST may be a glob.',
   flags: {
     brokers: brokersFlag,
     ...credentialFlags,
+    yes: { help: 'connect: make the changes without asking' },
+    'dry-run': { help: 'connect: only show the changes' },
     undo: { help: 'dismiss: take the dismissal back' },
     json: { help: 'print JSON' },
   },
-  run: runAction('services', { list, forget, dismiss }),
+  run: runAction('services', { list, connect, forget, dismiss }),
 };

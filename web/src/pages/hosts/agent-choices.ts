@@ -4,8 +4,14 @@ import { shellWord } from '../../../../src/core/services/shell.ts';
 
 /** `on` has the flags of a ticked box, and `off` those of an empty one. A box with `off` is ticked at first. */
 export const BOXES: readonly Box[] = [
-  { id: 'services', label: 'Services', about: 'read PostgreSQL, MySQL, Redis and nginx', on: '--services auto' },
+  {
+    id: 'services',
+    label: 'Services',
+    about: 'watch the databases and web servers that it finds',
+    off: '--services find',
+  },
   { id: 'containers', label: 'Containers', about: 'watch Docker and Podman', off: '--containers off' },
+  { id: 'connections', label: 'Connections', about: 'who waits for whom', off: '--connections off' },
   { id: 'journal', label: 'Log lines in alerts', about: 'the last ones before a failure', on: '--journal' },
   { id: 'logs', label: 'Log search', about: 'admins and operators may read all logs', on: "--logs '*'" },
   {
@@ -40,6 +46,8 @@ export function agentFlags({ name, labels, ticked }: AgentChoices): string[] {
   return [
     ...(name === '' ? [] : [`--host-id=${shellWord(name)}`]),
     ...Object.entries(labels).map(([label, value]) => `--label ${shellWord(`${label}=${value}`)}`),
+    // An agent in a checkout, or one that was installed earlier, does not have it by default.
+    '--watch all',
     ...BOXES.flatMap(({ id, on, off }) => (ticked.includes(id) ? on : off) ?? []),
   ];
 }

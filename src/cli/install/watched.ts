@@ -1,0 +1,63 @@
+// The last lines of an installation: what the agent watches, what it does not, and which rights it has.
+import { listSockets } from '../../actors/transports/list-sockets.ts';
+import { isSystemdRunning } from '../../actors/transports/systemd.ts';
+import { describeError } from '../../core/errors.ts';
+import { parseHostName } from '../../core/ids.ts';
+import { coverageOf } from '../../core/services/coverage.ts';
+import { isOn, type Values } from '../common/flags.ts';
+import { withShortStep } from '../common/own-list.ts';
+import { disksFileOf } from '../common/own-pages.ts';
+import { WATCHED_BY_ALL, withWatched } from '../common/watch.ts';
+import { coverageText } from '../services/coverage-text.ts';
+import { awaitServices, installedAgent } from './installed-agent.ts';
+import { DISKS_FILE, unitName } from './paths.ts';
+import { isActive } from './systemd.ts';
+import { JOURNAL_GROUP, serviceUser } from './unit.ts';
+
+const listed = (words: readonly string[]): string => words.join(', ').replace(/, (?=[^,]*$)/, ' and ');
+
+/** Says what these flags of an agent mean. */
+function choicesText(given: Values): string {
+  const values = withWatched(given);
+  const added = WATCHED_BY_ALL.filter(({ flag, value }) =>
+    value === 'on' ? values.switch(flag) : values.text(flag) === value,
+  );
+  const missing = WATCHED_BY_ALL.filter((one) => !added.includes(one) && !values.isSet(one.flag));
+  const hasContainers = isOn(values, 'containers');
+  const sendsLines = values.switch('journal') || Boolean(values.optional('logs'));
+  const watched = [
+    'this host',
+    'its units',
+    isOn(values, 'programs') && 'programs',
+    hasContainers && 'containers',
+    ...added.map(({ what }) => what),
+  ];
+  const lines = [
+    `The agent watches ${listed(watched.filter((what) => what !== false))}.`,
+    missing.length > 0 && `To add ${listed(missing.map(({ what }) => what))}: sudo vedette install agent --watch all`,
+    !sendsLines && 'No text of logs leaves this host. With --journal, alerts have the last lines of what has failed.',
+    `Rights: it runs as the user ${serviceUser('agent')}, and changes no server.`,
+    sendsLines && `  It has the group ${JOURNAL_GROUP}, and sends log lines.`,
+    values.switch('run-checks') && '  It has CAP_NET_RAW, for checks that ping.',
+    hasContainers && '  Once Docker or Podman runs, a relay without a network uses its socket.',
+    disksFileOf(values.text('disks')) === DISKS_FILE &&
+      '  Once smartctl or LVM is installed, a timer without a network reads the disks as root.',
+  ];
+  return `${lines.filter((line) => line !== false).join('\n')}\n`;
+}
+
+/** For --print. */
+export const choicesComment = (values: Values): string => `\n${choicesText(values).replace(/^(?=.)/gm, '# ')}`;
+
+/** Describes the agent that has just been installed. What the host cannot give does not fail the installation. */
+export async function watchedText(): Promise<string> {
+  const agent = await installedAgent();
+  let text = `\n${choicesText(agent)}`;
+  if (agent.switch('connections'))
+    await listSockets().catch((error: unknown) => (text += `warning: ${describeError(error)}\n`));
+  if (!isSystemdRunning() || !isActive(unitName('agent'))) return text;
+  const services = (await awaitServices(agent))?.map(withShortStep);
+  if (services === undefined) return `${text}\nThe agent still looks for services. Later, run: sudo vedette doctor\n`;
+  const hostId = parseHostName(agent.text('host-id'), 'host-id');
+  return `${text}\n${coverageText(coverageOf([{ hostId, services }])) || 'It has found no service.'}`;
+}

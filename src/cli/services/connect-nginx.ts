@@ -1,0 +1,62 @@
+// The step of `vedette services connect` for nginx. Any user can start a process with the name and the title of nginx, even one that runs as
+// root by its setuid bit. So the program is the one that the kernel names, and all paths must be root's own.
+import { existsSync, readFileSync, readlinkSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { statusFile, statusServer } from '../../actors/agent/services/readers/nginx.ts';
+import { readListeners } from '../../actors/agent/services/scan-host.ts';
+import { describeError } from '../../core/errors.ts';
+import { parseNginxConfig } from '../../core/services/nginx-config.ts';
+import { type Planner, runAs } from './connect-step.ts';
+
+const OTHERS_MAY_WRITE = 0o002;
+const GROUP_MAY_WRITE = 0o020;
+
+/** @throws Error if somebody else can change the file, or the way to it. */
+function checkOnlyRootChanges(path: string): void {
+  const { uid, gid, mode } = statSync(path);
+  if (uid !== 0 || mode & OTHERS_MAY_WRITE || (gid !== 0 && mode & GROUP_MAY_WRITE))
+    throw new Error(`other users than root can change ${path}`);
+  if (path === '/') return;
+  for (const above of new Set([dirname(path), dirname(realpathSync(path))])) checkOnlyRootChanges(above);
+}
+
+function programOf(pid: number): string {
+  // After an upgrade of its package, the file of the running program is gone.
+  const program = readlinkSync(`/proc/${pid}/exe`).replace(/ \(deleted\)$/, '');
+  const isRoot = /^Uid:\s+0\s+0\s/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'));
+  if (!isRoot || !/\/(?:nginx|openresty)$/.test(program)) throw new Error('it is no nginx that root has started');
+  checkOnlyRootChanges(program);
+  return program;
+}
+
+export const planNginx: Planner = async ({ master, home = '' }) => {
+  if (master === undefined) throw new Error('its configuration was not found');
+  const program = programOf(master.pid);
+  checkOnlyRootChanges(home);
+  const file = statusFile(
+    home,
+    parseNginxConfig(readFileSync(home, 'utf8'), () => []),
+  );
+  if (file === undefined) throw new Error(`the block "http" of ${home} includes no directory`);
+  if (existsSync(file)) return null;
+  checkOnlyRootChanges(dirname(file));
+  const server = statusServer(readListeners(''));
+  return {
+    what: `write a status page for this host only to ${file}, check it with nginx -t, and reload nginx`,
+    lines: [server],
+    async carryOut() {
+      // The agent finds the page by reading this file.
+      process.umask(0o022);
+      writeFileSync(file, `${server}\n`, { flag: 'wx' });
+      try {
+        runAs('root', [program, '-t', '-q', '-c', home]);
+        // The process may have ended while the user was asked.
+        programOf(master.pid);
+        process.kill(master.pid, 'SIGHUP');
+      } catch (error) {
+        rmSync(file);
+        throw new Error(`${file} is removed again, and nginx was not reloaded: ${describeError(error)}`);
+      }
+    },
+  };
+};
