@@ -60,8 +60,6 @@ export interface Host {
   readonly prepare?: string;
   /** If true, the host has a Docker engine, and the scripts of its cases run beside that. */
   readonly hasDocker?: boolean;
-  /** Further flags of its agent. */
-  readonly flags?: string;
   readonly cases: readonly Case[];
   /** The hosts that have further parts of its cases. */
   readonly others?: readonly Host[];

@@ -1,23 +1,21 @@
-// Installs vedette as docs/install.md says, with the flags that switch on all that an agent can watch.
+// Installs vedette as the README says.
 import type { SystemdMachine } from '../machines/systemd.ts';
 
 export const SERVER = 'monitor';
 /** All machines share one copy of the program, at the place to which `install` would copy it. */
 export const PROGRAM = '/opt/vedette';
 export const VEDETTE = `${PROGRAM}/bin/vedette`;
-const FLAGS = '--services auto --journal';
+const FLAGS = '--journal';
 
 /** Resolves to a function that installs an agent of this server. */
-export async function installServer(
-  server: SystemdMachine,
-): Promise<(machine: SystemdMachine, moreFlags?: string) => Promise<void>> {
+export async function installServer(server: SystemdMachine): Promise<(machine: SystemdMachine) => Promise<void>> {
   await server.run(`${VEDETTE} install server --address ${SERVER} ${FLAGS}`);
   const authority = await server.run('cat /etc/vedette/certs/ca.crt');
   const [token = ''] = /vedette_\S+/.exec(await server.run(`${VEDETTE} tokens create --role agent`)) ?? [];
   const flags = `--brokers ${SERVER}:7411 --certs /root/certs --token-file /root/token ${FLAGS}`;
-  return async (machine, moreFlags = '') => {
+  return async (machine) => {
     await machine.write('/root/certs/ca.crt', authority);
     await machine.write('/root/token', token);
-    await machine.run(`${VEDETTE} install agent ${flags} ${moreFlags}`);
+    await machine.run(`${VEDETTE} install agent ${flags}`);
   };
 }

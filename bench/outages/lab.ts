@@ -128,7 +128,7 @@ export async function openLab(
     progress('installing the agents');
     await Promise.all([server, ...hosts.map(({ machine }) => machine)].map(nameHosts));
     await setUpParts(hosts);
-    await inTurns(hosts, HOSTS_AT_A_TIME, ({ machine, flags }) => installAgent(machine, flags));
+    await inTurns(hosts, HOSTS_AT_A_TIME, ({ machine }) => installAgent(machine));
     await Promise.all(hosts.map(startClients));
     await addChecks(server, planned);
     return { server, hosts, messages, stop };

@@ -1,6 +1,7 @@
 // Pieces of shell scripts that cases of several kinds use.
 import { quoted } from '../machines/commands.ts';
 import type { Thing } from './case.ts';
+import { VEDETTE } from './install.ts';
 
 export const file = (path: string, text: string): string => `cat >${path} <<'END'\n${text}\nEND`;
 
@@ -10,6 +11,12 @@ export const background = (line: string): string => `setsid -f sh -c ${quoted(li
 /** Fails if the line succeeds, or prints something else. */
 export const failsWith = (line: string, text: string): string =>
   `if output=$({ ${line}; } 2>&1); then exit 1; fi; echo "$output" | grep -i ${quoted(text)}`;
+
+export const connect = (words: string): string => `${VEDETTE} services connect ${words}`;
+
+/** Fails unless the agent lacked the figures of the service, and has them afterwards. */
+export const connects = (service: string): string =>
+  `output=$(${connect(`${service} --yes`)}) || :; echo "$output"; echo "$output" | grep -q 'reads it now'`;
 
 /** A client gives up after five seconds. */
 export const impatient = (line: string): string =>

@@ -10,7 +10,6 @@ const APP = 'chain-app';
 const DB = 'chain-db';
 const POLLED_PORT = 3699;
 const RUNS = 5;
-const FLAGS = '--connections';
 
 /** It serves one request at a time. Its driver is MariaDB's own client, which it keeps or starts for each request. */
 const APPLICATION = `#!/usr/bin/perl
@@ -85,17 +84,15 @@ function chain(fault: string, run: number, number: number): Outage {
 
 export const chains: Host = {
   name: PROXY,
-  flags: FLAGS,
   cases: Object.keys(FAULTS).flatMap((fault, at) =>
     Array.from({ length: RUNS }, (_, run) => chain(fault, run, RUNS * at + run)),
   ),
   others: [
     {
       name: APP,
-      flags: FLAGS,
       prepare: `${file('/usr/local/bin/app', APPLICATION)}\nchmod 755 /usr/local/bin/app`,
       cases: [],
     },
-    { name: DB, flags: FLAGS, prepare: `${mariadb.prepare}\n${mariadbServer(POLLED_PORT).setUp}`, cases: [] },
+    { name: DB, prepare: `${mariadb.prepare}\n${mariadbServer(POLLED_PORT).setUp}`, cases: [] },
   ],
 };

@@ -3,6 +3,8 @@ import { type Case, type Host, type Thing, together, withCheck } from '../case.t
 import {
   application,
   breakProgram,
+  connect,
+  connects,
   failsWith,
   file,
   get,
@@ -14,6 +16,7 @@ import {
 
 const unitOf = (port: number) => `nginx-${port}`;
 const configOf = (port: number) => `/etc/nginx/${port}.conf`;
+const includedBy = (port: number) => `/etc/nginx/${port}.d`;
 const workerOf = (port: number) => `$(pgrep -P $(cat /run/nginx-${port}.pid))`;
 /** A slow client has not finished its request. */
 const HALF_A_REQUEST = 'GET / HTTP/1.1\r\nHost: shop\r\n';
@@ -24,22 +27,25 @@ interface Settings {
   readonly connections?: number;
   readonly server?: string;
   readonly location?: string;
+  readonly lacksStatus?: boolean;
 }
 
 export function nginxServer(port: number, settings: Settings = {}): Thing {
   const { main = '', connections = 768, server = '', location = 'return 200 Basket;' } = settings;
+  const status = settings.lacksStatus ? '' : 'location = /status { stub_status; }';
   const config = `user www-data; pid /run/nginx-${port}.pid; error_log /var/log/nginx/${port}.log; ${main}
 events { worker_connections ${connections}; }
 http {
   access_log off;
-  server { listen ${port}; ${server} location / { ${location} } location = /status { stub_status; } }
+  server { listen ${port}; ${server} location / { ${location} } ${status} }
+  include ${includedBy(port)}/*.conf;
 }`;
   const nginx = `/usr/sbin/nginx -c ${configOf(port)}`;
   const unit = ['Type=forking', `PIDFile=/run/nginx-${port}.pid`, `ExecStartPre=${nginx} -t -q`, `ExecStart=${nginx}`];
   const works = get(`http://127.0.0.1:${port}/`);
   return {
     names: { port: [`${port}`], unit: [`${unitOf(port)}.service`] },
-    setUp: `${file(configOf(port), config)}\n${startUnit(unitOf(port), [...unit, `ExecReload=${nginx} -s reload`])}`,
+    setUp: `mkdir -m 755 ${includedBy(port)}\n${file(configOf(port), config)}\n${startUnit(unitOf(port), [...unit, `ExecReload=${nginx} -s reload`])}`,
     works,
     client: works,
   };
@@ -90,6 +96,16 @@ const OUTAGES: readonly Case[] = [
     cause: `${breakProgram('storefront')}; curl -s 127.0.0.1:8104`,
     symptom: /502/,
   },
+  {
+    name: 'nginx-upstream-stopped-without-status',
+    kind: 'dead',
+    ...together(
+      nginxServer(8106, { location: 'proxy_pass http://127.0.0.1:8107;', lacksStatus: true }),
+      application('kiosk', 8107, ''),
+    ),
+    cause: 'systemctl stop kiosk',
+    symptom: /502/,
+  },
 ];
 
 const HARMLESS: readonly Case[] = [
@@ -107,6 +123,15 @@ done`,
     ...nginxServer(8121),
     cause: `${holdConnections(8121, 300, `${HALF_A_REQUEST}\r\n`)}; sleep 10
 curl -s 127.0.0.1:8121/status | grep 'Active connections: 3[0-9][0-9]'`,
+  },
+  {
+    name: 'nginx-gets-connected',
+    kind: 'harmless',
+    ...nginxServer(8122, { lacksStatus: true }),
+    cause: `cd ${includedBy(8122)}; echo 'gzip onn;' >typo.conf
+${failsWith(connect('nginx:8122 --yes'), 'is removed again')}
+rm typo.conf; [ -z "$(ls)" ]
+${connects('nginx:8122')}`,
   },
 ];
 

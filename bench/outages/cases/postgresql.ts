@@ -1,7 +1,17 @@
 // Each case has its own cluster, which Debian's tools make and start.
 import { quoted } from '../../machines/commands.ts';
 import { type Case, type Host, type Thing, together, withCheck } from '../case.ts';
-import { background, failsWith, fillDisk, impatient, mountDisk, NO_ANSWER, signalUnit } from '../scripts.ts';
+import {
+  background,
+  connect,
+  connects,
+  failsWith,
+  fillDisk,
+  impatient,
+  mountDisk,
+  NO_ANSWER,
+  signalUnit,
+} from '../scripts.ts';
 
 const BIN = '$(echo /usr/lib/postgresql/*/bin)';
 const VERSION = 15;
@@ -74,6 +84,10 @@ const ownDisk = (port: number): Thing => ({
   names: { ...cluster(port).names, mount: [`/srv/p${port}`] },
   setUp: `${mountDisk(`/srv/p${port}`, 'size=80m')}\n${cluster(port).setUp}`,
 });
+const withoutRole = (port: number): Thing => ({
+  ...cluster(port),
+  setUp: `${cluster(port).setUp}\n${asAdmin(port, 'DROP ROLE "vedette-agent"')}`,
+});
 const LARGE_ORDER = "INSERT INTO orders (note) SELECT repeat('x', 1000) FROM generate_series(1, 50)";
 
 const OUTAGES: readonly Case[] = [
@@ -82,6 +96,13 @@ const OUTAGES: readonly Case[] = [
     kind: 'dead',
     ...withCheck(cluster(5432), 'orders-db', { url: 'tcp://postgresql:5432' }),
     cause: signalUnit(unitOf(5432), 'KILL'),
+    symptom: /Connection refused/,
+  },
+  {
+    name: 'postgresql-stopped-without-role',
+    kind: 'dead',
+    ...withoutRole(5560),
+    cause: `systemctl stop ${unitOf(5560)}`,
     symptom: /Connection refused/,
   },
   {
@@ -226,6 +247,12 @@ ${asApp(5523, 'SELECT count(paid) FROM orders')}`,
     ...replicated(5525),
     client: asApp(5526, 'SELECT count(*) FROM orders'),
     cause: failsWith(asApp(5526, 'DELETE FROM orders'), 'read-only transaction'),
+  },
+  {
+    name: 'postgresql-gets-connected',
+    kind: 'harmless',
+    ...withoutRole(5561),
+    cause: `${failsWith(connect('postgresql:5561'), 'nothing was changed')}\n${connects('postgresql:5561')}`,
   },
 ];
 

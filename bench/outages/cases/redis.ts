@@ -2,6 +2,7 @@
 import { type Case, type Host, type Thing, together, withCheck } from '../case.ts';
 import {
   background,
+  connects,
   failsWith,
   file,
   holdConnections,
@@ -159,6 +160,14 @@ systemctl restart ${unitOf(6421)}
     kind: 'harmless',
     ...replicated(6423),
     cause: failsWith(`${cli(6424)} SET key 1`, 'READONLY'),
+  },
+  {
+    name: 'redis-gets-connected',
+    kind: 'harmless',
+    ...redisServer(6460, ['requirepass "open sesame"']),
+    works: impatient(`${cli(6460)} -a 'open sesame' PING`),
+    client: ':',
+    cause: connects('redis:6460'),
   },
 ];
 
