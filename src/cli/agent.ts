@@ -143,7 +143,7 @@ async function runAgent(values: Values): Promise<number> {
   const journal = values.switch('journal') ? await loadJournal() : null;
   const startLogs = await logsOf(values);
   return runReporter(`agent ${hostId}`, values, (ports) => {
-    const { clock, warn } = ports;
+    const { clock, warn, inspector } = ports;
     // With many targets, the heap is large and V8 collects it by itself. A forced collection would pause the agent for seconds.
     if (watchConfig === null) keepHeapSmall(clock);
     const { queueIn, ownDisk, queue, mayWrite } = openQueues(disk, directory, ports);
@@ -151,14 +151,7 @@ async function runAgent(values: Values): Promise<number> {
     const errorsFile = counterFileAt(`${directory}/unit-errors`, { mayWrite });
     const logs = startLogs?.({ clock, warn, containerLogs: containers?.logs });
     const naming = containers && { listContainers: containers.listContainers };
-    const servers = services.start({
-      hostId,
-      clock,
-      warn,
-      inspector: ports.inspector,
-      intervalMs: scrapeMs,
-      ...naming,
-    });
+    const servers = services.start({ hostId, clock, warn, inspector, intervalMs: scrapeMs, ...naming });
     const found = servers && withContainers(servers, containers, { clock, root: host.root, values });
     const { nodeMetrics, server } = node?.start({ hostId, clock, warn, ...host, ...naming }) ?? {};
     const listed = isInstalledAs('agent', values) ? keepOwnList(directory, clock, found) : found;
