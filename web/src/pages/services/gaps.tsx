@@ -88,8 +88,8 @@ export function Gaps(props: { data: CoverageData; services: readonly Covered[]; 
             onClose={() => setChosen(null)}
           >
             <p>
-              This hides the entry for everybody, and changes no alert. You can undo it under Targets, in the view
-              Services.
+              This hides the entry for everybody, and changes no alert. The view Services of the page Targets can undo
+              that. To dismiss only some services, search for them there.
             </p>
           </FormDialog>
         )}
