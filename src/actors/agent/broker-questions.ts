@@ -18,8 +18,8 @@ export interface QuestionPorts {
 
 const REFUSALS: Readonly<Record<Forgetting, string>> = {
   forgotten: '',
-  running: 'it still runs, or --service gives its address. Remove it first, or give the agent --service NAME:PORT=off',
-  unknown: 'its agent does not remember it',
+  running: 'it still runs. Remove it first, or give the agent --service NAME:PORT=off',
+  unknown: 'its agent does not watch it itself, and lists it only while it runs',
 };
 
 function tryToForget({ forgetService }: QuestionPorts, { name, port }: vedette.v1.IForgetQuestion): string {

@@ -66,7 +66,7 @@ const dismissalKey = (one: Dismissal): string => `${one.watch} ${one.firstSeen} 
 export const watchOf = ({ state, downOnly }: HostService): Watch =>
   downOnly ? 'down' : state === 'read' ? 'full' : 'none';
 
-/** Its agent has the last word, because a server that only hangs is down, too. */
+/** Its agent has the last word, because the service may have come back meanwhile. */
 export const canBeForgotten = (service: HostService): boolean => service.down === true && watchOf(service) !== 'none';
 
 /** True if an alert of its host has fired for this service, its unit or its container. */
