@@ -88,6 +88,19 @@ test('a service that stops sends one message, and a restart none', async () => {
   assert.match((await news(MINUTE)).join(), /^ops: over: PostgreSQL on db-1 is down$/);
 });
 
+test('the alert of a forgotten service ends at once, and that of an exporter with another port stays', async () => {
+  const forgotten = '{job=redis,port=6380}';
+  const exported: Page = { 'up{job=redis,port=9121}': 1, 'redis_up{job=redis,port=6379}': 0 };
+  const db: Page = { up: 1 };
+  db[`up${forgotten}`] = 1;
+  db[`redis_up${forgotten}`] = 0;
+  const { news } = await watched({ 'db-1': db, 'db-2': exported });
+  assert.is((await news(1.5 * MINUTE)).length, 2);
+  db[`up${forgotten}`] = STALE;
+  db[`redis_up${forgotten}`] = STALE;
+  assert.equal(await news(3 * EVERY_MS), ['ops: over: Redis 6380 on db-1 is down (it is no longer watched)']);
+});
+
 test('the rules of a service are idle until it has series, also without its `up`, and again when they are gone', async () => {
   const cache: Page = { up: 1 };
   const { news, alerts, ask } = await watched({ 'db-1': cache });

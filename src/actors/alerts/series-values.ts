@@ -14,6 +14,7 @@ import type { HostService } from '../../core/services/host-service.ts';
 import { each, type Work } from '../../core/work.ts';
 import { runWork } from '../../streams/run-work.ts';
 import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
+import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import type { HostList } from './host-list.ts';
 import { isReadBySeries, lastRange, narrowed, samplesBySeries } from './rule-samples.ts';
 import type { TrackPorts } from './source-tracks.ts';
@@ -47,6 +48,18 @@ function withCondition(one: SeriesValue, rule: Rule, services: readonly HostServ
   if (service?.reason === undefined || service.name !== one.labels['job']) return one;
   if (service.state !== 'refused' || service.downOnly) return { ...one, reason: 'is down' };
   return { ...one, reason: `runs, but the agent cannot read it. ${service.reason.replace(/\.$/, '')}` };
+}
+
+/** The last sample of a forgotten service stays in the window of a rule for minutes. But its job has ended, and its agent does not list it. */
+function isForgotten({ labels: { job, port } }: SeriesValue, rule: Rule, host: HostAnswer | undefined): boolean {
+  if (host === undefined || port === undefined || job !== rule.service) return false;
+  const listed = host.services.filter(({ name }) => name === job).map((one) => `${one.port}`);
+  const jobs = host.jobs.filter(({ labels }) => labels['job'] === job);
+  if (listed.includes(port) || jobs.length === 0) return false;
+  // A job that has ended leaves the list if another of its name reports. Only those of the agent's other servers cannot be its source.
+  return jobs.every(({ state, labels }) =>
+    labels['port'] === port ? state === 'ended' : listed.includes(labels['port'] ?? ''),
+  );
 }
 
 /** Adds a text that the agent reports in series of its own. Their values are times, so the highest is the newest. */
@@ -122,7 +135,9 @@ export function createSeriesDetails(ports: TrackPorts & { readonly warn: (messag
     const recovered = rule.when === 'above' ? Math.min(0, rule.recover) : rule.recover;
     for (const host of hosts) {
       const all = series.get(host) ?? [];
-      const kept = all.filter((one) => !one.related?.['unless'] && !quiet?.has(one));
+      const kept = all.filter(
+        (one) => !one.related?.['unless'] && !quiet?.has(one) && !isForgotten(one, rule, list.hosts().get(host)),
+      );
       if (kept.length === all.length) continue;
       const worst = kept.reduce((other, { value }) => worseOf(rule, value, other), recovered);
       series.set(host, kept);
