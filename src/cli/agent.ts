@@ -130,14 +130,8 @@ async function runAgent(values: Values): Promise<number> {
   const directory = values.text('data');
   const scrapes = `${directory}/scrapes`;
   // Loaded on demand, because most agents scrape nothing. The scrapes of an earlier run are sent even without --scrape.
-  const isScraping =
-    services.isReading ||
-    node?.isScraped ||
-    targets.length > 0 ||
-    textfile !== undefined ||
-    pages.needScraper ||
-    watchConfig !== null ||
-    hasRecords(disk, scrapes);
+  const hasOwnPages = services.isReading || node?.isScraped || textfile !== undefined || pages.needScraper;
+  const isScraping = hasOwnPages || targets.length > 0 || watchConfig !== null || hasRecords(disk, scrapes);
   const loaded = isScraping ? await loadScraping() : null;
   const checks = values.switch('run-checks') ? await loadChecks() : null;
   const journal = values.switch('journal') ? await loadJournal() : null;

@@ -1,6 +1,6 @@
 // The findings about services that agents have found.
 import { coverageOf, gapsOf, namesOfServices } from '../../core/services/coverage.ts';
-import { readOwnList } from '../common/own-list.ts';
+import { readOwnList, withShortStep } from '../common/own-list.ts';
 import type { Settings } from '../install/installed.ts';
 import { gapTitle, stepLines } from '../services/coverage-text.ts';
 import type { Coverage } from '../services/fetch-coverage.ts';
@@ -32,5 +32,8 @@ export function checkCoverage({ services, lacking }: Omit<Coverage, 'hostIds'>):
 export function checkOwnServices({ data }: Settings): Finding[] {
   const services = data === undefined ? null : readOwnList(data);
   const lacking = services === null ? 'the agent has not saved what it has found' : '';
-  return checkCoverage({ services: coverageOf([{ hostId: 'this host', services: services ?? [] }]), lacking });
+  return checkCoverage({
+    services: coverageOf([{ hostId: 'this host', services: services?.map(withShortStep) ?? [] }]),
+    lacking,
+  });
 }
