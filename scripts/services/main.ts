@@ -56,7 +56,6 @@ function write(file: string, declaration: string, value: object, end = ''): void
 function writeTables(services: readonly Service[]): void {
   const byName = (of: (one: Service) => unknown) => Object.fromEntries(services.map((one) => [one.name, of(one)]));
   const rules = services.flatMap((service) => service.rules.map(({ name, entry }) => [name, entry]));
-  const titles = byName((service) => service.title);
   const charts = byName((service) => service.charts);
   mkdirSync(FOLDER, { recursive: true });
   write('agent', 'FOUND_BY', services.map(agentKeysOf), ' as const');
@@ -64,7 +63,6 @@ function writeTables(services: readonly Service[]): void {
   write('metrics', `SERVICE_METRICS: ${TYPES}.MetricFacts`, metricFactsOf(services));
   write('rules', `SERVICE_RULES: ${ENTRIES}`, Object.fromEntries(rules));
   write('signs', 'SIGNS: Readonly<Record<string, readonly string[]>>', byName(signsOf));
-  write('titles', 'TITLES: Readonly<Record<string, string>>', titles);
   write('charted', 'CHARTED: Readonly<Record<string, readonly string[]>>', byName(chartedBy));
   write('charts', `CHARTS: Readonly<Record<string, readonly ${TYPES}.ServiceChart[]>>`, charts);
 }
