@@ -50,7 +50,7 @@ const LAZY = `function lazy(space, name, define) {
   Object.defineProperty(space, name, { get, enumerable: true, configurable: true });
 }`;
 
-const { output } = await build({
+const options = {
   cwd: root,
   // Tests and benchmarks change limits before the program starts.
   input: { main: 'src/cli/main.ts', limits: 'src/core/limits.ts' },
@@ -73,6 +73,15 @@ const { output } = await build({
     // V8 keeps the text of a file. With one character beyond Latin-1, each takes two bytes.
     minify: { mangle: false, compress: { keepNames: { function: true, class: true } }, codegen: { asciiOnly: true } },
   },
+};
+const program = await build(options);
+// A thread holds this file in memory, and runs it when the disk hangs (notifications/alarm-thread.ts). So it must load no other.
+const alarm = await build({
+  ...options,
+  input: 'src/actors/transports/notifications/blocked-alarm.ts',
+  external: [],
+  treeshake: { moduleSideEffects: false },
+  output: { ...options.output, codeSplitting: false, sourcemap: false },
 });
-const current = new Set(output.map(({ fileName }) => fileName));
+const current = new Set([...program.output, ...alarm.output].map(({ fileName }) => fileName));
 for (const name of readdirSync(dir)) if (!current.has(name)) rmSync(join(dir, name));

@@ -1,7 +1,7 @@
 // `vedette broker`: gives a broker its real disk, clock and network, and runs it until a signal comes or it has left its cluster.
 import { randomBytes } from 'node:crypto';
 import { getHeapStatistics } from 'node:v8';
-import { firstValueFrom, type Observable } from 'rxjs';
+import { filter, firstValueFrom, type Observable, take } from 'rxjs';
 import { openSchemaTable } from '../actors/agent/schema-table.ts';
 import { brokerMetrics, prometheusText } from '../actors/broker/broker-metrics.ts';
 import { createBroker } from '../actors/broker/create-broker.ts';
@@ -26,7 +26,6 @@ import { createMonitorClients } from '../actors/transports/grpc/grpc-client.ts';
 import { createGrpcPeers } from '../actors/transports/grpc/grpc-peers.ts';
 import { createGrpcSnapshots } from '../actors/transports/grpc/grpc-snapshots.ts';
 import { sendPulses } from '../actors/transports/grpc/pulses.ts';
-import { sendMessage } from '../actors/transports/notifications/send-message.ts';
 import { watchMainThread } from '../actors/transports/notifications/watch-main-thread.ts';
 import { reduce } from '../core/compute/reduce.ts';
 import { invalidArgument, VedetteError } from '../core/errors.ts';
@@ -136,6 +135,7 @@ async function runBroker(values: Values): Promise<number> {
       : {};
   const withFaults = <In, Out>(dial: (address: string) => Wire<In, Out>) => faults?.wrapDial(dial) ?? dial;
   const threads = createThreadPool({ clock, reduce: nativeReduce ?? reduce });
+  const mainThread = watchMainThread({ self: id, identity, log, clock, warn });
   const broker = createBroker({
     id,
     grpcAddress: self.grpc,
@@ -163,7 +163,7 @@ async function runBroker(values: Values): Promise<number> {
     freeMemory: faults?.freeMemory ?? freeMemory,
     compute: threads,
     raft,
-    sendMessage,
+    ...mainThread.ports,
     say,
     warn,
     history: createHistoryStore({
@@ -212,14 +212,10 @@ async function runBroker(values: Values): Promise<number> {
   // Injected faults of links cannot block pulses, so --allow-faults turns them off.
   const members = () => (faults === null ? identity.identity.memberList.members : {});
   const pulses = sendPulses({ self: id, members, certificates, everyMs: 2 * raft.heartbeatMs, clock, warn });
-  watchMainThread({ self: id, broker, identity, log, clock, warn });
+  mainThread.start(broker);
   if (isInstalledAs('broker', values)) feedWatchdog();
-  let announced = false;
-  broker.ready.subscribe((ready) => {
-    grpc.serving(ready);
-    if (ready && !announced) announce(`broker ${id} ready`);
-    announced ||= ready;
-  });
+  broker.ready.subscribe((ready) => grpc.serving(ready));
+  broker.ready.pipe(filter(Boolean), take(1)).subscribe(() => announce(`broker ${id} ready`));
 
   const left = firstValueFrom(broker.left).then(
     () => `it has left cluster ${identity.identity.cluster}. You can delete ${directory}`,

@@ -1,6 +1,7 @@
 // level: slow
 // watchdog: 240s
 // The disk of a real broker hangs in its first minute. A preloaded library holds its system calls while a file exists.
+// Ten seconds later, it also holds name look-ups and the opening of files, as if they had left the cache.
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
@@ -21,13 +22,35 @@ const test = suite('hanging disk');
 const MINUTE = 60_000;
 const LIBRARY = `
 #define _GNU_SOURCE
+#include <dlfcn.h>
+#include <linux/fcntl.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
+#include <time.h>
 #include <unistd.h>
 
 static void hang(void) {
   if (getenv("SPARES_MAIN_THREAD")[0] == '1' && gettid() == getpid()) return;
   while (access(getenv("HANGS_WHILE"), F_OK) == 0) usleep(200000);
+}
+static void hang_later(const char *path) {
+  struct stat mark;
+  if (!strncmp(path, "/proc/", 6) || !strncmp(path, "/sys/", 5) || !strncmp(path, "/dev/", 5)) return;
+  if (stat(getenv("HANGS_WHILE"), &mark) == 0 && time(NULL) - mark.st_mtime > 10) hang();
+}
+int open64(const char *path, int flags, int mode) {
+  hang_later(path);
+  return syscall(SYS_openat, AT_FDCWD, path, flags, mode);
+}
+void *fopen64(const char *path, const char *mode) {
+  hang_later(path);
+  return ((__typeof__(&fopen64))dlsym(RTLD_NEXT, "fopen64"))(path, mode);
+}
+int getaddrinfo(const char *name, const char *service, const void *hints, void *found) {
+  hang_later("/etc/hosts");
+  return ((__typeof__(&getaddrinfo))dlsym(RTLD_NEXT, "getaddrinfo"))(name, service, hints, found);
 }
 int fsync(int file) { hang(); return syscall(SYS_fsync, file); }
 int fdatasync(int file) { hang(); return syscall(SYS_fdatasync, file); }
@@ -55,26 +78,31 @@ async function startReceivers() {
   };
   const { cert, key } = await issue('localhost', { days: 7, hosts: ['localhost'] });
   const plain = await addressOf(createServer(hook));
+  const secure = await addressOf(createSecureServer({ cert, key }, hook));
   const { port, mails } = await startMailServer(new Map());
   const receivers = {
     plain: { url: `http://${plain}/plain` },
-    secure: { url: `https://${await addressOf(createSecureServer({ cert, key }, hook))}/secure`, ca: cert },
+    secure: { url: `https://${secure}/secure`, ca: cert },
+    trusted: { url: `https://${secure}/trusted` },
     proxied: { url: 'http://hooks.invalid/proxied', proxy: `http://${plain}` },
     mail: { url: `smtp://localhost:${port}/?from=vedette@example.com&to=ops@example.com` },
   };
-  return { receivers, told, mails };
+  return { receivers, told, mails, cert };
 }
 
 async function tellsOfItsDisk(id: string, port: number, sparesMainThread: boolean): Promise<void> {
-  const { receivers, told, mails } = await startReceivers();
+  const { receivers, told, mails, cert } = await startReceivers();
   const grpc = `127.0.0.1:${port}`;
   const http = `127.0.0.1:${port + 1}`;
   const mark = `${directory}/${id}.hangs`;
+  writeFileSync(`${directory}/${id}.pem`, cert);
+  process.env['SSL_CERT_FILE'] = `${directory}/${id}.pem`;
   process.env['HANGS_WHILE'] = mark;
   process.env['SPARES_MAIN_THREAD'] = sparesMainThread ? '1' : '0';
   const flags = [`--id=${id}`, `--peers=${id}=${grpc}`, `--grpc=${grpc}`, `--http=${http}`];
   const broker = startVedette('broker', ...flags, `--data=${directory}/${id}`);
-  const toAll = (state: string) => ['plain', 'proxied', 'secure'].map((name) => `${name}: no-writes ${state}`);
+  const toAll = (state: string) =>
+    ['plain', 'proxied', 'secure', 'trusted'].map((name) => `${name}: no-writes ${state}`);
   try {
     await until(`${id} is ready`, () => broker.output().includes(`${id} ready`), MINUTE);
     for (const [name, receiver] of Object.entries(receivers)) {
@@ -87,7 +115,7 @@ async function tellsOfItsDisk(id: string, port: number, sparesMainThread: boolea
       assert.ok(response.ok, await response.text());
     }
     writeFileSync(mark, '');
-    await until(`${id} tells everybody`, () => told.length >= 3 && mails.length > 0, MINUTE);
+    await until(`${id} tells everybody`, () => told.length >= 4 && mails.length > 0, MINUTE);
     assert.equal(told.toSorted(), toAll('firing'));
     assert.match(mails[0]?.text ?? '', 'The brokers cannot store anything');
     rmSync(mark);

@@ -18,6 +18,7 @@ import type { Explain } from '../explain/explain.ts';
 import type { AskRuleErrors } from '../promql/rule-errors.ts';
 import type { RuleRuns } from '../promql/rule-runs.ts';
 import type { UpkeepState } from '../upkeep/upkeep.ts';
+import type { AlarmTwin } from './alarm-twin.ts';
 import type { AlertDocuments, AlertStores } from './documents.ts';
 import type { ClusterTrouble } from './excuses.ts';
 import type { ExternalLabels } from './external-labels.ts';
@@ -54,6 +55,8 @@ export interface AlertsPorts extends DocumentPorts {
   /** True if this broker has the lowest id among those that it reaches, so that only one of them notifies. */
   readonly hasLowestId: () => boolean;
   readonly sendMessage: SendMessage;
+  /** The thread that sends `no-writes` while this one is blocked. */
+  readonly alarmTwin?: AlarmTwin | undefined;
   readonly random: Random;
   readonly inspector: Inspector;
 }

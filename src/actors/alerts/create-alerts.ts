@@ -62,6 +62,7 @@ function createOutageAlarms(ports: AlertContext, isOverloadToBlame: () => boolea
   };
   const noWrites: UnrecordedProblem = {
     ...NO_WRITES,
+    twin: ports.alarmTwin,
     isSeen: () => (hasLeader() ? ports.unackedForMs() > UNACKED_MS : isAlone()),
     // If an empty change can be recorded, only some shards are affected, and the rules report the cause.
     isConfirmed: async (hasFired, lastedMs) =>

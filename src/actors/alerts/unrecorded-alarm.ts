@@ -12,7 +12,8 @@ import { ofCluster, type Selectable } from '../../core/alerts/selection.ts';
 import { silencer } from '../../core/alerts/silence.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import { repeat } from '../../streams/repeat.ts';
+import { poll } from '../../streams/poll.ts';
+import type { AlarmTwin } from './alarm-twin.ts';
 import type { AlertContext } from './context.ts';
 
 export interface UnrecordedProblem {
@@ -29,6 +30,7 @@ export interface UnrecordedProblem {
   readonly isConfirmed: (hasFired: boolean, lastedMs: Millis) => Promise<boolean>;
   /** The time at which a recorded alert about the problem began. It is part of the id, by which receivers recognise a repeated message. */
   readonly recordedBeganMs?: () => Millis | undefined;
+  readonly twin?: AlarmTwin | undefined;
 }
 
 type UnrecordedAlarmPorts = Pick<AlertContext, 'hasLowestId' | 'silences' | 'receivers' | 'send' | 'clock' | 'warn'>;
@@ -62,7 +64,17 @@ function chosen(
 }
 
 export function createUnrecordedAlarm(
-  { rule, text, why, severity = () => 'critical', isSeen, isConfirmed, recordedBeganMs, ruleNow }: UnrecordedProblem,
+  {
+    rule,
+    text,
+    why,
+    severity = () => 'critical',
+    isSeen,
+    isConfirmed,
+    recordedBeganMs,
+    ruleNow,
+    twin,
+  }: UnrecordedProblem,
   ports: UnrecordedAlarmPorts,
   forMs: Millis = unrecordedMs,
 ): { hasFired(): boolean; stop(): void } {
@@ -80,8 +92,7 @@ export function createUnrecordedAlarm(
   const reached = new Set<string>();
   /** Alertmanager ends an alert that is not sent again. */
   let resendAt: Millis = 0;
-  let isChecking = false;
-  let stopped = false;
+  const tellTwin = (): void => twin?.tell({ firedMs, reached: [...reached] });
 
   function enqueue(name: string, endedMs: Millis | null): void {
     const isLate = endedMs !== null && !reached.has(name);
@@ -94,8 +105,9 @@ export function createUnrecordedAlarm(
   }
 
   async function deliver(name: string): Promise<void> {
-    const [receiver, message] = [ports.receivers().get(name), unsent.get(name)];
-    if (stopped || receiver === undefined || message === undefined || sending.has(name)) return;
+    const receiver = ports.receivers().get(name);
+    const message = unsent.get(name);
+    if (receiver === undefined || message === undefined || sending.has(name)) return;
     sending.add(name);
     const outcome = await ports.send(receiver, [message.alert]);
     sending.delete(name);
@@ -104,11 +116,15 @@ export function createUnrecordedAlarm(
       message.hasFailed = true;
       if (outcome.type === 'retry') return;
     }
-    if (notified.has(name) && message.alert.endedMs === null) reached.add(name);
+    if (notified.has(name) && message.alert.endedMs === null && !reached.has(name)) {
+      reached.add(name);
+      tellTwin();
+    }
     if (unsent.get(name) === message) unsent.delete(name);
   }
 
   function end(): void {
+    if (notified.size > 0) twin?.tell(null);
     for (const name of notified) enqueue(name, clock.now());
     notified.clear();
     reached.clear();
@@ -125,29 +141,25 @@ export function createUnrecordedAlarm(
     if (lastedMs < 0 || !ports.hasLowestId()) return;
     if (!(await isConfirmed(notified.size > 0, lastedMs))) return end();
     if (!isSeen() || silencer([...ports.silences().values()], clock.now())(ofCluster(rule, severity()))) return;
-    if (notified.size === 0) firedMs = recordedBeganMs?.() ?? clock.now();
+    const other = twin?.fired();
+    const isNew = notified.size === 0;
+    if (isNew) firedMs = other?.firedMs ?? recordedBeganMs?.() ?? clock.now();
     const isResent = clock.monotonic() >= resendAt;
     if (isResent) resendAt = clock.monotonic() + resendMs;
     const routed = ruleNow === undefined ? { to: [] } : ruleNow();
     for (const [name, receiver] of chosen(ofCluster(rule, severity()), routed, lastedMs, ports)) {
-      if (!notified.has(name) || (isResent && kindOf(receiver).managesAlerts)) enqueue(name, null);
+      const { managesAlerts } = kindOf(receiver);
+      if (other?.reached.includes(name) && !managesAlerts) continue;
+      if (!notified.has(name) || (isResent && managesAlerts)) enqueue(name, null);
       notified.add(name);
     }
+    if (isNew && notified.size > 0) tellTwin();
   }
 
-  const timer = repeat(clock, CHECK_EVERY_MS, () => {
-    if (isChecking) return;
-    isChecking = true;
-    void check().finally(() => {
-      isChecking = false;
-      for (const name of unsent.keys()) void deliver(name);
-    });
-  });
-  return {
-    hasFired: () => notified.size > 0,
-    stop() {
-      stopped = true;
-      timer.cancel();
-    },
-  };
+  const { stop } = poll(clock, { everyMs: CHECK_EVERY_MS }, (signal) =>
+    check().finally(() => {
+      if (!signal.aborted) for (const name of unsent.keys()) void deliver(name);
+    }),
+  );
+  return { hasFired: () => notified.size > 0, stop };
 }

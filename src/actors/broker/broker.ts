@@ -8,6 +8,7 @@ import type { Upkeep } from '../upkeep/upkeep.ts';
 import type { Checks } from '../checks/checks.ts';
 import type { ClusterAccess } from '../access/cluster-access.ts';
 import type { SendMessage } from '../alerts/send-message.ts';
+import type { AlarmTwin } from '../alerts/alarm-twin.ts';
 import type { BrokerId, ClusterId, Millis, ShardId } from '../../core/ids.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
@@ -78,6 +79,8 @@ export interface BrokerPorts {
   readonly readsFormats?: readonly Feature[] | undefined;
   /** Sends alert notifications. */
   readonly sendMessage: SendMessage;
+  /** The thread that sends `no-writes` while this one is blocked. */
+  readonly alarmTwin?: AlarmTwin | undefined;
   /** Logs at the info level. */
   readonly say: (message: string) => void;
   /** Logs a problem that an operator may have to fix. */

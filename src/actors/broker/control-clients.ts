@@ -120,6 +120,7 @@ export function createControlClients(ports: ControlClientPorts) {
     unackedForMs: () => parts.ingest.unackedForMs,
     hasLowestId: () => !peers.views.some((peer) => peer.state === 'up' && peer.id < id),
     sendMessage: broker.sendMessage,
+    alarmTwin: broker.alarmTwin,
     random: random.fork('alerts'),
   });
   stops.add(alerts);

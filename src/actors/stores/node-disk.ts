@@ -11,7 +11,7 @@ import { takeLock } from './node-lock.ts';
 /** The maximum number of buffers in one writev call (IOV_MAX). */
 const CHUNKS_MAX = 1024;
 
-/** One thread of Node.js stays free for name look-ups and for loading code. So messages leave even if the disk hangs. */
+/** One thread of Node.js stays free for name look-ups and for loading code. So they do not wait for a data directory that hangs. */
 let freeThreads = Math.max(1, (Number(process.env['UV_THREADPOOL_SIZE']) || 4) - 1);
 const waiting: (() => void)[] = [];
 

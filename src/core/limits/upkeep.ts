@@ -24,6 +24,9 @@ export const upkeep = {
   hangMs: MINUTE,
   /** A second thread begins to send `no-writes` when a broker has been blocked for this long. It must be done before that restart. */
   blockedMs: 20_000,
+  /** When a write of the log has taken `stalledMs`, messages use the addresses and authorities that are fetched every `prepareEveryMs`. */
+  stalledMs: 5_000,
+  prepareEveryMs: MINUTE,
   acme: {
     /** The first and the longest wait after a failed order. Let's Encrypt allows five failed validations an hour. */
     retryLeastMs: 30_000,

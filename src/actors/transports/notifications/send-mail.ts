@@ -1,5 +1,6 @@
 // Sends a message by e-mail. The URL has the sender and the recipients: smtp://user:password@host/?from=…&to=…
 import { TLSSocket } from 'node:tls';
+import type Composer from 'nodemailer/lib/mail-composer';
 import type SMTPConnection from 'nodemailer/lib/smtp-connection';
 import type { Fault } from '../../../core/alerts/messages/answers.ts';
 import type { Payload } from '../../../core/alerts/messages/payloads.ts';
@@ -11,7 +12,7 @@ import { durationText } from '../../../core/units.ts';
 import { helloOf, toUrl } from '../../../core/url.ts';
 import { NotSent } from '../../alerts/send-message.ts';
 import { mailName } from '../outgoing/mail-name.ts';
-import { openTcp } from '../outgoing/open-socket.ts';
+import { openTcp, type Route } from '../outgoing/open-socket.ts';
 import { acceptsAnyCertificate, trustOf } from '../outgoing/trust.ts';
 import { hostOf } from '../outgoing/url-parts.ts';
 import { isThisHost } from './proxy.ts';
@@ -27,6 +28,20 @@ interface MailError {
 }
 
 const { sendMs } = limits.alerts;
+
+interface Mailer {
+  readonly Connection: typeof SMTPConnection;
+  readonly MailComposer: typeof Composer;
+}
+
+let mailer: Mailer | undefined;
+
+/** Few brokers send mail, and loading nodemailer takes a while. The result is kept, because a second `import` may ask the disk again. */
+export const loadMailer = async (): Promise<Mailer> =>
+  (mailer ??= {
+    Connection: (await import('nodemailer/lib/smtp-connection')).default,
+    MailComposer: (await import('nodemailer/lib/mail-composer')).default,
+  });
 
 const isFinal = ({ responseCode = 0 }: MailError): boolean => responseCode >= 500;
 
@@ -63,21 +78,20 @@ const step = <T>(smtp: SMTPConnection, begin: (done: (error?: Error | null, resu
 /** The transports of nodemailer connect by themselves, and know only the trust of Node.js. So this uses the layer below them. */
 async function withServer<T>(
   url: URL,
-  options: {
+  options: Route & {
     readonly ca: string | undefined;
-    readonly proxy: string;
     readonly name: string;
     readonly mail: Payload['mail'];
   },
   use: (smtp: SMTPConnection) => Promise<T>,
 ): Promise<T> {
-  const { default: Connection } = await import('nodemailer/lib/smtp-connection');
+  const { Connection } = await loadMailer();
   const { ca, proxy, name, mail } = options;
   const [host, secure] = [hostOf(url), url.protocol === 'smtps:'];
   const port = Number(url.port) || (secure ? 465 : 587);
   const isLocal = proxy === '' && isThisHost(host);
   // A local Postfix has a certificate that it signed itself, and nobody can come between two programs of one host.
-  const trust = isLocal && ca === undefined ? null : trustOf({ ca });
+  const trust = isLocal && ca === undefined ? null : trustOf(options);
   const signal = AbortSignal.timeout(sendMs);
   const connection = await openTcp({ host, port }, options, signal).catch((error: unknown) => {
     throw signal.aborted ? new Error(`no connection within ${durationText(sendMs)}`) : error;
@@ -110,10 +124,9 @@ async function withServer<T>(
 export async function sendMail(
   { ca }: Receiver,
   { subject, body, recipients, mail, ...payload }: Payload,
-  proxy: string,
+  route: Route,
 ): Promise<void> {
-  // Few brokers send mail, and loading nodemailer takes a while.
-  const { default: MailComposer } = await import('nodemailer/lib/mail-composer');
+  const { MailComposer } = await loadMailer();
   const url = toUrl(payload.url);
   const [from, to] = [mailAddresses(url, 'from'), mailAddresses(url, 'to')];
   const message = new MailComposer({
@@ -128,7 +141,7 @@ export async function sendMail(
     ...(mail?.html && { html: mail.html }),
   }).compile();
   const envelope = message.getEnvelope();
-  const sent = await withServer(url, { ca, proxy, mail, name: greetingOf(url, envelope.from || '') }, (smtp) =>
+  const sent = await withServer(url, { ...route, ca, mail, name: greetingOf(url, envelope.from || '') }, (smtp) =>
     step<Pick<MailError, 'rejectedErrors'>>(smtp, (done) => smtp.send(envelope, message.createReadStream(), done)),
   ).catch((error: MailError) => {
     // The other recipients have the mail from an earlier attempt.

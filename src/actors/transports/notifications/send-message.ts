@@ -11,8 +11,9 @@ import { isProxyUrl } from '../../../core/http-url.ts';
 import { limits } from '../../../core/limits.ts';
 import { durationText } from '../../../core/units.ts';
 import { toUrl } from '../../../core/url.ts';
-import { NotSent, type SendMessage } from '../../alerts/send-message.ts';
+import { NotSent } from '../../alerts/send-message.ts';
 import { beginningOf, type HttpOptions, type HttpRequest, httpRequest, HttpTimeout } from '../outgoing/http-client.ts';
+import type { Prepared, Route } from '../outgoing/open-socket.ts';
 import { encodedWord } from './encoded-word.ts';
 import { proxyFor } from './proxy.ts';
 import { sendMail } from './send-mail.ts';
@@ -28,12 +29,14 @@ const DIGESTS: Digests = {
   base64Hmac: (key, text) => createHmac('sha256', key).update(text).digest('base64'),
 };
 
-export const sendMessage: SendMessage = async (receiver, payload) => {
+/** Implements `SendMessage`. */
+export async function sendMessage(receiver: Receiver, payload: Payload, prepared: Prepared = {}): Promise<void> {
   const proxy = proxyFor(receiver, process.env);
+  const route: Route = { proxy, ...prepared };
   const { isMail, sign } = kindOf(receiver);
   try {
-    if (isMail) await sendMail(receiver, payload, proxy);
-    else await post(receiver, sign?.(payload, receiver, DIGESTS, Date.now()) ?? payload, proxy);
+    if (isMail) await sendMail(receiver, payload, route);
+    else await post(receiver, sign?.(payload, receiver, DIGESTS, Date.now()) ?? payload, route);
   } catch (error) {
     const { failure, deferred } =
       error instanceof NotSent ? error : new NotSent({ fault: 'passing', reason: describeError(error), afterMs: null });
@@ -42,9 +45,9 @@ export const sendMessage: SendMessage = async (receiver, payload) => {
     const hint = UNTRUSTED.test(reason) ? '. To trust the server, put its certificate into the field ca' : '';
     throw new NotSent({ ...failure, reason: `${reason}${hint}` }, deferred);
   }
-};
+}
 
-async function ask(request: HttpRequest, options: HttpOptions & { readonly proxy: string }): Promise<Answer> {
+async function ask(request: HttpRequest, options: HttpOptions & Route): Promise<Answer> {
   const { proxy, timeoutMs } = options;
   if (proxy !== '' && !isProxyUrl(proxy))
     throw new Error('the proxy in HTTPS_PROXY or HTTP_PROXY cannot be used: write http://USER:PASSWORD@HOST:PORT');
@@ -55,9 +58,9 @@ async function ask(request: HttpRequest, options: HttpOptions & { readonly proxy
   return { status: response.status, headers: response.headers, text: await beginningOf(response, ANSWER_MAX) };
 }
 
-async function post(receiver: Receiver, { url, body, ...payload }: Payload, proxy: string): Promise<void> {
+async function post(receiver: Receiver, { url, body, ...payload }: Payload, route: Route): Promise<void> {
   const { kind, ca } = receiver;
-  const options = { proxy, ca, bearerToken: bearerTokenOf(receiver), timeoutMs: limits.alerts.sendMs };
+  const options = { ...route, ca, bearerToken: bearerTokenOf(receiver), timeoutMs: limits.alerts.sendMs };
   const headers = {
     'Content-Type': 'application/json',
     ...Object.fromEntries(Object.entries(payload.headers ?? {}).map(([name, text]) => [name, encodedWord(text)])),

@@ -23,6 +23,17 @@ export interface ConnectionOptions extends TlsOptions {
   readonly connectHeaders?: Readonly<Record<string, string>> | undefined;
   /** A Unix socket, which takes the place of the URL's host. */
   readonly socketPath?: string | undefined;
+  /** Earlier look-ups, by host. Such a host is looked up again only if its addresses fail. */
+  readonly addresses?: ReadonlyMap<string, readonly string[]>;
+}
+
+/** With these options, a connection needs no file. */
+export type Prepared = Pick<ConnectionOptions, 'addresses' | 'authorities'>;
+/** The proxy is '' for a direct connection. */
+export type Route = Prepared & { readonly proxy: string };
+
+export async function addressesOf(host: string): Promise<string[]> {
+  return [...new Set((await lookup(host, { all: true })).map(({ address }) => address))];
 }
 
 /** Runs a step on a socket that nobody else has yet, and closes it if the step fails or the signal ends it. */
@@ -38,14 +49,16 @@ async function prepare<T>(socket: Socket, signal: AbortSignal, step: () => Promi
   }
 }
 
-async function openDirectly({ host, port }: Endpoint, signal: AbortSignal): Promise<Socket> {
+async function openDirectly({ host, port }: Endpoint, { addresses }: Prepared, signal: AbortSignal): Promise<Socket> {
+  const known = addresses?.get(host);
+  if (known !== undefined) return race(known, port, signal).catch(() => openDirectly({ host, port }, {}, signal));
   let stopListening = () => {};
   // A look-up cannot be cancelled.
-  const found = await new Promise<{ address: string }[]>((resolve, reject) => {
+  const found = await new Promise<string[]>((resolve, reject) => {
     stopListening = whenAborted(signal, reject);
-    lookup(host, { all: true }).then(resolve, reject);
+    addressesOf(host).then(resolve, reject);
   }).finally(() => stopListening());
-  return race([...new Set(found.map(({ address }) => address))], port, signal);
+  return race(found, port, signal);
 }
 
 /** The messages of OpenSSL are lines of its log, with addresses and the names of source files. */
@@ -71,18 +84,18 @@ export function proxyHeaders(proxy: string): Readonly<Record<string, string>> {
   return authorization === undefined ? {} : { 'proxy-authorization': authorization };
 }
 
-async function openProxy(proxy: string, { ca }: ConnectionOptions, signal: AbortSignal): Promise<Socket> {
+async function openProxy(proxy: string, options: ConnectionOptions, signal: AbortSignal): Promise<Socket> {
   const url = toUrl(proxy);
   // A company's proxy may have a certificate of the company's CA, or a public one.
-  const trust = url.protocol === 'https:' ? trustOf({ ca }, true) : null;
-  const socket = await openDirectly({ host: hostOf(url), port: portOf(url) }, signal);
+  const trust = url.protocol === 'https:' ? trustOf({ ca: options.ca, authorities: options.authorities }, true) : null;
+  const socket = await openDirectly({ host: hostOf(url), port: portOf(url) }, options, signal);
   return trust === null ? socket : withTls(socket, hostOf(url), trust, false, signal);
 }
 
 /** A proxy sees the host of such a connection, but not what it carries. */
 export async function openTcp(to: Endpoint, options: ConnectionOptions, signal: AbortSignal): Promise<Socket> {
   const { proxy = '' } = options;
-  if (proxy === '') return openDirectly(to, signal);
+  if (proxy === '') return openDirectly(to, options, signal);
   const socket = await openProxy(proxy, options, signal);
   const path = `${to.host.includes(':') ? `[${to.host}]` : to.host}:${to.port}`;
   const headers = { host: path, connection: 'keep-alive', ...proxyHeaders(proxy), ...options.connectHeaders };
@@ -103,7 +116,8 @@ export async function openHttp(url: URL, options: ConnectionOptions, signal: Abo
     const socket = createConnection(options.socketPath).on('error', () => {});
     return prepare(socket, signal, () => once(socket, 'connect', { signal }).then(() => socket));
   }
-  if (url.protocol === 'http:') return proxy === '' ? openDirectly(to, signal) : openProxy(proxy, options, signal);
+  if (url.protocol === 'http:')
+    return proxy === '' ? openDirectly(to, options, signal) : openProxy(proxy, options, signal);
   const trust = trustOf(options);
   return withTls(await openTcp(to, options, signal), serverName, trust, insecure, signal);
 }

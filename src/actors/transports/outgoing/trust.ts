@@ -18,6 +18,8 @@ import { systemAuthorities, versionOfSystemAuthorities } from './authorities.ts'
 export interface TlsOptions {
   /** The certificates to trust, instead of the host's authorities. */
   readonly ca?: string | undefined;
+  /** A copy of the host's authorities, so that no file is read. */
+  readonly authorities?: { readonly version: string; readonly texts: readonly string[] } | undefined;
   /** A client certificate, and its key. */
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
@@ -116,12 +118,12 @@ function createTrust(secureContext: SecureContext, { fingerprints, bySubject }: 
 const kept = new Map<string, { readonly trust: Trust; readonly version: string; readonly untilMs: number }>();
 
 /** @param withSystem true to trust the host's authorities besides `ca`. @throws if `cert` and `key` are no pair. */
-export function trustOf({ ca = '', cert, key, tlsVersion }: TlsOptions, withSystem = ca === ''): Trust {
+export function trustOf({ ca = '', cert, key, tlsVersion, authorities }: TlsOptions, withSystem = ca === ''): Trust {
   const id = JSON.stringify([ca, cert, key, tlsVersion, withSystem]);
-  const version = withSystem ? versionOfSystemAuthorities() : '';
+  const version = withSystem ? (authorities?.version ?? versionOfSystemAuthorities()) : '';
   let entry = kept.get(id);
   if (entry?.version !== version || Date.now() >= entry.untilMs) {
-    const anchors = anchorsIn([ca, ...(withSystem ? systemAuthorities() : [])], Date.now());
+    const anchors = anchorsIn([ca, ...(withSystem ? (authorities?.texts ?? systemAuthorities()) : [])], Date.now());
     const versions = tlsVersion && { minVersion: tlsVersion, maxVersion: tlsVersion };
     // Older appliances lack secure renegotiation (RFC 5746). Browsers and Go connect to them.
     const secureOptions = constants.SSL_OP_LEGACY_SERVER_CONNECT;
