@@ -8,6 +8,7 @@ import { describeError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { nodeMetricsHint } from '../../core/prometheus/node-series.ts';
+import { unlessBusy } from '../../streams/poll.ts';
 import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
 import type { AlertContext } from './context.ts';
 import { followMetric, type Presence, seriesOfNeed } from './lost-metric.ts';
@@ -37,7 +38,7 @@ export function createBlindReading(ports: BlindPorts & SourcePorts): (alerted: R
   let needs = new WeakMap<Rule, Alternatives[]>();
   let needsAt = clock.monotonic();
   let readAt = clock.monotonic();
-  let isLooking = false;
+  const beginLooking = unlessBusy(lookAtOldest);
 
   async function lookAtOldest(): Promise<void> {
     const due = [...followed.values()].filter(({ lookedAt }) => clock.monotonic() - lookedAt >= lookEveryMs);
@@ -89,12 +90,7 @@ export function createBlindReading(ports: BlindPorts & SourcePorts): (alerted: R
       values.set(name, Number(lost.length > 0));
       reasons.set(name, lost.join(', '));
     }
-    if (!isLooking) {
-      isLooking = true;
-      void lookAtOldest().finally(() => {
-        isLooking = false;
-      });
-    }
+    beginLooking();
     return { values, reasons, isGone: (name) => rules.get(name)?.off !== false };
   };
 }

@@ -27,6 +27,7 @@ import { each } from '../../core/work.ts';
 import type { AlertPhase } from '../../machines/alert.ts';
 import { during } from '../../streams/activity.ts';
 import { forEachConcurrently } from '../../streams/concurrency.ts';
+import { unlessBusy } from '../../streams/poll.ts';
 import { repeat } from '../../streams/repeat.ts';
 import { runWork } from '../../streams/run-work.ts';
 import { createRuleRunner, type RuleRuns } from '../promql/rule-runs.ts';
@@ -132,7 +133,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
     inUse: () => rulesInUse(ports, byRule.keys()),
     onFailure: (rule) => schedule.retry(rule, clock.monotonic()),
   });
-  let isBusy = false;
+  const beginEvaluation = unlessBusy(evaluate);
   let wasLeading = false;
   let isReadingPrometheus = false;
 
@@ -246,11 +247,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
     if (!wasLeading) for (const alert of recorded().values()) watch(alert.rule, alert.subject, alert);
     wasLeading = true;
     ports.excuses.refresh();
-    if (isBusy) return;
-    isBusy = true;
-    void evaluate().finally(() => {
-      isBusy = false;
-    });
+    beginEvaluation();
   }
 
   function stopAll(): void {

@@ -9,7 +9,8 @@ import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
+import type { Clock } from '../../streams/clock.ts';
+import { poll } from '../../streams/poll.ts';
 import type { Random } from '../../streams/random.ts';
 import type { Source } from '../../streams/sink.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
@@ -74,7 +75,6 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
   const slackMs = (): Millis => Math.max(0, ...slackOf.values());
   /** The version of the layout that `knownBrokers` came with. */
   let version = -1;
-  let timer: Timer | null = null;
   let isCutOff = false;
   let stopped = false;
 
@@ -185,7 +185,8 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
     balancer.setAddresses(knownBrokers.length > 0 ? knownBrokers.map(({ grpcAddress }) => grpcAddress) : seeds);
   }
 
-  async function pingMembers(): Promise<void> {
+  /** Resolves to the time until the next round. */
+  async function pingMembers(): Promise<Millis> {
     const members = knownBrokers.length > 0 ? knownBrokers.map(({ grpcAddress }) => grpcAddress) : seeds;
     for (const address of slackOf.keys()) if (!members.includes(address)) slackOf.delete(address);
     const failures = await Promise.all(members.map(ping));
@@ -198,10 +199,10 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
     if (!isReachable && !stopped) await Promise.all(seeds.filter((seed) => !members.includes(seed)).map(ping));
     const isSettled =
       isReachable && knownBrokers.length > 0 && knownBrokers.every(({ httpAddress }) => httpAddress !== '');
-    if (!stopped) timer = clock.after(isSettled ? membersIntervalMs : foundingIntervalMs, () => void pingMembers());
+    return isSettled ? membersIntervalMs : foundingIntervalMs;
   }
 
-  void pingMembers();
+  const pinging = poll(clock, { pauseMs: (waitMs) => waitMs, first: 'now' }, pingMembers);
   return {
     get brokers() {
       return knownBrokers;
@@ -211,7 +212,7 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
     subscribe,
     stop() {
       stopped = true;
-      timer?.cancel();
+      pinging.stop();
     },
   };
 }

@@ -6,7 +6,8 @@
 // other one could revoke a token. That broker may wait much longer.
 import { Subject } from 'rxjs';
 import { limits } from '../../core/limits.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
+import type { Clock } from '../../streams/clock.ts';
+import { poll } from '../../streams/poll.ts';
 import type { Json } from '../api/table/json.ts';
 import { REFUSED_DASHBOARD, type Token, type Tokens } from '../access/tokens.ts';
 import type { BrokerPool } from './broker-pool.ts';
@@ -31,8 +32,6 @@ export function createKnownTokens(ports: KnownTokensPorts): Tokens & { stop(): v
   let areRefused = false;
   let answers = 0;
   let turn = 0;
-  let timer: Timer | null = null;
-  let stopped = false;
 
   const isLong = (): boolean => isBrokerLocal && pool.brokers.length === 1;
 
@@ -63,14 +62,12 @@ export function createKnownTokens(ports: KnownTokensPorts): Tokens & { stop(): v
     return answer.isCurrent || !isSame;
   }
 
-  async function poll(): Promise<void> {
+  const pauseMs = (isAnswered: boolean): number => (isAnswered ? 0 : limits.access.retryMs);
+  const { stop } = poll(clock, { pauseMs, first: 'now' }, async () => {
     const isAnswered = await ask().catch(() => false);
-    if (stopped) return;
     if (!isAnswered) turn++;
-    timer = clock.after(isAnswered ? 0 : limits.access.retryMs, () => void poll());
-  }
-
-  void poll();
+    return isAnswered;
+  });
   const none: readonly Token[] = [];
   return {
     get areLoaded() {
@@ -86,9 +83,6 @@ export function createKnownTokens(ports: KnownTokensPorts): Tokens & { stop(): v
       return latest?.tokens ?? none;
     },
     changes,
-    stop() {
-      stopped = true;
-      timer?.cancel();
-    },
+    stop,
   };
 }

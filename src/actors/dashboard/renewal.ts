@@ -5,6 +5,7 @@ import { limits } from '../../core/limits.ts';
 import type { CertificateReport } from '../../core/upkeep/reports.ts';
 import { ageText } from '../../core/units.ts';
 import type { Clock } from '../../streams/clock.ts';
+import { poll } from '../../streams/poll.ts';
 
 export interface Validity {
   readonly fromMs: Millis;
@@ -37,8 +38,7 @@ export function keepRenewed<Certificate extends Validity>(ports: RenewalPorts<Ce
   let current = ports.stored;
   let failures = 0;
   let reason = '';
-  let isStopped = false;
-  let timer = clock.after(0, () => void check());
+  const { stop } = poll(clock, { pauseMs: (waitMs) => waitMs, first: 0 }, renewIfDue);
 
   const announce = ({ toMs }: Validity) =>
     say(`the certificate for ${domain} is valid until ${new Date(toMs).toISOString()}`);
@@ -69,11 +69,6 @@ export function keepRenewed<Certificate extends Validity>(ports: RenewalPorts<Ce
     }
   }
 
-  async function check(): Promise<void> {
-    const waitMs = await renewIfDue();
-    if (!isStopped) timer = clock.after(waitMs, () => void check());
-  }
-
   function problem(): string {
     if (failures < failuresTold) return '';
     if (current === null) return `cannot be issued for ${domain}: ${reason}`;
@@ -85,9 +80,6 @@ export function keepRenewed<Certificate extends Validity>(ports: RenewalPorts<Ce
   return {
     current: () => current,
     report: () => ({ name: domain, expiresMs: current?.toMs ?? null, problem: problem() }),
-    stop() {
-      isStopped = true;
-      timer.cancel();
-    },
+    stop,
   };
 }

@@ -9,6 +9,7 @@ import { consume } from '../../streams/channel.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
 import { type Clock, type Timer, timeRange } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
+import { unlessBusy } from '../../streams/poll.ts';
 import type { Random } from '../../streams/random.ts';
 import { repeat } from '../../streams/repeat.ts';
 import type { Directory } from '../shard/directory.ts';
@@ -132,7 +133,6 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
   /** The reason why the last attempt to merge or remove files failed; '' if it did not. */
   let tidyProblem = '';
   let fullInMs = HORIZON_MS;
-  let isTidying = false;
   let stopped = false;
   const queueWrite = createWriteQueue();
   const catchingUp = createCatchingUp(store, queueWrite, ports.warn);
@@ -230,6 +230,9 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
   const unlisten = readers.onNewEntries((shards) => {
     for (const id of shards) histories.get(id)?.follow();
   });
+  const beginTidying = unlessBusy(() =>
+    tidy().catch((error: unknown) => ports.warn(`could not tidy the history: ${describeError(error)}`)),
+  );
   const tidying = repeat(ports.clock, limits.history.tidyMs, () => {
     followShards();
     catchingUp.run();
@@ -238,13 +241,7 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
       history.follow();
       history.endHour();
     }
-    if (isTidying) return;
-    isTidying = true;
-    tidy()
-      .catch((error: unknown) => ports.warn(`could not tidy the history: ${describeError(error)}`))
-      .finally(() => {
-        isTidying = false;
-      });
+    beginTidying();
   });
   followShards();
 

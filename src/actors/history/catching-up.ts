@@ -1,5 +1,6 @@
 // Lets the store convert Parquet files and write its copy, a file at a time, between the writes of parts.
 import { describeError } from '../../core/errors.ts';
+import { unlessBusy } from '../../streams/poll.ts';
 import type { HistoryStore } from './history-store.ts';
 
 export interface CatchingUp {
@@ -16,11 +17,9 @@ export function createCatchingUp(
   warn: (message: string) => void,
 ): CatchingUp {
   let problem = '';
-  let isRunning = false;
   let stopped = false;
 
   async function run(): Promise<void> {
-    isRunning = true;
     try {
       for (let goesOn = true; goesOn; ) goesOn = await queueWrite(async () => !stopped && store.catchUp());
       problem = '';
@@ -29,13 +28,10 @@ export function createCatchingUp(
         warn(`could not convert or copy a history file: ${describeError(error)}`);
       problem = describeError(error);
     }
-    isRunning = false;
   }
 
   return {
-    run() {
-      if (!isRunning) void run();
-    },
+    run: unlessBusy(run),
     problem: () => problem,
     stop() {
       stopped = true;

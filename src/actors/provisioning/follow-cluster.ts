@@ -4,7 +4,8 @@
 //                                                problems ─▶ the log, the page Targets, and `rule-failing`
 import { describeError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
-import { keepRunning } from '../../streams/sleep.ts';
+import { poll } from '../../streams/poll.ts';
+import { whenAborted } from '../../streams/run-work.ts';
 import { ownServer } from '../agent/kubernetes/own-node.ts';
 import { watchObjects } from '../agent/kubernetes/watch.ts';
 import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
@@ -20,13 +21,13 @@ interface FollowerPorts extends Pick<ConfigPorts, 'clock' | 'say' | 'warn' | 'fe
   show(problems: readonly string[]): Promise<void>;
 }
 
-/** Runs until the process ends. @param everyMs the interval of recording rules whose group has none. @param signal ends the watches. */
+/** Runs until the signal is aborted. @param everyMs the interval of recording rules whose group has none. */
 export function followCluster(
   ports: FollowerPorts,
   namespaces: readonly string[],
   everyMs: number,
   signal: AbortSignal,
-): Promise<never> {
+): void {
   const { clock, say, warn } = ports;
   const report = createProblemLog('storing rules', ports);
   let dueAt = 0;
@@ -76,8 +77,7 @@ export function followCluster(
   }
 
   say(`following the PrometheusRules of ${namespaces.join(', ') || 'no namespace'}`);
-  return Promise.race([
-    keepRunning(clock, gatherMs, () => clock.monotonic() >= dueAt && apply()),
-    keepRunning(clock, limits.targets.syncMs, tell),
-  ]);
+  const applyIfDue = async () => clock.monotonic() >= dueAt && apply();
+  whenAborted(signal, poll(clock, { pauseMs: () => gatherMs, first: 'now' }, applyIfDue).stop);
+  whenAborted(signal, poll(clock, { pauseMs: () => limits.targets.syncMs, first: 'now' }, tell).stop);
 }

@@ -11,7 +11,7 @@ import { fromPromqlLabels } from '../../core/prometheus/series.ts';
 import { isMissingData } from '../../core/promql/warnings.ts';
 import { hostIdFrom } from '../../core/protocols/reported-series.ts';
 import type { Clock } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
+import { poll } from '../../streams/poll.ts';
 import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
 import type { Promql } from '../promql/promql.ts';
 import type { SampleIntake } from '../protocols/sample-intake.ts';
@@ -58,7 +58,6 @@ function twinsOf(pages: readonly Page[], agents: ReadonlyMap<string, string>): M
 export function joinTwins(ports: TwinPorts): { stop(): void } {
   const { isLeading, promql, samples, clock } = ports;
   const report = createProblemLog('finding the exporters beside agents', ports, LASTING_MS);
-  let isRunning = false;
 
   /** A partial answer could hide a clone, so it counts as empty. */
   async function ask(query: string, at: Millis) {
@@ -83,15 +82,7 @@ export function joinTwins(ports: TwinPorts): { stop(): void } {
     return marks.length === 0 ? '' : (await samples.storeComputed(marks)).reason;
   }
 
-  const timer = repeat(clock, EVERY_MS, () => {
-    if (isRunning || !isLeading()) return;
-    isRunning = true;
-    void join(Math.floor(clock.now()))
-      .catch(describeError)
-      .then((problem) => {
-        isRunning = false;
-        report(problem);
-      });
+  return poll(clock, { everyMs: EVERY_MS }, async () => {
+    if (isLeading()) report(await join(Math.floor(clock.now())).catch(describeError));
   });
-  return { stop: () => timer.cancel() };
 }

@@ -51,7 +51,9 @@ export async function follow(values: Values, namespaces: readonly string[]): Pro
     show: createReporter(values),
   };
   const stopping = new AbortController();
-  await Promise.race([stopSignal(), followCluster(ports, namespaces, everyMs, stopping.signal)]);
+  const stopped = stopSignal();
+  followCluster(ports, namespaces, everyMs, stopping.signal);
+  await stopped;
   stopping.abort();
   return 0;
 }

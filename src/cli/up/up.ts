@@ -13,6 +13,7 @@ import { limits } from '../../core/limits.ts';
 import { parseStorageUrl } from '../../core/storage-url.ts';
 import { parseAddress, parseCount, parseHostNames, parsePowerOfTwo } from '../../core/units.ts';
 import { createInspector } from '../../streams/inspector.ts';
+import { poll } from '../../streams/poll.ts';
 import { createRandom } from '../../streams/random.ts';
 import { createRealClock } from '../../streams/real-clock.ts';
 import { checkExposure, insecureFlag } from '../common/check-exposure.ts';
@@ -313,25 +314,20 @@ async function supervise(plan: Plan, hasLeft: (id: string) => boolean): Promise<
     () => isReady,
     screen,
   );
-  let isStopping = false;
-  let isAsking = false;
-  const readiness = setInterval(async () => {
-    if (!supervisor.allReady || isAsking) return;
-    isAsking = true;
+  const readiness = poll(clock, { everyMs: READY_CHECK_MS }, async (signal) => {
+    if (!supervisor.allReady) return;
     // The dashboard is ready as soon as one broker is.
     isReady = (await ask(plan.dashboard, '/readyz', READY_TIMEOUT_MS)) !== null;
-    isAsking = false;
-    if (!isReady || isStopping) return;
-    clearInterval(readiness);
+    if (!isReady || signal.aborted) return;
+    readiness.stop();
     screen.ready();
     announce(`vedette ready: http://${plan.dashboard}/`);
-  }, READY_CHECK_MS);
+  });
   const { reason, code } = await Promise.race([
     stopping.then((signal) => ({ reason: `stopping: ${signal}`, code: 0 })),
     refusal(supervisor),
   ]);
-  isStopping = true;
-  clearInterval(readiness);
+  readiness.stop();
   stopWatching();
   screen.say(reason);
   await new Promise<void>((done) => supervisor.stop(done));

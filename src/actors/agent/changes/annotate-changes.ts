@@ -11,6 +11,7 @@ import type { HostId } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { backoffDelay } from '../../../streams/backoff.ts';
 import type { Clock } from '../../../streams/clock.ts';
+import { unlessBusy } from '../../../streams/poll.ts';
 import type { Random } from '../../../streams/random.ts';
 import { repeat } from '../../../streams/repeat.ts';
 import type { MonitorClient } from '../../api/monitor-client.ts';
@@ -94,14 +95,10 @@ export function annotateChanges(ports: ChangePorts): { stop(): void } {
   /** A finder that is slow or fails does not hold up the others. */
   function guarded(name: string, look: Look): () => void {
     const report = createProblemLog(`looking for ${name}`, ports, 3 * limits.hostChanges.rpmEveryMs);
-    let isLooking = false;
-    async function run(): Promise<void> {
-      isLooking = true;
+    return unlessBusy(async () => {
       report(await look().then(() => '', describeError));
-      isLooking = false;
       if (!stopping.signal.aborted) outbox.flush();
-    }
-    return () => void (isLooking || run());
+    });
   }
 
   findBoots(portsOf('boot'));

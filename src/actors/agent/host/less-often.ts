@@ -1,5 +1,6 @@
 // Readings that are too slow or too costly for every sample. Each function returns one that takes the monotonic time, and gives the last value.
 import type { Millis } from '../../../core/ids.ts';
+import { unlessBusy } from '../../../streams/poll.ts';
 
 /** The interval of most such readings. */
 export const SLOW_MS: Millis = 5_000;
@@ -19,17 +20,15 @@ export const KEPT_MS: Millis = 5 * 60_000;
 export function readInBackground<T>(everyMs: Millis, read: () => Promise<T | null>): (now: Millis) => T | null {
   let newest: { readonly value: T; readonly at: Millis } | null = null;
   let begunAt = Number.NEGATIVE_INFINITY;
-  let isReading = false;
-  const end = (value: T | null) => {
-    if (value !== null) newest = { value, at: begunAt };
-    isReading = false;
-  };
+  const begin = unlessBusy((now: Millis) => {
+    begunAt = now;
+    const keep = (value: T | null) => {
+      if (value !== null) newest = { value, at: now };
+    };
+    return read().then(keep, () => {});
+  });
   return (now) => {
-    if (!isReading && now - begunAt >= everyMs) {
-      isReading = true;
-      begunAt = now;
-      read().then(end, () => end(null));
-    }
+    if (now - begunAt >= everyMs) begin(now);
     return newest !== null && now - newest.at < KEPT_MS ? newest.value : null;
   };
 }

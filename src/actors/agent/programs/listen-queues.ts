@@ -7,6 +7,7 @@ import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { parseTcpTable } from '../../../core/linux/tcp-table.ts';
 import { sortedLabels } from '../../../core/names.ts';
+import { unlessBusy } from '../../../streams/poll.ts';
 import { SLOW_MS } from '../host/less-often.ts';
 import { readListenerLines, readTcpTable } from '../host/tcp-table.ts';
 import { type Figure, notableSeries } from '../notable-series.ts';
@@ -42,7 +43,7 @@ export function watchListenQueues(root: string, programOf: (uid: number) => Figu
   const series = notableSeries('system.network.listen.wait', NOTABLE_SECONDS);
   const suspects = new Map<number, Suspect>();
   let before = new Map<number, Queue>();
-  let isReading = false;
+  const beginReading = unlessBusy(readWaiting);
 
   function report(now: Millis): void {
     const figures = Array.from(suspects.values(), ({ labels, waiting }) => ({
@@ -81,9 +82,7 @@ export function watchListenQueues(root: string, programOf: (uid: number) => Figu
         }));
     before = queues;
     if (suspects.size === 0) return report(now);
-    if (isReading) return;
-    isReading = true;
-    void readWaiting(now).finally(() => (isReading = false));
+    beginReading(now);
   }
 
   let lookedAt = Number.NEGATIVE_INFINITY;

@@ -13,7 +13,8 @@ import { isLoopbackUrl } from '../../../core/scrape-targets/http-settings.ts';
 import type { DockerSettings, Group, SourceSettings } from '../../../core/scrape-targets/source-settings.ts';
 import { withinSize } from '../../../core/scrape-targets/target-size.ts';
 import { hideSecrets, quotedAddress } from '../../../core/secrets.ts';
-import type { Clock, Timer } from '../../../streams/clock.ts';
+import type { Clock } from '../../../streams/clock.ts';
+import { poll } from '../../../streams/poll.ts';
 import { runWork, whenAborted } from '../../../streams/run-work.ts';
 import type { ConfigPorts, Found } from './config-ports.ts';
 import { createHttpAccess, readJson } from './http-access.ts';
@@ -36,20 +37,18 @@ function polling(
   return {
     watch(found, signal) {
       let last: Found | null = null;
-      let timer: Timer | undefined;
-      async function poll(): Promise<void> {
+      // After a failure, a source with a long interval must not leave its targets unscraped for that long.
+      const pauseMs = (): Millis => (last?.problem === '' ? everyMs : Math.min(everyMs, 30_000));
+      const { stop } = poll(clock, { pauseMs, first: 'now' }, async () => {
         const next = await read(signal).catch((error: unknown) => ({
           targets: last?.targets ?? [],
           problem: hideSecrets(`${name}: ${describeError(error)}`),
         }));
         if (signal.aborted) return;
-        // After a failure, a source with a long interval must not leave its targets unscraped for that long.
-        timer = clock.after(next.problem === '' ? everyMs : Math.min(everyMs, 30_000), () => void poll());
         if (!isDeepStrictEqual(next, last)) found(next);
         last = next;
-      }
-      whenAborted(signal, () => timer?.cancel());
-      void poll();
+      });
+      whenAborted(signal, stop);
     },
   };
 }

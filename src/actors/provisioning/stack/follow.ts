@@ -6,7 +6,8 @@
 import type { Translation } from '../../../core/dashboards/grafana/translate.ts';
 import { describeError } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
-import { keepRunning, sleep } from '../../../streams/sleep.ts';
+import { poll } from '../../../streams/poll.ts';
+import { sleep } from '../../../streams/sleep.ts';
 import type { ConfigPorts } from '../../agent/scrape/config-ports.ts';
 import type { AskBrokers } from '../../api/table/json.ts';
 import type { RuleFile } from '../rule-file.ts';
@@ -107,7 +108,7 @@ function follower({ clock, say, warn, files }: StackPorts, { name, read }: Part)
 export function follow(ports: StackPorts, parts: readonly Part[]): { isLoaded(): boolean } {
   const followers = parts.map((part) => follower(ports, part));
   let isLoaded = true;
-  void keepRunning(ports.clock, filesEveryMs, async () => {
+  poll(ports.clock, { pauseMs: () => filesEveryMs, first: 'now' }, async () => {
     let count = 0;
     for (const update of followers) count += (await update()).length;
     isLoaded = count === 0;

@@ -8,6 +8,7 @@ import type { HostRecord } from '../../../core/frame.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import type { Clock, Timer } from '../../../streams/clock.ts';
+import { unlessBusy } from '../../../streams/poll.ts';
 import { repeat } from '../../../streams/repeat.ts';
 import type { SeriesStore } from '../series/series-store.ts';
 import type { HotWindow } from '../shard.ts';
@@ -38,7 +39,6 @@ export function createRecordDropper(ports: RecordDropperPorts): RecordDropper {
   const { table, window, announce, clock } = ports;
   let isLeading = false;
   let timer: Timer | null = null;
-  let isAsking = false;
 
   /** A machine that is offline stays until somebody deletes it. So does one that was deleted once, because its record hides the old samples. */
   function isGone(record: HostRecord): boolean {
@@ -59,19 +59,20 @@ export function createRecordDropper(ports: RecordDropperPorts): RecordDropper {
     return unknown.length + expiring.length === 0;
   }
 
-  async function round(): Promise<void> {
-    const gone = () => [...table.records.values()].filter(isGone);
-    if (!table.hasDropped) {
-      if (isAsking || gone().length === 0) return;
-      isAsking = true;
-      const filed = await ports.filedHosts().finally(() => (isAsking = false));
-      if (!isLeading || filed === null || (!table.hasDropped && !keepDeleted(filed))) return;
-    }
-    for (const { host } of gone()) announce({ host, isDropped: true, isRepeated: true });
+  const gone = (): HostRecord[] => [...table.records.values()].filter(isGone);
+  const drop = (): void => gone().forEach(({ host }) => announce({ host, isDropped: true, isRepeated: true }));
+  const dropFirst = unlessBusy(async () => {
+    const filed = await ports.filedHosts();
+    if (isLeading && filed !== null && (table.hasDropped || keepDeleted(filed))) drop();
+  });
+
+  function round(): void {
+    if (table.hasDropped) drop();
+    else if (gone().length > 0) dropFirst();
   }
 
   function wake(): void {
-    if (isLeading) timer ??= repeat(clock, limits.series.sweepEveryMs, () => void round());
+    if (isLeading) timer ??= repeat(clock, limits.series.sweepEveryMs, round);
   }
 
   return {
