@@ -4,6 +4,7 @@ import { kindOf } from '../../../core/alerts/receivers/all.ts';
 import { parseUrl } from '../../../core/url.ts';
 import { systemAuthorities, versionOfSystemAuthorities } from '../outgoing/authorities.ts';
 import { addressesOf, type Prepared } from '../outgoing/open-socket.ts';
+import { blocksIn } from '../outgoing/trust.ts';
 import { hostOf } from '../outgoing/url-parts.ts';
 import { proxyFor } from './proxy.ts';
 import { loadMailer } from './send-mail.ts';
@@ -30,7 +31,7 @@ export function prepareSending(): Preparation {
       const addresses = new Map([...(prepared.addresses ?? [])].filter(([host]) => hosts.has(host)));
       const version = versionOfSystemAuthorities();
       if (version !== prepared.authorities?.version)
-        prepared = { ...prepared, authorities: { version, texts: systemAuthorities() } };
+        prepared = { ...prepared, authorities: { version, texts: [blocksIn(systemAuthorities()).join('\n')] } };
       // One at a time, because the disk needs the other threads of the pool.
       for (const host of hosts) {
         const found = await addressesOf(host).catch(() => null);

@@ -55,6 +55,11 @@ const KEPT_MAX = 64;
 
 const withoutDot = (name: string): string => name.replace(/\.$/, '');
 
+/** Returns each certificate once. */
+export const blocksIn = (texts: readonly string[]): string[] => [
+  ...new Set(texts.flatMap((text) => text.match(BLOCK) ?? [])),
+];
+
 function certificateIn(block: string): X509Certificate | null {
   try {
     return new X509Certificate(block);
@@ -66,11 +71,10 @@ function certificateIn(block: string): X509Certificate | null {
 
 /** `untilMs` is the time at which a certificate that is no root begins or ends. OpenSSL does not check their times. */
 function anchorsIn(texts: readonly string[], now: number) {
-  const blocks = new Set(texts.flatMap((text) => text.match(BLOCK) ?? []));
   const [ca, fingerprints] = [[] as string[], new Set<string>()];
   const bySubject = new Map<string, string[]>();
   let untilMs = Number.POSITIVE_INFINITY;
-  for (const block of blocks) {
+  for (const block of blocksIn(texts)) {
     const certificate = certificateIn(block);
     if (certificate === null) continue;
     const { subject, issuer, keyUsage, raw } = certificate;
