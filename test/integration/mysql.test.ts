@@ -87,6 +87,7 @@ test.before(async () => {
 test.after(() => host.close());
 
 test('without an account, it is watched, and only the refused login is in its log', async () => {
+  await becomes('the servers', async () => (await services()).length, 2);
   await valuesBecome('sum_over_time(mysql_up{port="3306"}[1m]) > bool 4', 1);
   const lines = await host.run("grep -E 'Aborted|denied' /var/log/primary.log");
   assert.match(lines, /^(?:.*Access denied for user 'nobody'.*\n){1,2}$/);

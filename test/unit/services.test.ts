@@ -897,7 +897,7 @@ test('a server that never let the agent in is down when it hangs or stops, also 
   assert.match(await before.scrape(6379), /redis_up 1\n$/);
   assert.equal([before.list()[0]?.downOnly, before.services.targets()[0]?.outage?.()], [true, '']);
   assert.is(before.services.forget?.('redis', 6379), 'running');
-  assert.match(JSON.stringify(before.inspector.list()), 'agent/db/service/redis-6379');
+  assert.match(JSON.stringify(before.inspector.machines()), 'agent/db/service/redis-6379');
   before.services.stop();
   const host = makeHost({ root: before.root });
   host.hanging.add('127.0.0.1:6379');
@@ -917,7 +917,7 @@ test('a probe that never had an answer is sent rarely, and its server is down on
   host.hanging.add('127.0.0.1:4711');
   await host.pass(30);
   for (let reading = 0; reading < 30; reading++) assert.match(await scrapeSlowly(host, 4711), 'memcached_up 1');
-  assert.ok(host.asked.length <= 15);
+  assert.is(host.sent.filter((request) => request === 'version\r\n').length, 5);
   host.listen(4711, null);
   await host.pass(10);
   assert.match(await host.scrape(4711), 'memcached_up 0');
