@@ -240,10 +240,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
   }
 
   function runRound(): void {
-    if (!isLeading()) {
-      if (wasLeading) stopAll();
-      return;
-    }
+    if (!isLeading()) return wasLeading ? stopAll() : undefined;
     if (!wasLeading) for (const alert of recorded().values()) watch(alert.rule, alert.subject, alert);
     wasLeading = true;
     ports.excuses.refresh();
