@@ -1000,6 +1000,12 @@ test('an exporter that fails together with its server says that the server is do
   assert.match(await host.scrape(9150).catch(String), 'HTTP 404');
   host.hanging.add('127.0.0.1:11211');
   assert.match(await scrapeSlowly(host, 9150), 'memcached_up 0');
+  host.listen(11_211, null);
+  await host.pass(10);
+  assert.is(host.list().find(({ name }) => name === 'memcached')?.down, true);
+  assert.is(host.services.forget?.('memcached', 11_211), 'forgotten');
+  await host.pass(10);
+  assert.equal([host.states(), host.services.targets()], [['memcached_exporter 9150 refused'], []]);
 });
 
 test('a program that was down for an agent of 0.4.0 gets no new series until it has worked', async () => {
@@ -1027,5 +1033,19 @@ test('an nginx without a status page tells that its upstream has stopped', async
   assert.match(await host.scrape(80), /nginx_up 1\n.*\nnginx_upstream_down/);
   assert.equal(host.sent, []);
 });
+
+for (const seconds of [0, 10])
+  test(`a program that gets its page ${seconds} s before the agent restarts is not down at its old port`, async () => {
+    const before = makeHost();
+    before.run(1, 0, 'haproxy', '/usr/sbin/haproxy -Ws');
+    before.listen(80, 0);
+    await before.pass(10);
+    before.listen(8405, 0);
+    await before.pass(seconds);
+    before.services.stop();
+    const host = makeHost({ root: before.root });
+    await host.pass(10);
+    assert.is(await host.scrape(80), 'haproxy_up NaN\n');
+  });
 
 test.run();

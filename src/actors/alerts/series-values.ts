@@ -50,12 +50,16 @@ function withCondition(one: SeriesValue, rule: Rule, services: readonly HostServ
   return { ...one, reason: `runs, but the agent cannot read it. ${service.reason.replace(/\.$/, '')}` };
 }
 
-/** The last sample of a forgotten service stays in the window of a rule for minutes. But its job has ended, and its agent does not list it. */
+/** The last sample of a forgotten service stays in the window of a rule for minutes. But its job has ended, and its agent does not watch it. */
 function isForgotten({ labels: { job, port } }: SeriesValue, rule: Rule, host: HostAnswer | undefined): boolean {
-  if (host === undefined || port === undefined || job !== rule.service) return false;
-  const listed = host.services.filter(({ name }) => name === job).map((one) => `${one.port}`);
+  const isOfService = job === rule.service || (isServiceDown(rule) && job?.endsWith('_exporter'));
+  if (host === undefined || port === undefined || !isOfService) return false;
+  const ofJob = host.services.filter(({ name }) => name === job);
+  const listed = ofJob.map((one) => `${one.port}`);
+  // An exporter still runs after its server is forgotten.
+  const isWatched = ofJob.some((one) => `${one.port}` === port && (job === rule.service || one.state === 'read'));
   const jobs = host.jobs.filter(({ labels }) => labels['job'] === job);
-  if (listed.includes(port) || jobs.length === 0) return false;
+  if (isWatched || jobs.length === 0) return false;
   // A job that has ended leaves the list if another of its name reports. Only those of the agent's other servers cannot be its source.
   return jobs.every(({ state, labels }) =>
     labels['port'] === port ? state === 'ended' : listed.includes(labels['port'] ?? ''),

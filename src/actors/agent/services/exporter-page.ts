@@ -7,8 +7,8 @@ const LINE_LENGTH = 1_000;
 
 export class ExporterPage {
   readonly #ports: ProberPorts;
-  /** Without that, its server may be on another host. */
-  #hasSeenServer = false;
+  /** Without one, its server may be on another host. */
+  lastServer: PlannedService | undefined;
   /** Exists while the exporter fails. */
   #prober: Prober | undefined;
 
@@ -19,7 +19,7 @@ export class ExporterPage {
   /** Returns a sentence if the server is down, and else ''. @throws if only the exporter fails. */
   async *read(pieces: AsyncIterable<string>, plan: () => PlannedService): AsyncGenerator<string, string> {
     const { exportedUp: up } = plan().known;
-    this.#hasSeenServer ||= plan().server !== undefined;
+    this.lastServer = plan().server ?? this.lastServer;
     let isDown = false;
     let lastLine: string | undefined;
     try {
@@ -40,7 +40,7 @@ export class ExporterPage {
   }
 
   async #isServerDown({ server }: PlannedService): Promise<boolean> {
-    if (!server?.found) return this.#hasSeenServer;
+    if (!server?.found) return this.lastServer !== undefined;
     const prober = (this.#prober ??= new Prober(server.known.probes ?? [], this.#ports));
     const { kind } = await prober.ask(server.found);
     return kind !== 'up' || prober.isSilent;

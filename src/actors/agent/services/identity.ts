@@ -77,8 +77,10 @@ export function isSuccessor(
   if (server.home === before.home) return true;
   const sighting = sightingOf(server.port);
   if (sighting === undefined || sighting.isOld || server.lacksPort || placeOf(server) !== placeOf(before)) return false;
-  const gapMs = sighting.firstAt - (sightingOf(before.port)?.lastAt ?? Number.NEGATIVE_INFINITY);
-  return (
-    gapMs > 0 && (placeOf(server) !== undefined || (server.owner === before.owner && gapMs <= limits.services.moveMs))
-  );
+  const lastAt = sightingOf(before.port)?.lastAt;
+  if (lastAt !== undefined && sighting.firstAt <= lastAt) return false;
+  if (placeOf(server) !== undefined) return true;
+  // An agent of 0.4.0 has not remembered all servers that ran beside one.
+  const isSoon = lastAt === undefined ? before.health === 'up' : sighting.firstAt - lastAt <= limits.services.moveMs;
+  return isSoon && server.owner === before.owner;
 }

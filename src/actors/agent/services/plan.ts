@@ -45,8 +45,8 @@ export interface RememberedService {
   readonly isProbed?: boolean;
   /** The probe that it has answered (prober.ts). */
   readonly way?: string | undefined;
-  /** A file of 0.4.0 gets this when the service is next seen working. */
-  readonly health?: 'up' | 'down' | undefined;
+  /** A file of 0.4.0 gets this when the service is next seen working. `moved` lasts until its last page is written. */
+  readonly health?: 'up' | 'down' | 'moved' | undefined;
   /** True if the agent no longer reads it. Then only its owner counts. */
   readonly isFormer?: boolean;
 }
@@ -151,7 +151,7 @@ function ofKind(known: KnownService, facts: Facts): PlannedService[] {
     const isOff = given.some((other) => other.isOff && (other.port ?? port) === port);
     const server = found.find((other) => other.port === port);
     const hasSuccessor = before !== undefined && found.some((other) => isSuccessor(other, before, sightingOf));
-    const hasMoved = one.found === null && (server !== undefined || hasSuccessor);
+    const hasMoved = one.found === null && (server !== undefined || hasSuccessor || before?.health === 'moved');
     const isExpected = server !== one.found || stopped.some((other) => isSuccessor(server, other, sightingOf));
     if (isOff && before === undefined) return [];
     // Settings without a port give one password to all usual ports.

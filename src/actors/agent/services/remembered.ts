@@ -50,7 +50,7 @@ function readService(directory: string, file: string): RememberedService | [] {
     worked: rest.filter((line) => /^[^=?@]/.test(line)).map((line) => unescape(line)),
     troubles: marked(MARKS.trouble),
     way: marked(MARKS.way)[0],
-    health: marked(MARKS.health).find((one) => one === 'up' || one === 'down'),
+    health: marked(MARKS.health).find((one) => one === 'up' || one === 'down' || one === 'moved'),
     isFormer: suffix === FORMER,
     isProbed: suffix === PROBED,
   };

@@ -133,6 +133,11 @@ export class RunningService {
     return this.#plan.found === null || this.#state.health !== 'up' || (this.#troubles?.length ?? 0) > 0;
   }
 
+  /** For an exporter, the server that it has read, and that has stopped. */
+  get stoppedServer(): PlannedService | undefined {
+    return this.#plan.server === undefined && this.#state.health !== 'up' ? this.#exporter.lastServer : undefined;
+  }
+
   get hasNewOwner(): boolean {
     return this.shown.remedy === forgetCommand(this.#ports.hostId, this.#plan);
   }
@@ -175,7 +180,8 @@ export class RunningService {
   }
 
   #save(): void {
-    const { name, port, found, runsIn, remembered: saved, wasRead, ownersAt } = this.#plan;
+    const { name, port, found, runsIn, remembered: saved, wasRead, isLeaving, ownersAt } = this.#plan;
+    const health = this.#state.health === 'down' ? saved?.health && 'down' : 'up';
     const first = wasRead || found === null ? saved : undefined;
     this.#ports.remembered.add({
       name,
@@ -188,7 +194,7 @@ export class RunningService {
       troubles: this.#troubles ?? saved?.troubles ?? [],
       isProbed: this.#state.watch === 'probed',
       way: this.#prober.way,
-      health: this.#state.health === 'down' ? saved?.health && 'down' : 'up',
+      health: isLeaving && found === null ? 'moved' : health,
     });
   }
 

@@ -101,6 +101,16 @@ function forget(plan: PlannedService, service: RunningService, remembered: Remem
   return 'forgotten';
 }
 
+/** It stays in the list, so that its alert is tied to its unit. */
+function stoppedServerOf(
+  { stoppedServer }: RunningService,
+  planned: ReadonlyMap<string, PlannedService>,
+): HostService | [] {
+  if (stoppedServer === undefined || planned.has(idOf(stoppedServer))) return [];
+  const { name, port, runsIn } = stoppedServer;
+  return { name, port, state: 'read', down: true, reason: 'It has stopped.', ...runsIn };
+}
+
 const withTies =
   (plan: PlannedService, service: RunningService | undefined) =>
   (how: HostService): HostService => ({ ...how, ...plan.runsIn, ...service?.needs });
@@ -176,12 +186,20 @@ export function watchServices(ports: ServicesPorts): Services {
   });
 
   return {
-    list: () => found && [...planned].flatMap(([id, one]) => shown(id, one).map(withTies(one, running.get(id)))),
+    list: () =>
+      found && [
+        ...[...planned].flatMap(([id, one]) => shown(id, one).map(withTies(one, running.get(id)))),
+        ...[...running.values()].flatMap((service) => stoppedServerOf(service, planned)),
+      ],
     portUnits: () => portUnits,
     targets: () => [...running.values()].flatMap((service) => (service.hasTarget ? [service.target] : [])),
     forget(name, port) {
-      const one = planned.get(idOf({ name, port }));
-      const service = running.get(idOf({ name, port }));
+      const asked = idOf({ name, port });
+      const exporter = [...running].find(([, { stoppedServer }]) => stoppedServer && idOf(stoppedServer) === asked);
+      const id = planned.has(asked) ? asked : (exporter?.[0] ?? asked);
+      const one = planned.get(id);
+      const service = running.get(id);
+      if (one?.readBy !== undefined && service === undefined) return 'running';
       if (reading === null || one === undefined || service === undefined) return 'unknown';
       const result = forget(one, service, reading.remembered);
       planAndTell();

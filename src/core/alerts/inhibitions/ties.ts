@@ -120,6 +120,12 @@ function diskTies({ labels, value = 0 }: Tied): Ties {
   return mountpoint && value >= fullDisk.share ? { ...NO_TIES, things: [`disk ${mountpoint}`] } : NO_TIES;
 }
 
+/** Without a unit or a container, only its name ties a program to a service. So it must be the only one of its kind. */
+function portOfProgram(host: TiedHost | undefined, program = ''): number | undefined {
+  const [service, other] = host?.services.filter(({ name }) => serviceNamed(name)?.programs.includes(program)) ?? [];
+  return other === undefined && !service?.unit && !service?.container ? service?.port : undefined;
+}
+
 function thingTies(alert: Tied, rule: Rule, { hosts, findHost }: Surroundings): Ties {
   const label = (name: string) => findLabel(alert.labels, name);
   const named = (kind: string, ...names: (string | number | undefined)[]) => [
@@ -136,6 +142,7 @@ function thingTies(alert: Tied, rule: Rule, { hosts, findHost }: Surroundings): 
   const ports = [
     isUpstream ? undefined : (service?.port ?? label('port')),
     ...(label(isUpstream ? 'upstream_ports' : 'container.ports')?.split(',') ?? []),
+    unit || container ? undefined : portOfProgram(host, label('process.executable.name')),
     // A database has one port. The others of its unit belong to other programs.
     ...(service === undefined || serviceNamed(service.name)?.kind === 'proxy' ? portsOfUnit(host, unit) : []),
   ];

@@ -39,7 +39,14 @@ export const ownPage: Reader = {
       const workers = processes.filter(({ parent }) => parent === main.pid);
       const server = findServer(main, workers, host, known);
       const [page] = [main, ...workers].flatMap((process) => pageOf(process, host, known));
-      if (page !== undefined) return [{ ...page, pid: main.pid, endpoints: server?.endpoints ?? [] }];
+      // One user may run several, and then /proc does not tell whose page it is.
+      const isOfAnother =
+        mains.length > 1 &&
+        main.sockets === null &&
+        server?.port &&
+        !known.ports.includes(server.port) &&
+        known.clientPorts?.includes(page?.port ?? 0);
+      if (page !== undefined && !isOfAnother) return [{ ...page, pid: main.pid, endpoints: server?.endpoints ?? [] }];
       return server === undefined ? [] : [{ ...server, obstacle: whyNoFigures(known), remedy: known.page?.setup }];
     });
   },
