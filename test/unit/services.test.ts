@@ -29,33 +29,12 @@ const STATUS = 'Active connections: 2 \nserver accepts handled requests\n 5 4 9 
 
 const CONTAINER_ID = 'c0ffee00'.repeat(8);
 
-function makeHost({ reads = true, settings = '', root = tempDirectory('services') } = {}) {
-  const clock = createVirtualClock();
-  const directory = `${root}/data`;
-  const ports = new Map<number, number>();
+function makeNetwork() {
   /** The addresses of all connections, and what was sent. */
-  const [asked, sent]: [string[], string[]] = [[], []];
+  const asked: string[] = [];
+  const sent: string[] = [];
   const servers = new Map<string, (request: string, socket: Duplex) => string | Buffer>();
   const hanging = new Set<string>();
-  function write(path: string, text: string): void {
-    mkdirSync(dirname(root + path), { recursive: true });
-    writeFileSync(root + path, text);
-  }
-  /** A null user closes the port. */
-  function listen(port: number, uid: number | null): void {
-    if (uid === null) ports.delete(port);
-    else ports.set(port, uid);
-    const hex = (number: number) => number.toString(16).toUpperCase().padStart(4, '0');
-    const lines = [...ports].map(
-      ([at, user]) => `  0: 00000000:${hex(at)} 00000000:0000 0A 0:0 00:0 0 ${user} 0 ${user}${at} 1\n`,
-    );
-    write('/proc/net/tcp', lines.join(''));
-  }
-  function run(pid: number, uid: number, name: string, title: string): void {
-    write(`/proc/${pid}/comm`, `${name.slice(0, 15)}\n`);
-    write(`/proc/${pid}/cmdline`, title.replaceAll(' ', '\0'));
-    write(`/proc/${pid}/status`, `Name:\tx\nUid:\t${uid}\t${uid}\t${uid}\t${uid}\n`);
-  }
   function connect(address: string, signal: AbortSignal, hasTls = false): Promise<Duplex> {
     asked.push(address);
     const code = hasTls ? 'ECONNRESET' : address.startsWith('/run/php/') && 'EACCES';
@@ -81,6 +60,33 @@ function makeHost({ reads = true, settings = '', root = tempDirectory('services'
     const server = await Promise.resolve(servers.get(url));
     if (server === undefined) throw new Error('HTTP 404');
     yield String(server(headers?.['host'] ?? '', new Duplex()));
+  }
+  return { asked, sent, servers, hanging, connect, fetchPage };
+}
+
+function makeHost({ reads = true, settings = '', root = tempDirectory('services') } = {}) {
+  const clock = createVirtualClock();
+  const directory = `${root}/data`;
+  const ports = new Map<number, number>();
+  const { asked, sent, servers, hanging, connect, fetchPage } = makeNetwork();
+  function write(path: string, text: string): void {
+    mkdirSync(dirname(root + path), { recursive: true });
+    writeFileSync(root + path, text);
+  }
+  /** A null user closes the port. */
+  function listen(port: number, uid: number | null): void {
+    if (uid === null) ports.delete(port);
+    else ports.set(port, uid);
+    const hex = (number: number) => number.toString(16).toUpperCase().padStart(4, '0');
+    const lines = [...ports].map(
+      ([at, user]) => `  0: 00000000:${hex(at)} 00000000:0000 0A 0:0 00:0 0 ${user} 0 ${user}${at} 1\n`,
+    );
+    write('/proc/net/tcp', lines.join(''));
+  }
+  function run(pid: number, uid: number, name: string, title: string): void {
+    write(`/proc/${pid}/comm`, `${name.slice(0, 15)}\n`);
+    write(`/proc/${pid}/cmdline`, title.replaceAll(' ', '\0'));
+    write(`/proc/${pid}/status`, `Name:\tx\nUid:\t${uid}\t${uid}\t${uid}\t${uid}\n`);
   }
   const common = { clock, warn() {}, intervalMs: 15_000, hostId: 'db', user: 'me', directory, connect, fetchPage };
   const remembered = rememberedIn(directory);

@@ -91,7 +91,18 @@ function followHost(ports: ServicesPorts) {
 }
 
 /** A server that still listens is then found anew. */
-function forget(plan: PlannedService, service: RunningService, remembered: Remembered): Forgetting {
+function forget(
+  asked: string,
+  planned: ReadonlyMap<string, PlannedService>,
+  running: ReadonlyMap<string, RunningService>,
+  remembered: Remembered,
+): Forgetting {
+  const exporter = [...running].find(([, { stoppedServer }]) => stoppedServer && idOf(stoppedServer) === asked);
+  const id = planned.has(asked) ? asked : (exporter?.[0] ?? asked);
+  const plan = planned.get(id);
+  const service = running.get(id);
+  if (plan === undefined) return 'unknown';
+  if (service === undefined) return 'running';
   if (service.hasNewOwner) remembered.erase(plan.trusted ?? plan);
   else if (!service.hasTarget) return 'unknown';
   else if (!service.hasTrouble) return 'running';
@@ -109,6 +120,12 @@ function stoppedServerOf(
   if (stoppedServer === undefined || planned.has(idOf(stoppedServer))) return [];
   const { name, port, runsIn } = stoppedServer;
   return { name, port, state: 'read', down: true, reason: 'It has stopped.', ...runsIn };
+}
+
+function scrapedPortOf(url: string, { isOwnHost }: ServicesPorts): ScrapedPort | [] {
+  const { host, port = 0 } = endpointOf(url) ?? {};
+  if (host === undefined || !isOwnHost(host)) return [];
+  return { port, target: isUrl(url) ? (toUrl(url).searchParams.get('target') ?? undefined) : undefined };
 }
 
 const withTies =
@@ -194,14 +211,7 @@ export function watchServices(ports: ServicesPorts): Services {
     portUnits: () => portUnits,
     targets: () => [...running.values()].flatMap((service) => (service.hasTarget ? [service.target] : [])),
     forget(name, port) {
-      const asked = idOf({ name, port });
-      const exporter = [...running].find(([, { stoppedServer }]) => stoppedServer && idOf(stoppedServer) === asked);
-      const id = planned.has(asked) ? asked : (exporter?.[0] ?? asked);
-      const one = planned.get(id);
-      const service = running.get(id);
-      if (one?.readBy !== undefined && service === undefined) return 'running';
-      if (reading === null || one === undefined || service === undefined) return 'unknown';
-      const result = forget(one, service, reading.remembered);
+      const result = reading === null ? 'unknown' : forget(idOf({ name, port }), planned, running, reading.remembered);
       planAndTell();
       return result;
     },
@@ -209,11 +219,7 @@ export function watchServices(ports: ServicesPorts): Services {
       changed = onChange;
     },
     leaveOut(urls) {
-      scraped = urls.flatMap((url) => {
-        const { host, port = 0 } = endpointOf(url) ?? {};
-        if (host === undefined || !ports.isOwnHost(host)) return [];
-        return { port, target: isUrl(url) ? (toUrl(url).searchParams.get('target') ?? undefined) : undefined };
-      });
+      scraped = urls.flatMap((url) => scrapedPortOf(url, ports));
       plan();
     },
     stop() {

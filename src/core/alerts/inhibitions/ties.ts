@@ -102,8 +102,9 @@ export function serviceOf(
 ): HostService | undefined {
   const { job, port } = alert.labels;
   const ofKind = services.filter(({ name }) => name === (rule.service || job));
-  const isExported = ofKind.length === 1 && ofKind[0]?.name !== job;
-  return isExported ? ofKind[0] : ofKind.find((service) => String(service.port) === port);
+  const exported = ofKind.length === 1 ? ofKind : ofKind.filter(({ downOnly }) => !downOnly);
+  const isExported = exported.length === 1 && exported[0]?.name !== job;
+  return isExported ? exported[0] : ofKind.find((service) => String(service.port) === port);
 }
 
 /** The server from which a replica gets its changes, by the labels of the usual exporters. */
