@@ -1,11 +1,11 @@
 title: HAProxy
 tried: HAProxy 2.6 with its own page, and with haproxy_exporter 0.14
 note: >-
-  Without metrics, a hang shows only if its workers are stopped. At the global `maxconn` its page hangs too, so it counts as down.
+  At the global `maxconn` its page hangs too, so it counts as down.
   The series of HAProxy 2.0 to 2.3 were only read about.
 kind: proxy
 programs: [haproxy]
-# It has no probe, because a port may pass each connection on to a database.
+# It has no probes, because a port may pass each connection on to a database. The agent watches the queue of its port.
 ports: [80, 443]
 page:
   ports: [8405]
