@@ -1,11 +1,11 @@
 title: Traefik
 tried: Traefik 3.7
 note: >-
-  Without metrics, a hang shows only if its process is stopped. No metric shows a rejected configuration, or a service that has vanished
-  with its container. The series of Traefik 2 were only read about.
+  No metric shows a rejected configuration, or a service that has vanished with its container.
+  The series of Traefik 2 were only read about.
 kind: proxy
 programs: [traefik]
-# It has no probe, because a port may pass each connection on to a database.
+# It has no probes, because a port may pass each connection on to a database. The agent watches the queue of its port.
 ports: [80, 443]
 page:
   ports: [8082]
