@@ -1,6 +1,8 @@
 title: Apache
 tried: Apache 2.4 with apache_exporter 0.12
-note: The exporter needs `mod_status`. An Apache without a free worker answers nobody, so it counts as down.
+note: >-
+  The exporter needs `mod_status`. An Apache without a free worker answers nobody, so it counts as down.
+  With the event MPM, the exporter may hang before all workers are busy. Then the alert is `target-down`.
 kind: proxy
 family: [httpd]
 programs: [apache2, httpd, httpd-prefork, httpd-worker, httpd-event]
