@@ -31,6 +31,11 @@ rules:
     since: release-0.5
     why: It has stopped, hangs, or has no free worker, so visitors get errors. Look at its log. If that names max_children, look for slow scripts.
 
+  turns-clients-away:
+    since: release-0.5
+    holdsBack: [workers-full, workers-stuck]
+    why: Visitors wait, or get 504. Look at its log. If that names max_children, look for a slow database or script, or raise pm.max_children.
+
   workers-full:
     since: release-0.5
     like: refuses
@@ -58,19 +63,24 @@ rules:
   workers-stuck:
     since: release-0.5
     # A pool with pm = static never reports its limit, so on a Unix socket only this rule sees it.
-    promql: phpfpm_active_processes > 2 and phpfpm_idle_processes == 0 and irate(phpfpm_accepted_connections[3m]) == 0
+    promql: >-
+      phpfpm_active_processes >= (phpfpm_max_active_processes > 2) and phpfpm_idle_processes == 0
+      and irate(phpfpm_accepted_connections[3m]) == 0
     for: 2m
+    severity: critical
     means: stuck
     words: All workers of a pool are busy, and it takes no new request
     message: '{service} is stuck: no request ends in its pool {labels.pool}'
     why: Its scripts wait, or loop. The status page names them with `?full`, and request_terminate_timeout ends them.
     fires:
       phpfpm_active_processes{pool="www"}: 5
+      phpfpm_max_active_processes{pool="www"}: 5
       phpfpm_idle_processes{pool="www"}: 0
       phpfpm_accepted_connections{pool="www"}: 900
     quiet:
       # A pool with pm = ondemand runs one long job at night.
       phpfpm_active_processes{pool="www"}: 1
+      phpfpm_max_active_processes{pool="www"}: 5
       phpfpm_idle_processes{pool="www"}: 0
       phpfpm_accepted_connections{pool="www"}: 900
 
