@@ -1054,4 +1054,21 @@ for (const seconds of [0, 10])
     assert.is(await host.scrape(80), 'haproxy_up NaN\n');
   });
 
+test('an exporter replaces only one of two servers on usual ports', async () => {
+  const host = makeHost();
+  for (const port of [27_017, 27_019]) {
+    host.run(port, 112, 'mongod', `mongod --port ${port}`);
+    host.listen(port, 112);
+  }
+  host.run(1, 9, 'mongodb_exporter', 'mongodb_exporter');
+  host.listen(9216, 9);
+  host.servers.set('http://127.0.0.1:9216/metrics', () => 'mongodb_up 1\n');
+  await host.pass(60);
+  host.listen(27_019, null);
+  rmSync(`${host.root}/proc/27019`, { recursive: true });
+  await host.pass(10);
+  assert.is(await host.scrape(27_017), '');
+  assert.match(await host.scrape(27_019), 'mongodb_up 0');
+});
+
 test.run();

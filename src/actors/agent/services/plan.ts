@@ -200,7 +200,8 @@ function isMeantBy(
   const { known, port, wasRead } = service;
   // One that the agent reads may be alone only because the exporter's server has stopped.
   const isAlone = !wasRead && !all.some((other) => other.known === known && other !== service);
-  return isAlone || known.ports.includes(port);
+  const usual = known.ports.find((one) => all.some((other) => other.known === known && other.port === one));
+  return isAlone || port === usual;
 }
 
 function readBy(service: PlannedService, all: readonly PlannedService[], facts: Facts): string | undefined {
