@@ -24,6 +24,7 @@ define:
 
 rules:
   down: { since: release-0.5 }
+  turns-clients-away: { since: release-0.5, tried: false }
   no-leader:
     since: release-0.5
     like: refuses
@@ -35,34 +36,26 @@ rules:
     fires: { etcd_server_has_leader: 1 0 }
     # An election.
     quiet: { etcd_server_has_leader: 1 0 1 }
-  quota-reached:
-    since: release-0.5
-    like: refuses
-    # It refuses the write that would pass the quota, so the file may stay a little smaller.
-    promql: ${USED} > 0.999
-    holdsBack: [database-full, refuses-writes]
-    knowsCause: true
-    words: The database of etcd has reached its quota
-    message: '{service} refuses writes: its database has reached its quota'
-    why: Run `etcdctl compact` and `etcdctl defrag`, or raise --quota-backend-bytes. Then run `etcdctl alarm disarm`.
-    fires: { etcd_mvcc_db_total_size_in_bytes: 9486336, etcd_server_quota_backend_bytes: 8e6 }
-    quiet: { etcd_mvcc_db_total_size_in_bytes: 9486336, etcd_server_quota_backend_bytes: -1 }
   refuses-writes:
     since: release-0.5
     like: refuses
-    # An alarm outlasts its cause. One burst shows in at most two scrapes.
+    # It refuses the write that would pass the quota, so the file may stay a little smaller. Its alarm outlasts a defragmentation, and then
+    # only the errors show it. One burst of errors shows in at most two scrapes.
     promql: >-
-      etcd_server_has_leader == 1 and on (instance, job, port) (changes(${REFUSED}[5m]) > 2 and ${REFUSED} > ${REFUSED} offset 70s)
+      etcd_server_quota_backend_bytes and on (instance, job, port)
+      (${USED} > 0.999 or changes(${REFUSED}[5m]) > 2 and ${REFUSED} > ${REFUSED} offset 70s)
     holdsBack: [database-full, member-late]
-    words: etcd refuses writes again and again
+    words: etcd has reached its quota, or refuses writes again and again
     message: '{service} refuses writes'
-    why: Look at `etcdctl alarm list`. An alarm lasts until it is disarmed. Without one, the member is overloaded, or the requests are too large.
+    why: If `etcdctl alarm list` shows NOSPACE, run `etcdctl compact`, `etcdctl defrag` and `etcdctl alarm disarm`. Otherwise look at its log.
     fires:
-      etcd_server_has_leader: 1
-      'grpc_server_handled_total{grpc_service="etcdserverpb.KV",grpc_method="Put",grpc_code="ResourceExhausted"}': 0+8x10
-    # One request is too large.
+      - { etcd_mvcc_db_total_size_in_bytes: 9486336, etcd_server_quota_backend_bytes: 8e6 }
+      - etcd_server_quota_backend_bytes: 8e6
+        'grpc_server_handled_total{grpc_service="etcdserverpb.KV",grpc_method="Put",grpc_code="ResourceExhausted"}': 0+8x10
+    # It has no quota, and one request is too large.
     quiet:
-      etcd_server_has_leader: 1
+      etcd_mvcc_db_total_size_in_bytes: 9486336
+      etcd_server_quota_backend_bytes: -1
       'grpc_server_handled_total{grpc_service="etcdserverpb.KV",grpc_method="Put",grpc_code="ResourceExhausted"}': 0x5 1x5
   database-full:
     since: release-0.5
@@ -131,7 +124,7 @@ charts:
       file: etcd_mvcc_db_total_size_in_bytes
       in use: etcd_mvcc_db_total_size_in_use_in_bytes
       quota: etcd_server_quota_backend_bytes > 0
-    rules: [database-full, quota-reached]
+    rules: [database-full]
   Waiting changes:
     lines:
       proposed: etcd_server_proposals_pending
