@@ -31,9 +31,10 @@ rules:
   down:
     since: release-0.5
     # It needs longer to restart than most servers.
-    for: 45s
+    for: 1m
     why: It has stopped or hangs, or has paused because it lost most of its cluster. Look at its log, and at `rabbitmq-diagnostics status`.
-    quiet: { rabbitmq_up: 1 0 0 1 }
+    quiet: { rabbitmq_up: 1 0 0 0 1 }
+  turns-clients-away: { since: release-0.5, tried: false }
   blocks-publishers:
     since: release-0.5
     like: refuses
