@@ -40,6 +40,7 @@ rules:
   down:
     since: release-0.5
     why: It has stopped or hangs, or its exporter cannot read the queue. Run `postfix status` and `postfix check`, and look at the mail log.
+  turns-clients-away: { since: release-0.5, tried: false }
   refuses-mail:
     since: release-0.5
     like: refuses
