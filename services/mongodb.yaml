@@ -12,7 +12,9 @@ probes:
     logs: 60
 prefix: mongodb_
 up: mongodb_up
-note: Percona's exporter needs `--collector.diagnosticdata`. Its names were only read about.
+note: >-
+  Percona's exporter needs `--collector.diagnosticdata`, and its names were only read about. Debian's exporter listens on port 9001. If the agent
+  does not find it, give it `-web.listen-address=:9216`.
 metrics:
   mongodb_connections: connections
   mongodb_ss_connections: connections
@@ -47,6 +49,7 @@ rules:
     holdsBack: [refuses-connections, connections-full]
   refuses-connections:
     since: release-0.5
+    tried: false
     like: refuses
     promql: ${FREE} < 1
     holdsBack: [connections-full]
