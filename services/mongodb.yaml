@@ -3,7 +3,8 @@ tried: MongoDB 4.2.15 with Debian's exporter, and 8.3.7 without one
 kind: database
 family: [mongod, mongos]
 programs: [mongod, mongos]
-ports: [27017, 27018, 27019]
+# 27018 and 27019 belong to further servers. An exporter is taken to read all servers on the usual ports, so they must not stand here.
+ports: [27017]
 exporter: { name: mongodb, port: 9216 }
 probes:
   # The command isMaster as OP_QUERY. Old and new versions answer it without a login, and log each connection.
