@@ -7,7 +7,7 @@ import type { Json } from '../../src/actors/api/table/json.ts';
 import { readRuleObject } from '../../src/actors/provisioning/cluster-rules.ts';
 import { builtInRules } from '../../src/core/alerts/built-in.ts';
 import { present } from '../../src/core/assert.ts';
-import { createClusterEvents } from '../../src/core/control/cluster-events.ts';
+import { createControlState } from '../../src/core/control/control-state.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { FOLLOWER_HOST, sourceOf } from '../../src/core/kubernetes/rule-source.ts';
 import { vedette } from '../../src/core/proto.ts';
@@ -119,7 +119,7 @@ test('if the hosts cannot be listed, the rules about them fail, and the log says
   const fail = () => Promise.reject(new Error('broken'));
   const readings = createReadings({
     ...{ clock, pool: { call: fail } as never, promql: { query: fail }, warn: (text) => warnings.push(text) },
-    state: { brokers: new Map(), events: createClusterEvents() },
+    state: { ...createControlState(), brokers: new Map() },
     externalLabels: () => Promise.resolve({}),
     recordingRules: { all: () => [] },
     followerProblems: () => null,

@@ -10,7 +10,7 @@ import type { QueryPool } from '../../src/actors/api/query-client.ts';
 import { createAlertLog } from '../../src/core/alerts/alert-log.ts';
 import { builtInAlerts, builtInRules } from '../../src/core/alerts/built-in.ts';
 import type { Rule } from '../../src/core/alerts/rule.ts';
-import { createClusterEvents } from '../../src/core/control/cluster-events.ts';
+import { createControlState } from '../../src/core/control/control-state.ts';
 import { invalidArgument } from '../../src/core/errors.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { parseSelector } from '../../src/core/names.ts';
@@ -104,7 +104,7 @@ async function firedIn(samples: Samples, { hasTooManySeries = false, points = 13
       externalLabels: () => Promise.resolve({}),
       pool,
       clock,
-      state: { brokers, events: createClusterEvents() },
+      state: { ...createControlState(), brokers },
       leaderlessShards: () => 0,
       overloadedBrokers: () => 0,
       clocks: () => ({ heard: [B1], doubtedClocks: [] }),

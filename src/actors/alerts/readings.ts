@@ -16,6 +16,7 @@ import { each } from '../../core/work.ts';
 import { runWork } from '../../streams/run-work.ts';
 import { type BuiltInPorts, createBuiltInReading } from './built-in-reading.ts';
 import type { AlertContext } from './context.ts';
+import { type EarlierPorts, skipEarlierTroubles } from './earlier-troubles.ts';
 import { createHostList, type HostList } from './host-list.ts';
 import { createPrometheusReading } from './prometheus-reading.ts';
 import { promqlValues } from './promql-values.ts';
@@ -59,11 +60,12 @@ const valuesFor =
   (entry: vedette.v1.IAggregateSeries): number | null =>
     aheadMs === 0 ? lastPoint(entry) : valueAhead(entry.timestampsMs ?? [], entry.values ?? [], windowMs, aheadMs);
 
-export function createReadings(ports: BuiltInPorts & Pick<AlertContext, 'externalLabels'>): Readings {
+export function createReadings(ports: BuiltInPorts & EarlierPorts & Pick<AlertContext, 'externalLabels'>): Readings {
   const { pool, clock, state } = ports;
   const list = createHostList(ports);
   const presence = createMetricPresence(ports);
   const withDetails = createSeriesDetails(ports, list);
+  const withoutEarlier = skipEarlierTroubles(ports);
   const prometheusReading = createPrometheusReading(ports);
 
   /** @param hasValue false if the rows have no value for the subject. */
@@ -150,7 +152,7 @@ export function createReadings(ports: BuiltInPorts & Pick<AlertContext, 'externa
       if (isBuiltInMetric(rule.metric)) return builtInReading[rule.metric](rule, alerted);
       if (rule.prometheus !== null) return prometheusReading(rule, rule.prometheus);
       if (alerted.size === 0 && (await presence.lacks(rule))) return { values: new Map(), isGone: () => false };
-      return rule.promql === '' ? sampleReading(rule, alerted) : queryReading(rule);
+      return withoutEarlier(rule, await (rule.promql === '' ? sampleReading(rule, alerted) : queryReading(rule)));
     },
   };
 }

@@ -18,6 +18,9 @@ export function ruleQuery(rule: Rule): string {
   return `${value} ${when === 'above' ? '>' : '<'} ${threshold}`;
 }
 
+/** The query for the values that the rule compares with its threshold. */
+export const valueQuery = (rule: Rule): string => rule.promql || valueOf(rule);
+
 function valueOf({ metric, fn, windowMs, hosts, labels, together, aheadMs }: Rule): string {
   const { kind, quantile } = functionOf(fn);
   const isRate = kind === 'rate' || kind === 'increase';

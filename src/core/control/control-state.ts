@@ -8,6 +8,7 @@
 //   2. The configuration changes only if the request names its current version, so nobody overwrites an unseen change.
 import { type AlertLog, alertFromProto, alertToProto, createAlertLog, deliveryFromProto } from '../alerts/alert-log.ts';
 import { explanationFromProto } from '../alerts/alert-log.ts';
+import { AgreedFeatures } from './agreed-features.ts';
 import { type AgreedMembers, createAgreedMembers } from './agreed-members.ts';
 import { assert } from '../assert.ts';
 import { type AuditLog, createAuditLog } from './audit-log.ts';
@@ -48,6 +49,7 @@ export interface ControlState extends Omit<AgreedMembers, 'change' | 'restore' |
   readonly config: AgreedConfig;
   /** The features that the cluster has turned on (features.ts). */
   readonly features: ReadonlySet<string>;
+  readonly upgradedAt: AgreedFeatures['upgradedAt'];
   /** The timestamp of the newest entry. */
   readonly stampMs: Millis;
   /** The number of client sessions (control-sessions.ts). */
@@ -104,6 +106,9 @@ export function isControlEntry(payload: Uint8Array): boolean {
   }
 }
 
+const sortedByName = (values: Record<string, number>): Record<string, number> =>
+  Object.fromEntries(Object.entries(values).sort(([a], [b]) => (a < b ? -1 : 1)));
+
 /** @param snapshot the result of `encode`. @param sessionsFrom replaces the sessions in tests. */
 export function createControlState(
   snapshot?: Uint8Array,
@@ -122,7 +127,7 @@ export function createControlState(
   let alerts = createAlertLog();
   let excerpts = createExcerpts(alerts);
   let audit = createAuditLog();
-  let features = new Set<string>();
+  let features = new AgreedFeatures();
   if (snapshot !== undefined) restore(snapshot);
 
   function restore(bytes: Uint8Array): void {
@@ -140,7 +145,7 @@ export function createControlState(
     alerts = createAlertLog(saved.alerts.map(alertFromProto), saved.pastAlerts.map(alertFromProto));
     excerpts = createExcerpts(alerts, saved.excerpts);
     audit = createAuditLog(saved.audit);
-    features = new Set(saved.features);
+    features = new AgreedFeatures(saved);
   }
 
   function setConfig({ version, values }: vedette.v1.IConfigChanged): ControlResult {
@@ -151,13 +156,12 @@ export function createControlState(
         'version',
         config.version,
       );
-    const sorted = Object.entries(values ?? {}).sort(([a], [b]) => (a < b ? -1 : 1));
-    config = { version: config.version + 1, values: Object.fromEntries(sorted) };
+    config = { version: config.version + 1, values: sortedByName(values ?? {}) };
     return doneResult(config.version);
   }
 
   function change(index: LogIndex, entry: Entry): ControlResult {
-    for (const feature of entry.features) features.add(feature);
+    features.apply(entry, stampMs);
     const changed = members.change(index, entry);
     if (changed !== null) return changed;
     if (entry.configChanged) return setConfig(entry.configChanged);
@@ -232,6 +236,7 @@ export function createControlState(
     get features() {
       return features;
     },
+    upgradedAt: (feature) => features.upgradedAt(feature),
     get stampMs() {
       return stampMs;
     },
@@ -278,7 +283,7 @@ export function createControlState(
         alerts: [...alerts.active.values()].map(alertToProto),
         pastAlerts: alerts.past.map(alertToProto),
         audit: [...audit.all],
-        features: [...features],
+        ...features.encode(),
         excerpts: excerpts.encode(),
       }).finish();
       return formatted(SNAPSHOT_FORMAT, message);

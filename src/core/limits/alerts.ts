@@ -9,6 +9,11 @@ export const alerts = {
   newAgentMs: 3 * 60_000,
   /** `mysql-down` needs a 1 within `lookBackMs` before it begins. Each evaluation looks only through `recentMs`. */
   wasUp: { lookBackMs: 30 * 24 * 60 * 60_000, recentMs: 5 * 60_000 },
+  /**
+   * A new rule about a service leaves out a series that has breached it since before the upgrade, without a gap of more than `gapMs`.
+   * A leader reads that time in `steps`, and again the last `recentMs`. If that fails for `retryMs`, nothing is left out.
+   */
+  beforeUpgrade: { gapMs: 3 * 60_000, steps: 360, recentMs: 60 * 60_000, retryMs: 60_000 },
   silences: {
     /** Silences in a cluster, and the characters of all together. More are refused. With the format `release-0.4`, they do not count as `control.documents`. */
     stored: { max: 20_000, lengthMax: 16 * MIB },
