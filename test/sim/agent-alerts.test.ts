@@ -48,6 +48,7 @@ async function watched(values: Record<string, number>, services: readonly HostSe
       const rule = alerts.rules().find((one) => one.name === name)?.rule;
       return (await answerOf(cluster, 'a test', alerts.test(rule, cluster.clock.now() - 600_000))).fired.length;
     },
+    endFirst: () => answerOf(cluster, 'the end', alerts.end(alerts.list().alerts[0]?.id ?? '')),
     restartAgent: () => (startedMs = cluster.clock.now()),
     async news(seconds: number) {
       await cluster.advance(1_000 * seconds);
@@ -129,6 +130,17 @@ test('a broken disk that vanishes keeps its alert, and a full disk that is unmou
   assert.equal(reasons(), ['disk-read-only: its device has vanished; end the alert if that is on purpose']);
   values[BROKEN] = 0;
   assert.equal(await news(45), ['over: Disk /data of db has become read-only']);
+});
+
+test('the alert about a disk that was removed on purpose stays over once somebody ends it', async () => {
+  const BROKEN = ofDisk('forced_readonly', '/data');
+  const values: Record<string, number> = { [BROKEN]: 1 };
+  const { news, endFirst } = await watched(values);
+  await news(45);
+  delete values[BROKEN];
+  await news(90);
+  await endFirst();
+  assert.match((await news(60)).join('|'), /^over: Disk \/data [^|]*$/);
 });
 
 test('an alert says that it lasts because its host is offline, but not after a short wait', async () => {

@@ -4,7 +4,7 @@
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
+import { NotSent, type SendMessage } from '../../src/actors/alerts/send-message.ts';
 import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
 import { FEATURES, REQUIRED_FEATURES } from '../../src/core/control/features.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
@@ -23,6 +23,7 @@ type Page = Record<string, number | ((seconds: number) => number)>;
 async function watched(pages: Record<string, Page>, { receivers = ['ops'], readsFormats = [...FEATURES] } = {}) {
   let told: string[] = [];
   const sendMessage: SendMessage = async ({ url }, { body }) => {
+    if (body.includes('forbidden word')) throw new NotSent({ fault: 'message', reason: 'HTTP 400', afterMs: null });
     for (const { state, text } of (JSON.parse(body) as { alerts: { state: string; text: string }[] }).alerts)
       told.push(`${new URL(url).pathname.slice(1)}: ${state === 'firing' ? '' : 'over: '}${text}`);
   };
@@ -381,6 +382,17 @@ test('an alert about another series, a silenced one that went to others, and a c
     .explain(replaced?.id ?? '')
     .receivers.map(({ name, reason }) => `${name} ${reason}`);
   assert.match(reasons.sort().join(), /^ops .*replaced by OnlyA.*second .*put off by OnlyA/);
+});
+
+test("a user's alert that the receiver refuses, or that is a sum over servers, hides no outage", async () => {
+  const db: Page = { pg_up: 0, 'redis_up{port=6380}': 0, 'redis_up{port=6381}': 1 };
+  const { news, load } = await watched({ db });
+  const labels = { severity: 'critical' };
+  await load('Refused', { expr: 'pg_up == 0', labels, annotations: { summary: 'forbidden word' } });
+  await load('AnyRedis', { expr: 'min by (instance) (redis_up) == 0', labels });
+  assert.match((await news(3 * MINUTE)).join(), 'ops: PostgreSQL on db is down');
+  db['redis_up{port=6381}'] = 0;
+  assert.match((await news(2 * MINUTE)).join(), 'ops: Redis 6381 on db is down');
 });
 
 test('a rule that says `replaces` is sent instead, for the server that its labels name', async () => {

@@ -11,6 +11,7 @@ import {
 import type { Dispatch } from '../../core/alerts/dispatch.ts';
 import { isServiceDown } from '../../core/alerts/meaning.ts';
 import { fatesOf } from '../../core/alerts/fate.ts';
+import { metricsInQuery } from '../../core/alerts/parsed-query.ts';
 import { ruleJson } from '../../core/alerts/rule.ts';
 import { needsFormat } from '../../core/control/features.ts';
 import { VedetteError } from '../../core/errors.ts';
@@ -51,6 +52,7 @@ function describer(dispatch: Dispatch): (alert: AgreedAlert) => AlertJson {
       silencedBy: isActive ? [...dispatch.silencesOf(alert).keys()] : [],
       why: rule?.why || (annotations['description'] ?? ''),
       ...(rule?.service && { service: rule.service, serviceDown: isServiceDown(rule) }),
+      ...(rule?.promql && { metrics: metricsInQuery(rule) }),
       ruleNow: rule === undefined ? null : ruleJson(rule),
     };
   };

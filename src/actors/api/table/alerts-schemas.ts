@@ -161,6 +161,7 @@ const Alert = z.object({
   why: text,
   service: text.exactOptional().describe('The kind of server that its rule is about, such as `mysql`.'),
   serviceDown: z.boolean().exactOptional().describe('True if the alert says that this server is down.'),
+  metrics: texts.exactOptional().describe('The metrics in the query of its rule, if that has `promql`.'),
   ruleNow: Rule.nullable().describe('The rule as it is now; null if it was deleted.'),
 });
 

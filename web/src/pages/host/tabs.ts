@@ -5,7 +5,7 @@ import { type Alert, activeAlerts, firing, isUrgent, pastAlerts } from '../../st
 import { PROGRAM_METRICS } from '../../store/programs.ts';
 import { may } from '../../store/session.ts';
 import type { Thing, Tone } from './lists/things.ts';
-import { isOfService, SERVICES } from './services/service-list.ts';
+import { isOfService } from './services/service-list.ts';
 import type { ShownHost } from './shown-host.ts';
 
 export const TABS = {
@@ -37,10 +37,10 @@ const BY_METRIC: readonly (readonly [Tab, RegExp])[] = [
 ];
 
 /** The tab that shows what an alert is about. */
-function tabOf({ ruleNow }: Alert): Tab {
-  const watched = ruleNow?.promql ?? ruleNow?.metric.split('{')[0] ?? '';
-  if (SERVICES.some(({ prefix }) => new RegExp(`\\b${prefix}`).test(watched))) return 'services';
-  return BY_METRIC.find(([, pattern]) => pattern.test(watched))?.[0] ?? 'charts';
+function tabOf({ service, metrics, ruleNow }: Alert): Tab {
+  const watched = metrics ?? [ruleNow?.metric.split('{')[0] ?? ''];
+  if (service !== undefined || watched.some(isOfService)) return 'services';
+  return BY_METRIC.find(([, pattern]) => watched.some((name) => pattern.test(name)))?.[0] ?? 'charts';
 }
 
 /** The alert of the message whose link has opened the page. */

@@ -21,7 +21,9 @@ const SPANS = [
   ['1d', '1 day'],
 ] as const;
 
-const canEnd = ({ firedMs, ruleNow }: Alert): boolean => firedMs > 0 && ruleNow?.metric === 'vedette.job.silent';
+/** Any other alert would begin again at once. */
+const canEnd = ({ firedMs, unknown, ruleNow }: Alert): boolean =>
+  firedMs > 0 && (unknown !== undefined || ruleNow?.metric === 'vedette.job.silent');
 
 /** The alert about a failing or blind rule leads to that rule. */
 function draftOf({ ruleNow, hostId }: Alert, rules: readonly RuleAnswer[]): RuleDraft | null {
@@ -132,7 +134,7 @@ export function AdminActions(props: { alert: Alert; data: AlertsData }) {
           Edit rule
         </button>
         <Show when={props.alert.state !== 'ended' && canEnd(props.alert)}>
-          <button type="button" title="For a scrape job that is gone on purpose" onClick={end}>
+          <button type="button" title="For a scrape job, a disk or a host that is gone on purpose" onClick={end}>
             End
           </button>
         </Show>
