@@ -48,6 +48,7 @@ agent:
   - host-id
   - label
   - interval
+  - watch
   - programs
   - containers
   - annotate
