@@ -5,6 +5,7 @@ import type { Probe } from '../../../src/core/checks/probe.ts';
 import { VedetteError } from '../../../src/core/errors.ts';
 import { DAY_MS } from '../../../src/core/units.ts';
 import type { Clock } from '../../../src/streams/clock.ts';
+import { sleep } from '../../../src/streams/sleep.ts';
 import type { Scenario } from '../format/scenario.ts';
 import type { StepOf } from '../format/steps.ts';
 import { createMemoryProbe, type MemoryService } from '../world/memory-probes.ts';
@@ -22,12 +23,20 @@ export interface Services {
   report(step: StepOf<'series' | 'job'>): Effect | Promise<Effect>;
 }
 
+/** As `JOB_CURL`, the command that users are given, a job repeats its call for five minutes. */
+const JOB_TRIES = 300;
+
 /** A scheduled job calls with a failure. If the step has a duration, it then calls with a success. @throws Error if no broker takes a call. */
-async function failJob({ brokers, fetchJson }: Stage, { check, forMs }: StepOf<'job'>): Promise<Effect> {
+async function failJob({ brokers, fetchJson, clock }: Stage, { check, forMs }: StepOf<'job'>): Promise<Effect> {
   async function call(code: number): Promise<void> {
-    for (const { http } of brokers) {
-      const answer = await fetchJson(http, `/api/v1/checks/${check}/ping/${code}`).catch(() => null);
-      if (answer !== null && answer.status < 300) return;
+    for (let tries = 0; tries < JOB_TRIES; tries++) {
+      for (const { http } of brokers) {
+        const answer = await fetchJson(http, `/api/v1/checks/${check}/ping/${code}`).catch(() => null);
+        if (answer === null || answer.status >= 500) continue;
+        if (answer.status < 300) return;
+        throw new Error(`the call of ${check} is refused with status ${answer.status}`);
+      }
+      await sleep(clock, 1_000);
     }
     throw new Error(`no broker takes the call of ${check}`);
   }
