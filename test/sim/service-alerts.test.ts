@@ -534,6 +534,55 @@ test('a MySQL that stopped long before its rule began is told', async () => {
   assert.equal(await news(3 * MINUTE), ['ops: MySQL on db-1 is down']);
 });
 
+/** The series of a backend of HAProxy with one server. */
+const backend = (proxy: string, up: number): Page => ({
+  [`haproxy_backend_status{proxy=${proxy},state=UP}`]: up,
+  [`haproxy_backend_sessions_total{proxy=${proxy}}`]: 40,
+  [`haproxy_server_status{proxy=${proxy},server=app,state=DOWN}`]: 1 - up,
+});
+
+test('an upgrade pages nobody for what was down before it, but for each later failure', async () => {
+  const web: Page = { memcached_up: 1, mongodb_up: 0, pgbouncer_up: 1, ...backend('old', 0), ...backend('shop', 1) };
+  const readsFormats = FEATURES.slice(0, FEATURES.indexOf('release-0.5'));
+  const { news, cluster, id } = await watched({ 'web:9000': web }, { readsFormats });
+  async function restart() {
+    cluster.crash(id);
+    cluster.start(id);
+    await cluster.until('the broker is ready', allReady(cluster));
+  }
+  await news(EVERY_MS);
+  web['memcached_up'] = 0;
+  assert.equal(await news(MINUTE), []);
+
+  await restart();
+  Object.assign(web, { pgbouncer_up: 0 }, backend('shop', 0));
+  assert.equal(await news(4 * MINUTE), [
+    'ops: HAProxy on web:9000 cannot reach its backend shop',
+    'ops: PgBouncer on web:9000 is down',
+  ]);
+
+  web['memcached_up'] = 1;
+  await news(2 * EVERY_MS);
+  web['memcached_up'] = 0;
+  await restart();
+  assert.equal(await news(2 * MINUTE), ['ops: Memcached on web:9000 is down']);
+
+  web['mongodb_up'] = 1;
+  await news(2 * EVERY_MS);
+  web['mongodb_up'] = 0;
+  assert.equal(await news(MINUTE), ['ops: MongoDB on web:9000 is down']);
+});
+
+test('a server that is back, but refuses its work, is told without waiting for the range of that rule', async () => {
+  const db: Page = { 'redis_up{port=6379}': 0 };
+  const { news } = await watched({ db });
+  assert.equal(await news(1.5 * MINUTE), ['ops: Redis on db is down']);
+  db['redis_up{port=6379}'] = 1;
+  await news(2 * EVERY_MS);
+  db['redis_refusing_writes{port=6379,cause=full}'] = 1;
+  assert.match((await news(1.5 * MINUTE)).join(), 'ops: Redis on db refuses writes');
+});
+
 for (const metric of ['mysql_up', 'mysql_up{port=3306}'])
   test(`a primary that is down by ${metric} is one message, although its replica has lost it`, async () => {
     const labels = 'master_host=127.0.0.1,port=3307';

@@ -133,6 +133,12 @@ const withoutIdleSources =
         }))
       : table(alert);
 
+/** The range of a query makes an alert outlast its cause. That does not explain one that fires only after the cause has ended. */
+function lagAfter(ended: AgreedAlert, { host, firedMs, ties }: Timed): Millis {
+  const ownMs = ties?.lagMs ?? 0;
+  return host !== '' && firedMs > ended.sinceMs ? Math.min(ownMs, lagMs) : ownMs;
+}
+
 export function createInhibitor(
   state: InhibitorState,
   isSilenced: (alert: Timed) => boolean,
@@ -153,7 +159,7 @@ export function createInhibitor(
     // A problem that begins well after the end of the source is a new one.
     if (target.beganMs > source.sinceMs + lagMs) return false;
     const rule = rules.get(target.rule);
-    const usualMs = row.replaces ? limits.jobs.standInMs : settlingMs(rule) + (target.ties?.lagMs ?? 0);
+    const usualMs = row.replaces ? limits.jobs.standInMs : settlingMs(rule) + lagAfter(source, target);
     return ageOf(source) < (row.graceMs?.(rule) ?? usualMs);
   }
 
