@@ -91,9 +91,11 @@ async function askRedis(address: string, ...words: readonly string[]): Promise<s
   return String(answer);
 }
 
+const isOfPackage = (owner: string | undefined): owner is string => owner === 'redis' || owner === 'valkey';
+
 /** The passwords in the files of the packages. They are read as the server's user, so it learns none that it could not read itself. */
 function configuredPasswords(owner: string | undefined): string[] {
-  if (owner !== 'redis' && owner !== 'valkey') return [];
+  if (!isOfPackage(owner)) return [];
   const files = '/etc/redis/*.conf /etc/valkey/*.conf /etc/redis.conf';
   const lines = runAs(owner, ['sh', '-c', `grep -hi '^[[:space:]]*requirepass' ${files} | head -n 20`]);
   return Array.from(lines.matchAll(/requirepass[ \t]+(["']?)(.*\S)\1\s*$/gim), (match) => match[2] ?? '');
@@ -101,6 +103,8 @@ function configuredPasswords(owner: string | undefined): string[] {
 
 export const planRedis: Planner = async ({ address, port, owner }, { user, directory }) => {
   if (!(await askRedis(address, 'PING')).startsWith('-NOAUTH')) return null;
+  // Any user can start a server that asks for the password of another.
+  if (!isOfPackage(owner) && owner !== 'root') throw new Error(`it has a password, and the user ${owner} runs it`);
   const accepts = async (password: string) => (await askRedis(address, 'AUTH', password)).startsWith('+OK');
   let known: string | undefined;
   for (const password of configuredPasswords(owner))

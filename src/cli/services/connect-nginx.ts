@@ -6,8 +6,11 @@ import { statusFile, statusServer } from '../../actors/agent/services/readers/ng
 import { readListeners } from '../../actors/agent/services/scan-host.ts';
 import { describeError } from '../../core/errors.ts';
 import { parseNginxConfig } from '../../core/services/nginx-config.ts';
-import { type Planner, runAs } from './connect-step.ts';
+import { createRealClock } from '../../streams/real-clock.ts';
+import { sleep } from '../../streams/sleep.ts';
+import { ANSWER_MS, type Planner, runAs } from './connect-step.ts';
 
+const LOOK_MS = 200;
 const OTHERS_MAY_WRITE = 0o002;
 const GROUP_MAY_WRITE = 0o020;
 
@@ -24,9 +27,18 @@ function programOf(pid: number): string {
   // After an upgrade of its package, the file of the running program is gone.
   const program = readlinkSync(`/proc/${pid}/exe`).replace(/ \(deleted\)$/, '');
   const isRoot = /^Uid:\s+0\s+0\s/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'));
-  if (!isRoot || !/\/(?:nginx|openresty)$/.test(program)) throw new Error('it is no nginx that root has started');
+  if (!isRoot || !/\/(?:nginx|openresty)$/.test(program)) throw new Error('root did not start this nginx');
   checkOnlyRootChanges(program);
   return program;
+}
+
+/** A master that cannot bind the port keeps its old configuration, and would fail at its next start. */
+async function awaitListener(server: string): Promise<void> {
+  for (let waitedMs = 0; waitedMs < ANSWER_MS; waitedMs += LOOK_MS) {
+    if (readListeners('').some(({ port }) => server.includes(`:${port};`))) return;
+    await sleep(createRealClock(), LOOK_MS);
+  }
+  throw new Error('nginx does not listen on the new port; its error log has the reason');
 }
 
 export const planNginx: Planner = async ({ master, home = '' }) => {
@@ -42,7 +54,7 @@ export const planNginx: Planner = async ({ master, home = '' }) => {
   checkOnlyRootChanges(dirname(file));
   const server = statusServer(readListeners(''));
   return {
-    what: `write a status page for this host only to ${file}, check it with nginx -t, and reload nginx`,
+    what: `write a status page for this host only to ${file}, check it with nginx -t, and reload nginx. That also loads any other change of its configuration`,
     lines: [server],
     async carryOut() {
       // The agent finds the page by reading this file.
@@ -53,9 +65,10 @@ export const planNginx: Planner = async ({ master, home = '' }) => {
         // The process may have ended while the user was asked.
         programOf(master.pid);
         process.kill(master.pid, 'SIGHUP');
+        await awaitListener(server);
       } catch (error) {
         rmSync(file);
-        throw new Error(`${file} is removed again, and nginx was not reloaded: ${describeError(error)}`);
+        throw new Error(`${file} is removed again: ${describeError(error)}`);
       }
     },
   };
