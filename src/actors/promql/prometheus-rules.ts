@@ -54,7 +54,7 @@ interface Listed {
   readonly shape: ReturnType<typeof healthOf> & { readonly name: string; readonly type: string };
 }
 
-function alertingRule(rule: Rule, alerts: readonly ActiveAlert[], runs: RuleRuns) {
+function alertingRule(rule: Rule, alerts: readonly ActiveAlert[], runs: RuleRuns, isIdle: boolean) {
   const active = alerts.map(alertShape);
   return {
     state: ['firing', 'pending'].find((wanted) => active.some(({ state }) => state === wanted)) ?? 'inactive',
@@ -66,6 +66,7 @@ function alertingRule(rule: Rule, alerts: readonly ActiveAlert[], runs: RuleRuns
     annotations: rule.prometheus?.annotations ?? annotationsOf(rule.message, rule.why),
     alerts: active,
     ...healthOf(runs.get(rule.name)),
+    ...(isIdle && { health: 'ok' }),
     type: 'alerting',
   };
 }
@@ -76,7 +77,6 @@ function listedRules({ alerts, recordingRules }: RuleSources): Listed[] {
   const idle = new Set(alerts.runs.idle());
   const rules = alerts
     .rules()
-    .filter(({ name }) => !idle.has(name))
     .map(({ name, rule }) => parseStoredRule(name, rule))
     .filter(({ off }) => !off);
   const usualMs = defaultIntervalMs(rules.filter(({ prometheus }) => prometheus !== null).length);
@@ -84,7 +84,7 @@ function listedRules({ alerts, recordingRules }: RuleSources): Listed[] {
     prometheus: rule.prometheus,
     otherwise: { file: 'alert rules', group: 'alerts' },
     everyMs: rule.prometheus === null ? limits.alerts.everyMs : rule.prometheus.intervalMs || usualMs,
-    shape: alertingRule(rule, active.get(rule.name) ?? [], alerts.runs),
+    shape: alertingRule(rule, active.get(rule.name) ?? [], alerts.runs, idle.has(rule.name)),
   }));
   const recording = recordingRules.all().map(({ name, promql, labels, everyMs, prometheus }) => ({
     ...{ prometheus, everyMs, otherwise: { file: 'recording rules', group: `every ${durationText(everyMs)}` } },

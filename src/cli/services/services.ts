@@ -20,7 +20,7 @@ import { type Coverage, fetchCoverage } from './fetch-coverage.ts';
 type Words = readonly string[];
 
 const NAMED = 10;
-const WATCHED = { full: 'outages, figures', down: 'outages', none: '–' } as const;
+const WATCHED = { full: 'outages, figures', outages: 'outages', none: '–' } as const;
 const STYLES: Partial<Record<Covered['health'], Style>> = { up: 'green', down: 'red', failing: 'red' };
 
 const wordOf = ({ name, port }: Covered): string => `${name}:${port}`;

@@ -5,8 +5,8 @@ import { instanceName } from '../instances.ts';
 import { shortList } from '../units.ts';
 import type { HostService } from './host-service.ts';
 
-/** `down`: an outage is told, but there are no figures. */
-export type Watch = 'full' | 'down' | 'none';
+/** `outages`: these are told, but there are no figures. */
+export type Watch = 'full' | 'outages' | 'none';
 
 export interface ServiceId {
   readonly host: string;
@@ -64,7 +64,7 @@ export const serviceKey = ({ host, name, port }: ServiceId): string => `${host} 
 const dismissalKey = (one: Dismissal): string => `${one.watch} ${one.firstSeen} ${one.runsIn} ${serviceKey(one)}`;
 
 export const watchOf = ({ state, downOnly }: HostService): Watch =>
-  downOnly ? 'down' : state === 'read' ? 'full' : 'none';
+  downOnly ? 'outages' : state === 'read' ? 'full' : 'none';
 
 /** Its agent has the last word, because the service may have come back meanwhile. */
 export const canBeForgotten = (service: HostService): boolean => service.down === true && watchOf(service) !== 'none';
@@ -150,6 +150,6 @@ export function namesOfServices(services: readonly Covered[]): string {
 
 export const WATCH_WORDS: Readonly<Record<Watch, string>> = {
   full: 'Watched',
-  down: 'Watched for outages, without figures',
+  outages: 'Watched for outages, without figures',
   none: 'Not watched',
 };

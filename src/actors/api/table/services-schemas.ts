@@ -6,7 +6,7 @@ const ServiceId = z.strictObject({ host: text.max(256), name: text.max(256), por
 
 const Dismissal = z.object({
   ...ServiceId.shape,
-  watch: z.enum(['full', 'down', 'none']).describe('How far it was watched. `down` means without figures.'),
+  watch: z.enum(['full', 'outages', 'none']).describe('How far it was watched. `outages` means without figures.'),
   firstSeen: time.describe('That of its host.'),
   runsIn: text.describe('Its unit or container; empty if none was known.'),
 });

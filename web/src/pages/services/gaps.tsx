@@ -76,7 +76,11 @@ export function Gaps(props: { data: CoverageData; services: readonly Covered[]; 
   return (
     <>
       <Part title={WATCH_WORDS.none} gaps={open().filter(({ watch }) => watch === 'none')} isOpen />
-      <Part title={WATCH_WORDS.down} gaps={open().filter(({ watch }) => watch === 'down')} isOpen={!props.isBrief} />
+      <Part
+        title={WATCH_WORDS.outages}
+        gaps={open().filter(({ watch }) => watch === 'outages')}
+        isOpen={!props.isBrief}
+      />
       <Part title="Dismissed" gaps={dismissed()} isDismissed />
       <Problem text={problem()} />
       <Show when={chosen()} keyed>
