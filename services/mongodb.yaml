@@ -10,7 +10,7 @@ probes:
   # The command isMaster as OP_QUERY. Old and new versions answer it without a login, and log each connection.
   - send: "\x3a\0\0\0\x01\0\0\0\0\0\0\0\xd4\x07\0\0\0\0\0\0admin.$cmd\0\0\0\0\0\x01\0\0\0\x13\0\0\0\x10isMaster\0\x01\0\0\0\0"
     expect: '^.{8}\x01\x00\x00\x00\x01\x00\x00\x00'
-    logs: 60
+    logs: 55
 prefix: mongodb_
 up: mongodb_up
 note: >-

@@ -12,7 +12,7 @@ probes:
       vedette-vedette-vedette-vedette-vedette-vedette-vedette-vedette-\0\0"
     expect: '^(R\x00|E.{4}S.*\x00\x00)'
     refuses: { it has reached max_client_conn: 'max_client_conn' }
-    logs: 60
+    logs: 55
 prefix: pgbouncer_
 up: pgbouncer_up
 note: >-

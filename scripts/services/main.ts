@@ -14,10 +14,10 @@ const distinct = (words: readonly string[]): string[] => [...new Set(words)];
 const firstWord = (name: string): string => /^[a-z]+/.exec(name)?.[0] ?? name;
 
 function factsOf(service: Service): ServiceFacts {
-  const { name, title, forks, prefix, up, kind, speaksFirst } = service;
+  const { name, title, forks, prefix, up, kind, speaksFirst, ports, page } = service;
   const family = distinct([name, firstWord(name), firstWord(prefix), ...service.family]);
   const programs = service.commandLine === undefined ? service.programs : [];
-  return { name, title, forks, prefix, up, kind, speaksFirst, family, programs };
+  return { name, title, forks, prefix, up, kind, speaksFirst, family, programs, ports, pagePorts: page?.ports ?? [] };
 }
 
 function metricFactsOf(services: readonly Service[]): MetricFacts {

@@ -5,10 +5,13 @@ import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import { RunningTarget } from '../../src/actors/agent/scrape/running-target.ts';
 import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
 import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
+import { FEATURES } from '../../src/core/control/features.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { prometheus, vedette } from '../../src/core/proto.ts';
+import { ServiceDown } from '../../src/core/services/scrape-error.ts';
 import { allReady, answerOf, startAgent } from '../support/scenes.ts';
 import { CALL } from '../support/calls.ts';
 
@@ -46,17 +49,17 @@ function requestOf(targets: Iterable<Target>, timestamp: number): vedette.v1.IWr
 }
 
 /** A broker, and a Prometheus that scrapes `targets`. */
-async function watched(receivers: Readonly<Record<string, object>> = { ops: {} }) {
+async function watched(receivers: Readonly<Record<string, object>> = { ops: {} }, firstFormats = [...FEATURES]) {
   const messages: { readonly to: string; readonly alerts: readonly Sent[] }[] = [];
   const sendMessage: SendMessage = async ({ url }, { body }) =>
     void messages.push({ to: new URL(url).pathname.slice(1), alerts: (JSON.parse(body) as { alerts: Sent[] }).alerts });
   const cluster = createWorld({ brokers: 1, shards: 2, replicas: 1, seed: 1, sendMessage });
   const id = cluster.ids[0] as BrokerId;
-  const start = async () => {
-    cluster.start(id);
+  const start = async (readsFormats = [...FEATURES]) => {
+    cluster.start(id, { readsFormats });
     await cluster.until('the broker is ready', allReady(cluster));
   };
-  await start();
+  await start(firstFormats);
   const alerts = () => cluster.broker(id).alerts;
   const ask = <T>(answer: Promise<T>) => answerOf(cluster, 'the broker answers', answer);
   await cluster.advance(3_000);
@@ -346,6 +349,60 @@ test('a rule about offline hosts with the label `*` also watches hosts without t
   await news();
   page['up'] = 0;
   assert.match((await news(2 * MINUTE)).join(), 'shop is gone');
+});
+
+test('a found Caddy that stops has `up` 0, and is one message before, during and after the upgrade', async () => {
+  const { cluster, id, news, restart, put } = await watched(
+    { ops: {} },
+    FEATURES.slice(0, FEATURES.indexOf('release-0.5')),
+  );
+  let isUp = true;
+  startAgent(cluster, 'web', 0, 15_000);
+  const target = new RunningTarget(
+    {
+      key: 'caddy',
+      job: 'caddy',
+      url: 'caddy',
+      isLoopback: true,
+      labels: { instance: 'web', job: 'caddy', port: '2019' },
+      discoveredLabels: {},
+      intervalMs: EVERY_MS,
+      timeoutMs: EVERY_MS,
+      namesError: true,
+      async *read() {
+        if (!isUp) throw new ServiceDown('caddy', new Error('it does not listen'), ['caddy_up']);
+        yield 'caddy_up 1\n';
+      },
+    },
+    {
+      clock: cluster.clock,
+      warn() {},
+      signal: new AbortController().signal,
+      record(_, bodies) {
+        for (const body of bodies)
+          cluster
+            .broker(id)
+            .service.write({ body }, { forwarded: false, remoteAddress: '' })
+            .catch(() => {});
+      },
+    },
+  );
+  async function newsWhile(state: 'up' | 'down', ms = 1.5 * MINUTE): Promise<string> {
+    isUp = state === 'up';
+    return (await news(ms)).join('\n');
+  }
+  const SCRAPE = /^ops: A scrape of web fails [^+\n]*$/;
+  await newsWhile('up', MINUTE);
+  assert.match(await newsWhile('down'), SCRAPE);
+  await restart();
+  assert.is(await newsWhile('down', 2 * MINUTE), '');
+  assert.match(await newsWhile('up'), /^ops: over: A scrape[^+\n]*$/);
+  assert.equal([await newsWhile('down', EVERY_MS), await newsWhile('up', 3 * MINUTE)], ['', '']);
+  assert.is(await newsWhile('down'), 'ops: Caddy on web is down');
+  assert.is(await newsWhile('up'), 'ops: over: Caddy on web is down');
+  await put('caddy-down', { off: true });
+  assert.match(await newsWhile('down'), SCRAPE);
+  target.stop();
 });
 
 test.run();

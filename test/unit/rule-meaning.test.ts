@@ -163,4 +163,17 @@ test('a job that has called with a failure has no lag, also at a leader that has
   assert.is(ties(undecided(''), ties({ ...late, hasCalled: true })).lagMs, 0);
 });
 
+test('a server that is listed by the port of its metrics is tied to its port for clients', () => {
+  const labels = { job: 'rabbitmq', port: '15692' };
+  const alert = { rule: 'rabbitmq-down', subject: 'mq', host: 'mq', labels, severity: 'critical' };
+  function thingsWith(portUnits: Record<string, string>): string {
+    const services = [{ name: 'rabbitmq', port: 15_692, state: 'read', unit: 'mq.service' }];
+    const hosts = new Map().set('mq', { services, portUnits });
+    const around = { hosts, isComplete: true, findHost: () => '', checkOf: () => undefined };
+    return tiesOf(alert, builtInRules.get(alert.rule), NO_TIES, around).things.join();
+  }
+  assert.match(thingsWith({}), 'port 5672');
+  assert.match(thingsWith({ 5673: 'mq.service' }), /port 15692,port 5673$/);
+});
+
 test.run();

@@ -14,6 +14,7 @@ import { RunningService } from '../../src/actors/agent/services/running-service.
 import { readerOf } from '../../src/actors/agent/services/scan-host.ts';
 import { watchServices } from '../../src/actors/agent/services/watch-services.ts';
 import { isLoopbackHost, parseListeners } from '../../src/core/services/listeners.ts';
+import { ServiceDown } from '../../src/core/services/scrape-error.ts';
 import { parseServiceSettings } from '../../src/core/services/settings.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
@@ -91,6 +92,7 @@ function makeHost({ reads = true, settings = '', root = tempDirectory('services'
   const common = { clock, warn() {}, intervalMs: 15_000, hostId: 'db', user: 'me', directory, connect, fetchPage };
   const remembered = rememberedIn(directory);
   const inspector = createInspector({ clock });
+  const containers = [{ id: CONTAINER_ID, name: 'shop-cache-1' }];
   const plans: PlannedService[] = [];
   function start(plan: PlannedService, changed: () => void): RunningService {
     plans.push(plan);
@@ -98,7 +100,7 @@ function makeHost({ reads = true, settings = '', root = tempDirectory('services'
   }
   const services = watchServices({
     ...{ ...common, root, services: KNOWN_SERVICES, settings: settingsOf(settings), isOwnHost: isLoopbackHost },
-    listContainers: async () => [{ id: CONTAINER_ID, name: 'shop-cache-1' }],
+    listContainers: async () => containers,
     consent: { remedy: 'allow it' },
     reading: reads ? { remembered, start } : null,
   });
@@ -123,12 +125,14 @@ function makeHost({ reads = true, settings = '', root = tempDirectory('services'
   const states = () => list().map(({ name, port, state }) => `${name} ${port} ${state}`);
   return {
     root,
+    clock,
     directory,
     services,
     servers,
     hanging,
     inspector,
     plans,
+    containers,
     asked,
     sent,
     write,
@@ -172,6 +176,10 @@ test('program and port must both fit, and without consent the agent connects to 
   assert.equal(host.asked, []);
   host.listen(6380, null);
   host.services.leaveOut(['http://localhost:9555/metrics', 'http://other:9187/metrics']);
+  await host.pass(10);
+  assert.equal(host.states(), ['postgresql 5433 found', 'mysqld_exporter 9555 read', 'redis 6380 found']);
+  assert.match(host.list()[2]?.reason ?? '', 'It has stopped');
+  host.clock.advance(24 * 3_600_000);
   await host.pass(10);
   assert.equal(host.states(), ['postgresql 5433 found', 'mysqld_exporter 9555 read']);
 });
@@ -454,8 +462,14 @@ test("another user's Redis on the same port gets no password, until the admin al
   host.listen(6379, 1000);
   await host.pass(60);
   assert.match(await host.scrape(6379), 'redis_up 0');
-  assert.equal([host.asked.length, host.list()[0]?.remedy], [1, 'vedette services forget db redis:6379']);
+  assert.equal([host.asked.length, host.list()[0]?.remedy], [1, `sudo rm ${host.directory}/redis-6379`]);
+  host.sent.length = 0;
+  assert.is(host.services.forget?.('redis', 6379), 'forgotten');
+  await host.pass(60);
   host.services.forget?.('redis', 6379);
+  await host.pass(60);
+  assert.not.match(host.sent.join(), 'hush');
+  rmSync(`${host.directory}/redis-6379.former`);
   await host.pass(60);
   assert.match(await host.scrape(6379), 'redis_connected_clients 7');
 });
@@ -475,8 +489,8 @@ for (const [name, port, title, page] of [
       await host.pass(10);
     }
     assert.match(await host.scrape(port).catch(String), /nginx_up 0|gets no password/);
-    assert.equal([host.sent, host.list()[0]?.remedy], [['hush'], `vedette services forget db ${name}:${port}`]);
-    host.services.forget?.(name, port);
+    assert.equal([host.sent, host.list()[0]?.remedy], [['hush'], `sudo rm ${host.directory}/${name}-${port}`]);
+    rmSync(`${host.directory}/${name}-${port}`);
     await host.pass(60);
     assert.equal(host.states(), [`${name} ${port} read`]);
     assert.match(await host.scrape(port), '_up 1');
@@ -493,7 +507,7 @@ for (const settings of ['', 'nginx.address=http://localhost:8080/metrics'])
     await host.pass(10);
     host.listen(8080, 1000);
     assert.match(await host.scrape(8080), 'nginx_up 0');
-    assert.equal([host.sent, host.list()[0]?.remedy], [['hush'], 'vedette services forget db nginx:8080']);
+    assert.equal([host.sent, host.list()[0]?.remedy], [['hush'], `sudo rm ${host.directory}/nginx-8080`]);
   });
 
 test("another user's server on the second usual port gets no password", async () => {
@@ -523,13 +537,14 @@ test('the agent still knows the owner of a server after an exporter has read it'
   host.servers.set('http://127.0.0.1:9121/metrics', () => 'redis_up 1\n');
   await host.pass(10);
   assert.is(await host.scrape(6379), 'redis_up NaN\n');
+  host.sent.length = 0;
   host.listen(9121, null);
   host.run(6379, 1000, 'redis-server', 'redis-server *:6379');
   host.listen(6379, 1000);
   await host.pass(60);
   assert.not.match(host.sent.join(), 'hush');
-  assert.is(host.list()[0]?.remedy, 'vedette services forget db redis:6379');
-  host.services.forget?.('redis', 6379);
+  assert.is(host.list()[0]?.remedy, `sudo rm ${host.directory}/redis-6379.former`);
+  rmSync(`${host.directory}/redis-6379.former`);
   await host.pass(60);
   assert.match(await host.scrape(6379), 'redis_connected_clients 7');
 });
@@ -890,6 +905,10 @@ async function scrapeSlowly(host: Host, port: number): Promise<string> {
   return page;
 }
 
+/** Returns the series that a failed scrape sets to 0 beside `up`. */
+const zerosOf = (host: Host, port: number): Promise<unknown> =>
+  host.scrape(port).catch((error: unknown) => (error instanceof ServiceDown ? error.zeros : String(error)));
+
 function memcached(host: Host, port = 11_211): void {
   host.run(port, 111, 'memcached', '/usr/bin/memcached');
   host.listen(port, 111);
@@ -917,16 +936,18 @@ test('a server that never let the agent in is down when it hangs or stops, also 
   assert.equal([host.list(), host.services.targets(), host.services.forget?.('redis', 6379)], [[], [], 'unknown']);
 });
 
-test('a probe that never had an answer is sent rarely, and its server is down only when it stops', async () => {
+test('a server that hangs from the start is probed rarely, and is not watched until it answers', async () => {
   const host = makeHost();
   memcached(host, 4711);
   host.hanging.add('127.0.0.1:4711');
-  await host.pass(30);
-  for (let reading = 0; reading < 30; reading++) assert.match(await scrapeSlowly(host, 4711), 'memcached_up 1');
+  await host.pass(630);
+  assert.equal([host.services.targets(), host.list()[0]?.down, host.list()[0]?.downOnly], [[], true, undefined]);
   assert.is(host.sent.filter((request) => request === 'version\r\n').length, 5);
-  host.listen(4711, null);
-  await host.pass(10);
-  assert.match(await host.scrape(4711), 'memcached_up 0');
+  host.hanging.clear();
+  await host.pass(400);
+  assert.match(await host.scrape(4711), 'memcached_up 1');
+  host.servers.set('127.0.0.1:4711', () => 'VERS');
+  for (let reading = 0; reading < 2; reading++) assert.match(await scrapeSlowly(host, 4711), 'memcached_up 0');
 });
 
 test('a server that begins to close connections without an answer turns clients away', async () => {
@@ -958,6 +979,7 @@ test('two versions of PHP-FPM are watched apart, although the agent may not use 
 test('a temporary server and a moved port are no outage, but the end of one of two servers is', async () => {
   const host = makeHost();
   for (const port of [6379, 6380]) host.redis(port, () => NOAUTH);
+  for (const pid of [6380, 6381]) host.write(`/proc/${pid}/cgroup`, '0::/system.slice/cache.service\n');
   await host.pass(10);
   host.redis(40_000, () => INFO);
   await host.pass(20);
@@ -967,6 +989,7 @@ test('a temporary server and a moved port are no outage, but the end of one of t
   await host.pass(10);
   assert.is(await host.scrape(6380), 'redis_up NaN\n');
   assert.equal(host.states(), ['redis 6379 refused', 'redis 6381 refused']);
+  host.redis(7777, () => NOAUTH);
   host.listen(6379, null);
   await host.pass(10);
   assert.match(await host.scrape(6379), 'redis_up 0');
@@ -999,15 +1022,21 @@ test('an exporter that fails together with its server says that the server is do
   memcached(host);
   host.run(1, 9, 'memcached_exporter', 'memcached_exporter');
   host.listen(9150, 9);
-  host.servers.set('http://127.0.0.1:9150/metrics', () => 'memcached_up 1\n');
+  host.servers.set('http://127.0.0.1:9150/metrics', () => 'memcached_up{path="/a b"} 1\n');
   await host.pass(10);
+  await host.scrape(9150);
   assert.is(host.services.targets().length, 1);
   host.servers.delete('http://127.0.0.1:9150/metrics');
   assert.match(await host.scrape(9150).catch(String), 'HTTP 404');
   host.hanging.add('127.0.0.1:11211');
-  assert.match(await scrapeSlowly(host, 9150), 'memcached_up 0');
+  const zeros = zerosOf(host, 9150);
+  await host.pass(20);
+  assert.equal(await zeros, ['memcached_up{path="/a b"}']);
   host.listen(11_211, null);
   await host.pass(10);
+  const next = makeHost({ root: host.root });
+  await next.pass(0);
+  assert.equal(await zerosOf(next, 9150), await zeros);
   assert.is(host.list().find(({ name }) => name === 'memcached')?.down, true);
   assert.is(host.services.forget?.('memcached', 11_211), 'forgotten');
   await host.pass(10);
@@ -1018,7 +1047,7 @@ test('a program that was down for an agent of 0.4.0 gets no new series until it 
   const host = makeHost();
   host.write('/data/caddy-2019', '\n#7\n\n\n');
   await host.pass(30);
-  assert.match(await host.scrape(2019).catch(String), 'does not listen');
+  assert.is(await zerosOf(host, 2019), 'Error: it does not listen');
   host.run(2, 7, 'caddy', 'caddy run');
   host.listen(2019, 7);
   host.servers.set('http://127.0.0.1:2019/metrics', () => 'go_threads 5\n');
@@ -1026,7 +1055,7 @@ test('a program that was down for an agent of 0.4.0 gets no new series until it 
   assert.match(await host.scrape(2019), 'caddy_up 1');
   host.listen(2019, null);
   await host.pass(20);
-  assert.match(await host.scrape(2019), 'caddy_up 0');
+  assert.equal(await zerosOf(host, 2019), ['caddy_up']);
 });
 
 test('an nginx without a status page tells that its upstream has stopped', async () => {
@@ -1069,6 +1098,72 @@ test('an exporter replaces only one of two servers on usual ports', async () => 
   await host.pass(10);
   assert.is(await host.scrape(27_017), '');
   assert.match(await host.scrape(27_019), 'mongodb_up 0');
+});
+
+/** Returns the connections that the agent opens at each reading. @param counts the clients of the server at these readings. */
+async function probesWith(host: Host, port: number, counts: readonly number[], runs = true): Promise<string> {
+  let probes = '';
+  for (const count of counts) {
+    host.write('/proc/net/tcp6', ` 1: 00:${port.toString(16).toUpperCase()} 00:9999 01 0:0\n`.repeat(count));
+    if (runs) host.write('/proc/1/stat', `1 (a) ${'0 '.repeat(11)}${host.clock.now()} 0`);
+    host.clock.advance(15_000);
+    const before = host.sent.length;
+    await host.scrape(port);
+    probes += host.sent.slice(before).filter((request) => request.includes('vedette-')).length;
+  }
+  return probes;
+}
+
+test('a probe takes the spare connections only when a server keeps more clients than ever', async () => {
+  const host = makeHost({ settings: 'postgresql.address=127.0.0.1:5432,postgresql.password-file=/missing' });
+  host.servers.set('127.0.0.1:5432', () => 'R\0\0\0\x0c\0\0\0\x05salt');
+  await host.pass(10);
+  assert.is(await probesWith(host, 5432, [0, 95, 95, 95, 96, 20, 95, 95, 97, 97]), '4141111114');
+});
+
+test('a probe that is logged waits until its server gets crowded or stands still', async () => {
+  const host = makeHost();
+  host.run(1, 7, 'pgbouncer', 'pgbouncer');
+  host.listen(6432, 7);
+  host.servers.set('127.0.0.1:6432', () => 'R\0');
+  await host.pass(10);
+  assert.is(await probesWith(host, 6432, [0, 0, 9, 9, 9, 9, 9, 9, 9, 9]), '1001000000');
+  assert.is(await probesWith(host, 6432, [9, 9], false), '10');
+});
+
+test('a new agent lists a remembered server only after it has tried it', async () => {
+  const host = makeHost();
+  host.write('/data/redis-6379', '\n#104\n');
+  let answer = () => false;
+  host.redis(6379, (_, socket) => ((answer = () => socket.push(NOAUTH)), ''));
+  await host.pass(0);
+  assert.is(host.services.list(), null);
+  answer();
+  await host.pass(0);
+  assert.equal(host.states(), ['redis 6379 refused']);
+});
+
+test('a server is down while its container exists, and is forgotten when an engine has removed that', async () => {
+  const host = makeHost();
+  async function start(port: number, id: string): Promise<void> {
+    host.redis(port, () => INFO);
+    host.write(`/proc/${port}/cgroup`, `0::/system.slice/docker-${id}.scope\n`);
+    await host.pass(60);
+  }
+  await start(6379, CONTAINER_ID);
+  await start(6380, 'a'.repeat(64));
+  for (const port of [6379, 6380]) host.listen(port, null);
+  await host.pass(20);
+  assert.match(await host.scrape(6379), 'redis_up 0');
+  host.containers[0] = { id: 'b'.repeat(64), name: 'shop-cache-2' };
+  await start(6379, 'b'.repeat(64));
+  assert.match(await host.scrape(6379), 'redis_up 1');
+  host.listen(6379, null);
+  host.containers.pop();
+  await host.pass(10);
+  assert.is(await host.scrape(6379), 'redis_up NaN\n');
+  assert.equal(host.states(), ['redis 6380 read']);
+  assert.match(await host.scrape(6380), 'redis_up 0');
 });
 
 test.run();

@@ -60,7 +60,7 @@ function isForgotten({ labels: { job, port } }: SeriesValue, rule: Rule, host: H
   const isWatched = ofJob.some((one) => `${one.port}` === port && (job === rule.service || one.state === 'read'));
   const jobs = host.jobs.filter(({ labels }) => labels['job'] === job);
   if (isWatched || jobs.length === 0) return false;
-  // A job that has ended leaves the list if another of its name reports. Only those of the agent's other servers cannot be its source.
+  // A job that has ended leaves the list if another of its name reports. Any job may be its source, except those of the agent's other servers.
   return jobs.every(({ state, labels }) =>
     labels['port'] === port ? state === 'ended' : listed.includes(labels['port'] ?? ''),
   );

@@ -1,7 +1,8 @@
 // The values of the rules about offline hosts, failed scrapes and silent jobs. They follow from the list of hosts (core/host-jobs.ts).
-import type { Alert, AlertLog } from '../../core/alerts/alert-log.ts';
+import { type Alert, alertKey, type AlertLog } from '../../core/alerts/alert-log.ts';
 import { JOB_SILENT_METRIC, MACHINE_OFFLINE_METRIC } from '../../core/alerts/built-in.ts';
 import { keyOf, type SeriesValue } from '../../core/alerts/findings.ts';
+import { isServiceDown } from '../../core/alerts/meaning.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { ALSO_NAMED } from '../../core/alerts/selection.ts';
 import { jobsOf as jobsOfAlert, SENT_JOBS, watchesOffline } from '../../core/alerts/stand-ins.ts';
@@ -12,6 +13,7 @@ import { formerHostId, instanceName } from '../../core/instances.ts';
 import { joinLabels, type Labels, labelsOfHost, matchLabels, SEPARATOR } from '../../core/labels.ts';
 import { limits } from '../../core/limits.ts';
 import { matchHosts } from '../../core/own-hosts.ts';
+import { errorPrefixOf } from '../../core/services/scrape-error.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import type { AlertContext } from './context.ts';
 import type { HostList } from './host-list.ts';
@@ -70,6 +72,18 @@ async function goneTargets(
   const silent = new Set([...ports.alerts().active.values()].filter(isJobSilent).map(({ host }) => host));
   const deleted = await list.deletedOf(unlisted.filter((id) => silent.has(id)));
   return new Set(unlisted.filter((id) => !silent.has(id) || deleted.has(id)));
+}
+
+/** True if a rule such as caddy-down tells why this scrape fails. An alert that began before that rule goes on. */
+function isLeftToService(ports: TargetReadingsPorts, rule: Rule, host: HostAnswer, job: HostJob): boolean {
+  if (!rule.isBuiltIn || !job.isDown || job.labels['port'] === undefined) return false;
+  const alert = ports.alerts().active.get(alertKey({ rule: rule.name, subject: host.hostId + keyOf(job.labels) }));
+  const tells = (other: Rule): boolean =>
+    isServiceDown(other) &&
+    !other.off &&
+    job.error.startsWith(errorPrefixOf(other.service)) &&
+    selectorOf(other)(host, job.labels);
+  return !alert?.firedMs && [...ports.rules().values()].some(tells);
 }
 
 export function createTargetReadings(ports: TargetReadingsPorts, list: HostList) {
@@ -143,7 +157,9 @@ export function createTargetReadings(ports: TargetReadingsPorts, list: HostList)
       if (!host.current || isLeftToHost(host)) undecided.add(hostId);
       const own = undecided.has(hostId)
         ? []
-        : host.jobs.filter((job) => counts(job, host) && isWanted(host, job.labels));
+        : host.jobs.filter(
+            (job) => counts(job, host) && isWanted(host, job.labels) && !isLeftToService(ports, rule, host, job),
+          );
       if (own.length === 0) continue;
       values.set(hostId, Number(own.some(({ isDown }) => isDown)));
       if (kind === 'target') labels.set(hostId, { [ALSO_NAMED]: 'host-offline' });

@@ -39,18 +39,20 @@ export const services = {
   loginPausesMs: [30_000, 2 * 60_000, 10 * 60_000, 60 * 60_000],
   /** A server that starts after the agent is watched after so many readings, if it has an unusual port, or none. It may be a temporary one. */
   settleReadings: { unusualPort: 2, noPort: 8 },
-  /** A server outside a unit or container has moved, if its user starts it on another port within this time. */
-  moveMs: 60_000,
   /** While the host boots or installs packages, a server may be away for this time before it counts as down. */
   excuseMs: 90_000,
+  /** Without `--services auto`, a service that has stopped stays in the list for this time. */
+  stoppedMs: 24 * 3_600_000,
+  /** The series of an exporter, such as `phpfpm_up`, that become 0 when it fails with its server. Further ones end. */
+  upSeriesMax: 100,
   probe: {
     /** A probe that has never had an answer waits for this time. A longer answer is not read. */
     firstWaitMs: 3_000,
     answerBytesMax: 16 * KIB,
     /** The interval of a probe that the server logs, while nothing is wrong. */
     loggedEveryMs: 5 * 60_000,
-    /** At most once in this time, a probe holds the connections that a server keeps for admins, for a moment. */
-    spareEveryMs: 25_000,
+    /** The interval of the probe for a full PostgreSQL, MySQL, PgBouncer or MongoDB, unless it has more clients than ever. */
+    costlyEveryMs: 15 * 60_000,
     /** A server without a probe turns clients away, if some wait in its queue at so many looks in a row. */
     queue: { looks: 5, pauseMs: 500 },
   },

@@ -30,7 +30,7 @@ export interface HostService extends RunsIn {
   readonly upstreams?: readonly number[];
 }
 
-/** An agent forgets only a service that it remembers, and that no longer listens. */
+/** An agent forgets only a service that it remembers, and that has stopped or has a problem. */
 export type Forgetting = 'forgotten' | 'running' | 'unknown';
 
 /** By port: the systemd unit that listens on it, or did a short while ago. */

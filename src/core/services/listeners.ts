@@ -54,6 +54,15 @@ export const parseSocketPaths = (text: string): string[] =>
 export const parseWaitingPaths = (text: string): string[] =>
   Array.from(text.matchAll(/^\S+ \S+ \S+ 00000000 0001 02 +0 (\/.*)$/gm), ([, path = '']) => path);
 
+/** Counts the connections that a server holds at its port, at its socket, and at sockets that are named after its port. */
+export function countClients(tcpTable: string, unixTable: string, port: number, socket: string): number {
+  const hex = port.toString(16).toUpperCase().padStart(4, '0');
+  const byTcp = tcpTable.match(new RegExp(`^ *\\d+: \\w+:${hex} \\S+ 0[18] `, 'gm')) ?? [];
+  const paths = Array.from(unixTable.matchAll(/ 0001 03 +\d+ (\/.*)$/gm), ([, path = '']) => path);
+  const named = new RegExp(`[.-]${port}(?:\\.sock)?$`);
+  return byTcp.length + paths.filter((path) => path === socket || named.test(path)).length;
+}
+
 /** Returns the listeners that may belong to a process. If its sockets are hidden, those are all of its user. */
 export const listenersOf = ({ uid, sockets }: ServiceProcess, listeners: readonly Listener[]): Listener[] =>
   listeners.filter((listener) => sockets?.has(listener.inode) ?? listener.uid === uid);

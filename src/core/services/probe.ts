@@ -14,7 +14,7 @@ export interface Probe {
   readonly goodbye?: string;
   /** `local` is a Unix socket or loopback. */
   readonly via?: 'tcp' | 'local';
-  /** Set if the server logs each probe. A number is the seconds between two, while nothing is wrong. */
+  /** Set if the server logs each probe. A number is for one that never rests: the seconds between two probes while its process stands still. */
   readonly logs?: boolean | number;
   /** The connections that the server keeps for admins. It refuses other users only after their login, which a probe never reaches. */
   readonly spare?: number;

@@ -17,6 +17,9 @@ export interface ServiceFacts {
   readonly family: readonly string[];
   /** A final `*` stands for any end. Empty if other software has the same program, such as `java`. */
   readonly programs: readonly string[];
+  /** Its usual ports for clients, and those of its own metrics. */
+  readonly ports: readonly number[];
+  readonly pagePorts: readonly number[];
 }
 
 /** For "What changed?". The three patterns match whole names. */

@@ -13,6 +13,7 @@ import { KnownSeries } from '../../../core/protocols/scrape/known-series.ts';
 import { endSeries, Scrape, type ScrapeOptions } from '../../../core/protocols/scrape/scrape.ts';
 import type { Owns, TargetState } from '../../../core/scrape-targets/target-state.ts';
 import type { Target } from '../../../core/scrape-targets/target.ts';
+import { ServiceDown } from '../../../core/services/scrape-error.ts';
 import type { Work } from '../../../core/work.ts';
 import type { Clock, Timer } from '../../../streams/clock.ts';
 import { createPace, type Pace, runPaced } from '../../../streams/run-work.ts';
@@ -184,7 +185,7 @@ export class RunningTarget {
         if (scrape.isCut) break;
       }
     } catch (error) {
-      scrape.fail(describeError(error) || 'no response');
+      scrape.fail(describeError(error) || 'no response', error instanceof ServiceDown ? error.zeros : []);
       isRecorded = recordsFailure?.(target, began) ?? true;
     }
     const durationMs = clock.monotonic() - began;

@@ -12,10 +12,10 @@ import { createProblemLog } from '../problem-log.ts';
 import { findMountpoint } from './mountpoint.ts';
 import { idOf, logNameOf, type PlannedService } from './plan.ts';
 import { type Access, type Found, type Network, Refusal } from './reader.ts';
+import { fileOf } from './remembered.ts';
 import { servicePage } from './service-page.ts';
 
 export interface AccessPorts extends Network {
-  readonly hostId: string;
   readonly clock: Clock;
   readonly warn: (message: string) => void;
   /** The name of the agent's user. */
@@ -23,9 +23,6 @@ export interface AccessPorts extends Network {
   /** The absolute path of the directory of remembered services. It also has the passwords. */
   readonly directory: string;
 }
-
-export const forgetCommand = (hostId: string, { name, port }: PlannedService): string =>
-  `vedette services forget ${shellWord(hostId)} ${name}:${port}`;
 
 export class ServiceAccess {
   readonly #plan: () => PlannedService;
@@ -119,6 +116,8 @@ export class ServiceAccess {
     if (meant === undefined || other === undefined) return;
     const message = `The user ${other} runs it now, not ${meant}, so it gets no password.`;
     if (trusted === undefined) throw new Refusal(message);
-    throw new Refusal(`${message} If that is intended, run this.`, forgetCommand(this.#ports.hostId, this.#plan()));
+    // Only root on this host may allow that. An operator's `forget` keeps the owner.
+    const remedy = `sudo rm ${shellWord(`${this.#ports.directory}/${fileOf(trusted)}`)}`;
+    throw new Refusal(`${message} If that is intended, run this.`, remedy);
   }
 }

@@ -18,6 +18,12 @@ export function isSuspended(root: string, pid: number | undefined): boolean {
   return (workers.length > 0 ? workers : [pid]).every((one) => /^State:\s+T/m.test(read(one, 'status')));
 }
 
+/** Returns a text that changes when a process runs: its processor time, and how often its main thread has slept. */
+export function activityOf(root: string, pid: number | undefined): string {
+  const times = /\) (?:\S+ ){11}(\d+ \d+)/.exec(readText(`${root}/proc/${pid}/stat`))?.[1];
+  return `${times} ${/^voluntary_ctxt_switches.*/m.exec(readText(`${root}/proc/${pid}/status`))?.[0]}`;
+}
+
 /** True if the kernel has connections at one of these addresses that the server has not accepted. */
 export function hasWaitingClients(root: string, addresses: readonly string[]): boolean {
   const hasSocket = addresses.some((address) => address.startsWith('/'));

@@ -1,6 +1,5 @@
 // Tells which remembered service a found server is. The port names a service, but a server may have none, or move to another.
 import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
 import type { RememberedService } from './plan.ts';
 import type { FoundService } from './scan-host.ts';
 
@@ -75,12 +74,10 @@ export function isSuccessor(
   sightingOf: (port: number) => Sighting | undefined,
 ): boolean {
   if (server.home === before.home) return true;
+  // It has got a page of metrics, whose port now names it.
+  if (server.endpoints?.some((address) => address.endsWith(`:${before.port}`))) return true;
   const sighting = sightingOf(server.port);
-  if (sighting === undefined || sighting.isOld || server.lacksPort || placeOf(server) !== placeOf(before)) return false;
-  const lastAt = sightingOf(before.port)?.lastAt;
-  if (lastAt !== undefined && sighting.firstAt <= lastAt) return false;
-  if (placeOf(server) !== undefined) return true;
-  // An agent of 0.4.0 has not remembered all servers that ran beside one.
-  const isSoon = lastAt === undefined ? before.health === 'up' : sighting.firstAt - lastAt <= limits.services.moveMs;
-  return isSoon && server.owner === before.owner;
+  const isSamePlace = placeOf(server) !== undefined && placeOf(server) === placeOf(before);
+  if (sighting === undefined || sighting.isOld || server.lacksPort || !isSamePlace) return false;
+  return sighting.firstAt > (sightingOf(before.port)?.lastAt ?? Number.NEGATIVE_INFINITY);
 }

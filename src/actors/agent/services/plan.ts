@@ -26,7 +26,7 @@ export interface PlannedService {
   readonly ownersAt: Facts['ownersAt'];
   /** Set if its metrics come another way: the name of an exporter, or SCRAPED. */
   readonly readBy?: string | undefined;
-  /** True if it is remembered, but must be forgotten: it is off, has moved, or is read another way. */
+  /** True if it is remembered, but must be forgotten: it is off, has moved, has lost its container, or is read another way. */
   readonly isLeaving?: boolean;
 }
 
@@ -68,6 +68,7 @@ export interface Facts {
   readonly found: readonly FoundService[];
   readonly remembered: readonly RememberedService[];
   readonly sightings: Sightings;
+  readonly isRemoved: (container?: string) => boolean;
   readonly scraped: readonly ScrapedPort[];
   readonly isOwnHost: (host: string) => boolean;
   /** Tells whether the agent's last try to read a service has failed. */
@@ -151,7 +152,8 @@ function ofKind(known: KnownService, facts: Facts): PlannedService[] {
     const isOff = given.some((other) => other.isOff && (other.port ?? port) === port);
     const server = found.find((other) => other.port === port);
     const hasSuccessor = before !== undefined && found.some((other) => isSuccessor(other, before, sightingOf));
-    const hasMoved = one.found === null && (server !== undefined || hasSuccessor || before?.health === 'moved');
+    const isGone = before?.health === 'moved' || facts.isRemoved(before?.runsIn?.container);
+    const hasMoved = one.found === null && (server !== undefined || hasSuccessor || isGone);
     const isExpected = server !== one.found || stopped.some((other) => isSuccessor(server, other, sightingOf));
     if (isOff && before === undefined) return [];
     // Settings without a port give one password to all usual ports.

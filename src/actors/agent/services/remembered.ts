@@ -17,8 +17,6 @@ export interface Remembered {
   add(service: RememberedService): void;
   /** Keeps the owner of one that was read. */
   remove(service: Named): void;
-  /** Also forgets its owner. */
-  erase(service: Named): void;
   /** Grows when somebody else touches the directory. */
   touches(): number;
 }
@@ -27,6 +25,9 @@ const FORMER = '.former';
 const PROBED = '.probed';
 /** The names in `worked` have these only escaped. */
 const MARKS = { trouble: '=', way: '?', health: '@' };
+
+export const fileOf = (service: RememberedService): string =>
+  idOf(service) + (service.isFormer ? FORMER : service.isProbed ? PROBED : '');
 
 function textOf({ home, owner, runsIn, worked = [], troubles = [], way, health }: RememberedService): string {
   const lines = [home, owner, runsIn?.unit ?? '', runsIn?.container ?? '', ...worked.map(escape)];
@@ -91,7 +92,7 @@ export function rememberedIn(directory: string): Remembered {
   function save(): void {
     succeeds(() => mkdirSync(directory, { recursive: true }));
     for (const [id, service] of unsaved) {
-      const path = `${directory}/${id}${service.isProbed ? PROBED : ''}`;
+      const path = `${directory}/${fileOf(service)}`;
       const text = textOf(service);
       if (readText(path) !== text && !change(() => writeFileSync(path, text))) continue;
       unsaved.delete(id);
@@ -115,10 +116,6 @@ export function rememberedIn(directory: string): Remembered {
       save();
     },
     remove,
-    erase(service) {
-      remove(service);
-      drop(`${directory}/${idOf(service)}${FORMER}`);
-    },
     touches,
   };
 }

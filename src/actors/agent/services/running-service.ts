@@ -5,14 +5,15 @@
 //   scraper ─▶ page ┘   └▶ prober ────────────┘
 //
 // Invariants
-//   1. A service has no series before the agent has seen it work. Afterwards, a failure sets its own `up` metric to 0, and not that of the job.
-//      A server that is full is up, and has the series that say why it refuses.
+//   1. A service has no series before the agent has seen it work. Afterwards, a failure sets its own `up` metric to 0. The job's `up` is 0 only if
+//      a page of metrics cannot be fetched. A server that is full is up, and has the series that say why it refuses.
 //   2. The agent connects only while the service listens, because another program may take its port.
 import { describeError } from '../../../core/errors.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { instanceName } from '../../../core/instances.ts';
 import { limits } from '../../../core/limits.ts';
 import type { HostService } from '../../../core/services/host-service.ts';
+import { ServiceDown } from '../../../core/services/scrape-error.ts';
 import { endsOf, troublesIn } from '../../../core/services/trouble-series.ts';
 import { type ReadFailure, type ServiceEffect, type ServiceEvent, serviceMachine } from '../../../machines/service.ts';
 import type { Inspector } from '../../../streams/inspector.ts';
@@ -21,7 +22,7 @@ import { runMachine, type Running, type Untimed } from '../../../streams/run-mac
 import { readText } from '../host/files.ts';
 import { createProblemLog } from '../problem-log.ts';
 import type { ScrapedTarget } from '../scrape/running-target.ts';
-import { type AccessPorts, forgetCommand, ServiceAccess } from './access.ts';
+import { type AccessPorts, ServiceAccess } from './access.ts';
 import { ExporterPage } from './exporter-page.ts';
 import { isHostChanging } from './host-signs.ts';
 import { idOf, logNameOf, type PlannedService } from './plan.ts';
@@ -34,6 +35,7 @@ import { createSession, type Session } from './session.ts';
 import { type ServiceSnapshot, shownOf } from './shown.ts';
 
 export interface RunningServicePorts extends AccessPorts, ProberPorts {
+  readonly hostId: string;
   readonly inspector: Inspector;
   readonly intervalMs: Millis;
   readonly remembered: Remembered;
@@ -69,6 +71,8 @@ export class RunningService {
   #troubles: readonly string[] | undefined;
   /** All that the last reading depended on. It has the password, so the chart must not get it. */
   #cue = '';
+  /** Set while a remembered server is read ahead of its first scrape. */
+  #firstTry: Promise<unknown> | undefined;
 
   constructor(plan: PlannedService, ports: RunningServicePorts) {
     const { known, remembered, wasRead } = plan;
@@ -78,7 +82,7 @@ export class RunningService {
     this.#access = new ServiceAccess(() => this.#plan, ports);
     this.#session = createSession(known, this.#access, ports.clock);
     this.#prober = new Prober(known.probes ?? [], ports, remembered?.way);
-    this.#exporter = new ExporterPage(ports);
+    this.#exporter = new ExporterPage(ports, this.#access.worked);
     this.#chart = runMachine<typeof serviceMachine, ServiceEffect>(serviceMachine, {
       id: `agent/${ports.hostId}/service/${idOf(plan)}`,
       kind: 'service',
@@ -138,8 +142,9 @@ export class RunningService {
     return this.#plan.server === undefined && this.#state.health !== 'up' ? this.#exporter.lastServer : undefined;
   }
 
-  get hasNewOwner(): boolean {
-    return this.shown.remedy === forgetCommand(this.#ports.hostId, this.#plan);
+  /** True while only an earlier agent knows whether it can be read. */
+  get isUntried(): boolean {
+    return this.#firstTry !== undefined;
   }
 
   get target(): ScrapedTarget {
@@ -171,7 +176,10 @@ export class RunningService {
     if (placeOf(plan.found) !== placeOf(this.#plan.found)) this.#session.close();
     this.#plan = plan;
     if (this.hasTarget) this.#save();
-    if (plan.found !== null && !plan.isLeaving && plan.readBy === undefined) this.#tryUnlessBusy(plan.found);
+    if (plan.found === null || plan.isLeaving || plan.readBy !== undefined || this.isUntried) return;
+    if (this.hasTarget && this.#cue === '' && plan.known.up !== undefined)
+      this.#firstTry = this.#read(plan.found).finally(() => (this.#firstTry = undefined));
+    else this.#tryUnlessBusy(plan.found);
   }
 
   stop(): void {
@@ -259,6 +267,8 @@ export class RunningService {
   }
 
   async *#page(signal: AbortSignal): AsyncIterable<string> {
+    // A session takes one reading at a time.
+    if (this.#state.watch === 'read') await this.#firstTry;
     const { known, isLeaving, readBy } = this.#plan;
     if (isLeaving || readBy !== undefined) {
       // After this last page the target ends, which marks its series as stale. Otherwise its job would count as silent.
@@ -267,7 +277,7 @@ export class RunningService {
       return this.#ports.changed();
     }
     if (known.up === undefined) return yield* this.#pageOfExporter(signal);
-    if (known.page !== undefined && this.#state.watch === 'read') return yield* this.#ownPage(signal);
+    if (known.page !== undefined && this.#state.watch === 'read') return yield* this.#ownPage(known.up, signal);
     const page = await this.#look();
     const earlier = this.#troubles === undefined ? (this.#plan.remembered?.troubles ?? []) : [];
     this.#troubles = troublesIn(page);
@@ -298,7 +308,7 @@ export class RunningService {
     yield* this.#access.open(found, signal).fetchPage();
   }
 
-  async *#ownPage(signal: AbortSignal): AsyncIterable<string> {
+  async *#ownPage(up: string, signal: AbortSignal): AsyncIterable<string> {
     let pieces = 0;
     try {
       for await (const piece of this.#fetch(signal)) {
@@ -309,8 +319,8 @@ export class RunningService {
       this.#readFailed(error);
       this.#dead();
       // 0.4.0 has told this outage by the job's `up`. Another series would tell it again.
-      if (pieces > 0 || this.#plan.remembered?.health === undefined) throw error;
-      yield this.#upLine();
+      if (this.#plan.remembered?.health === undefined) throw error;
+      throw new ServiceDown(this.#plan.name, error, this.#state.health === 'excused' ? [] : [up]);
     }
   }
 
@@ -321,7 +331,8 @@ export class RunningService {
       else this.#dead(trouble);
     } catch (error) {
       this.#readFailed(error);
-      this.#dead();
+      this.#dead(error instanceof ServiceDown ? 'Neither the exporter nor its server answers.' : '');
+      if (error instanceof ServiceDown && this.#state.health === 'excused') error.zeros = [];
       throw error;
     }
   }

@@ -1,5 +1,6 @@
 // Tells in which systemd unit or container a service runs, so that their alerts and its own can be told as one.
 import { cached } from '../../../core/cached.ts';
+import { lastingName } from '../../../core/containers/container.ts';
 import { parseOwnerCgroup } from '../../../core/programs/process-files.ts';
 import { systemUnitOf } from '../../../core/programs/units.ts';
 import type { RunsIn } from '../../../core/services/host-service.ts';
@@ -13,7 +14,7 @@ async function describe(cgroupText: string, listContainers: ListContainers): Pro
   if (container === null) return path === '' ? {} : { unit: systemUnitOf(path) };
   const listed = container.id === '' ? [] : await listContainers();
   const name = listed.find(({ id }) => id === container.id)?.name ?? container.name;
-  return { container: name || container.id.slice(0, SHORT_ID) };
+  return { container: lastingName(name) || container.id.slice(0, SHORT_ID) };
 }
 
 /** One user runs all of Debian's clusters of PostgreSQL, so their sockets look alike. Their units name the files that have their ports. */

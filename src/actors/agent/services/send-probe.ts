@@ -16,6 +16,8 @@ export interface ProbePorts extends Pick<Network, 'connect'> {
 export type Outcome =
   | Verdict
   | { readonly kind: 'silent' | 'unreachable'; readonly cause: string }
+  /** It has begun an answer that the probe does not know, and keeps the connection open. */
+  | { readonly kind: 'stalled' }
   /** It has closed the connection without a byte. */
   | { readonly kind: 'closed' }
   /** It speaks TLS, but not with the agent, which has no certificate. */
@@ -46,7 +48,7 @@ function exchange(socket: Duplex, { probe, hasTls }: Way, timeout: AbortSignal, 
       if (answer.length > answerBytesMax) socket.destroy(new Error('its answer is too long'));
     });
     // This comes before the error with which the timeout closes the socket.
-    whenAborted(timeout, () => end(silent));
+    whenAborted(timeout, () => resolve(answer === '' ? silent : { kind: 'stalled' }));
     if (probe.send !== undefined) socket.write(probe.send, 'latin1');
     if (probe.expect === undefined) socket.end();
   });

@@ -19,6 +19,7 @@ import type { AgentServices } from '../agent.ts';
 import type { ListContainers } from '../host/container-names.ts';
 import { createProblemLog } from '../problem-log.ts';
 import type { FoundTargets } from '../scrape/scraper.ts';
+import { Departures } from './departures.ts';
 import { identified, Sightings } from './identity.ts';
 import { ownersAt } from './owners.ts';
 import { idOf, type PlannedService, planServices, SCRAPED, type ScrapedPort } from './plan.ts';
@@ -90,7 +91,7 @@ function followHost(ports: ServicesPorts) {
   };
 }
 
-/** A server that still listens is then found anew. */
+/** A server that still listens is then found anew. Its owner stays known, so that no other user gets its password. */
 function forget(
   asked: string,
   planned: ReadonlyMap<string, PlannedService>,
@@ -103,9 +104,8 @@ function forget(
   const service = running.get(id);
   if (plan === undefined) return 'unknown';
   if (service === undefined) return 'running';
-  if (service.hasNewOwner) remembered.erase(plan.trusted ?? plan);
-  else if (!service.hasTarget) return 'unknown';
-  else if (!service.hasTrouble) return 'running';
+  if (!service.hasTarget) return 'unknown';
+  if (!service.hasTrouble) return 'running';
   remembered.remove(plan);
   if (remembered.list().some((one) => idOf(one) === idOf(plan) && !one.isFormer))
     throw new Error('the agent cannot write to its data directory');
@@ -132,6 +132,29 @@ const withTies =
   (plan: PlannedService, service: RunningService | undefined) =>
   (how: HostService): HostService => ({ ...how, ...plan.runsIn, ...service?.needs });
 
+/** Null until the remembered servers have been tried. Meanwhile, the brokers keep the last agent's list. */
+function listOf(
+  planned: ReadonlyMap<string, PlannedService>,
+  running: ReadonlyMap<string, RunningService>,
+  { consent }: ServicesPorts,
+): HostService[] | null {
+  function shown(id: string, { name, port, readBy, isLeaving }: PlannedService): HostService[] {
+    if (isLeaving) return [];
+    if (readBy === SCRAPED) return [{ name, port, state: 'read', reason: 'The agent has it as a target already.' }];
+    if (readBy === undefined) return [running.get(id)?.shown ?? { name, port, state: 'found', ...consent }];
+    const exporter = [...planned].find(([, other]) => other.name === readBy && !other.isLeaving);
+    const [how] = exporter === undefined ? [] : shown(...exporter);
+    const isRead = how === undefined || how.state === 'read';
+    return [isRead ? { name, port, state: 'read', reason: `${readBy} reads it.` } : { ...how, name, port }];
+  }
+
+  if ([...running.values()].some(({ isUntried }) => isUntried)) return null;
+  return [
+    ...[...planned].flatMap(([id, one]) => shown(id, one).map(withTies(one, running.get(id)))),
+    ...[...running.values()].flatMap((service) => stoppedServerOf(service, planned)),
+  ];
+}
+
 export function watchServices(ports: ServicesPorts): Services {
   const { clock, root, reading } = ports;
   const stopping = new AbortController();
@@ -143,6 +166,7 @@ export function watchServices(ports: ServicesPorts): Services {
   let scraped: readonly ScrapedPort[] = [];
   const lookAtHost = followHost(ports);
   const sightings = new Sightings();
+  const departures = new Departures();
   let portUnits: PortUnits = {};
   let changed = () => {};
 
@@ -150,15 +174,18 @@ export function watchServices(ports: ServicesPorts): Services {
     if (found === null || stopping.signal.aborted) return;
     const fails = (id: string) => running.get(id)?.shown.reason !== undefined;
     const remembered = reading?.remembered.list() ?? [];
+    const before = planned;
     planned = planServices({
       ...ports,
       found,
       sightings,
       scraped,
       fails,
+      isRemoved: departures.isRemoved,
       remembered,
       ownersAt: (at) => ownersAt(root, at),
     });
+    if (reading === null) departures.notePlans(before, planned, clock.monotonic());
     const wanted = new Map([...planned].filter(([, one]) => one.remembered !== undefined || one.readBy === undefined));
     for (const [id, service] of running) {
       const isForgotten = service.hasTarget && wanted.get(id)?.remembered === undefined;
@@ -176,20 +203,11 @@ export function watchServices(ports: ServicesPorts): Services {
     if (!stopping.signal.aborted) changed();
   }
 
-  function shown(id: string, { name, port, readBy, isLeaving }: PlannedService): HostService[] {
-    if (isLeaving) return [];
-    if (readBy === SCRAPED) return [{ name, port, state: 'read', reason: 'The agent has it as a target already.' }];
-    if (readBy === undefined) return [running.get(id)?.shown ?? { name, port, state: 'found', ...ports.consent }];
-    const exporter = [...planned].find(([, other]) => other.name === readBy && !other.isLeaving);
-    const [how] = exporter === undefined ? [] : shown(...exporter);
-    const isRead = how === undefined || how.state === 'read';
-    return [isRead ? { name, port, state: 'read', reason: `${readBy} reads it.` } : { ...how, name, port }];
-  }
-
   async function round(signal: AbortSignal): Promise<void> {
     const isWaiting = [...running.values()].some(({ shown }) => shown.state !== 'read' || shown.reason !== undefined);
     const host = await lookAtHost(isWaiting, signal);
     const remembered = reading?.remembered.list() ?? [];
+    await departures.noteContainers([...host.found, ...remembered], ports.listContainers);
     portUnits = host.portUnits;
     found = identified(host.found, remembered);
     sightings.note(found, remembered, clock.monotonic());
@@ -203,11 +221,7 @@ export function watchServices(ports: ServicesPorts): Services {
   });
 
   return {
-    list: () =>
-      found && [
-        ...[...planned].flatMap(([id, one]) => shown(id, one).map(withTies(one, running.get(id)))),
-        ...[...running.values()].flatMap((service) => stoppedServerOf(service, planned)),
-      ],
+    list: () => found && (listOf(planned, running, ports)?.concat(departures.stopped) ?? null),
     portUnits: () => portUnits,
     targets: () => [...running.values()].flatMap((service) => (service.hasTarget ? [service.target] : [])),
     forget(name, port) {

@@ -217,7 +217,7 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
       'a server, unit, container or engine that is down, or a full disk',
       'what needs it',
       [],
-      'These are the checks of its ports or of the nginx before it, its replicas, the units or containers that cannot run without it, and the servers whose data is on the disk.',
+      'These are the checks of its ports or of the proxy before it, its replicas, the units or containers that cannot run without it, and the servers whose data is on the disk.',
     ),
     source: (alert, rule) => ((!isAboutCheck(rule) && meansDown(rule)) || isDisk(alert) ? thingKeysOf(alert) : []),
     target: needs,

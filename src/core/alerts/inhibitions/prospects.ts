@@ -76,8 +76,8 @@ export function prospectsOf(outlook: Outlook): Prospect[] {
   const downRules = [...rules.values()].filter((rule) => rule.isBuiltIn && isServiceDown(rule));
   for (const { hostId: host, kind, lastSeen, services } of hosts.values()) {
     if (kind === 'host') add({ rule: 'host-offline', subject: host, host, labels: {} }, lastSeen ?? 0, wait.hostMs);
-    for (const { name, port, state, down } of services) {
-      if (state !== 'read' && !down) continue;
+    for (const { name, port, state, down, downOnly } of services) {
+      if (state !== 'read' && !(down && downOnly)) continue;
       const rule = downRules.find(({ service }) => service === name)?.name ?? 'target-down';
       const labels = { instance: instanceName(host), job: name, port: String(port) };
       add({ rule, subject: `${host} ${name}:${port}`, host, labels }, down ? 0 : now - wait.scrapeMs, wait.serviceMs);

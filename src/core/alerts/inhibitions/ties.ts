@@ -83,7 +83,7 @@ function checkTies({ subject: name }: Tied, rule: Rule, before: Ties, around: Su
   const isBehind =
     meansDown(rule) &&
     (isDown ? verdict.agents.some((vote) => failedWithStatus(vote, 502)) : isNew || before.needs.includes(upstream)) &&
-    portsOfServices(hosts.get(host), ({ name: kind }) => kind === 'nginx').includes(`${port}`);
+    portsOfServices(hosts.get(host), ({ name: kind }) => serviceNamed(kind)?.kind === 'proxy').includes(`${port}`);
   const hasCalled = isDown ? verdict.hasCalled : !isNew && before.lagMs === 0;
   return {
     ...NO_TIES,
@@ -127,6 +127,15 @@ function portOfProgram(host: TiedHost | undefined, program = ''): number | undef
   return other === undefined && !service?.unit && !service?.container ? service?.port : undefined;
 }
 
+/** A database that is listed by its port for clients has only that one. The others of its unit belong to other programs. */
+function otherPortsOf(host: TiedHost | undefined, { name, port }: HostService, unit: string | undefined): string[] {
+  const { kind, ports = [], pagePorts = [] } = serviceNamed(name) ?? {};
+  const ofUnit = portsOfUnit(host, unit);
+  if (kind === 'proxy') return ofUnit;
+  if (!pagePorts.includes(port)) return [];
+  return ofUnit.length > 0 ? ofUnit : ports.map(String).filter((usual) => host?.portUnits?.[usual] === undefined);
+}
+
 function thingTies(alert: Tied, rule: Rule, { hosts, findHost }: Surroundings): Ties {
   const label = (name: string) => findLabel(alert.labels, name);
   const named = (kind: string, ...names: (string | number | undefined)[]) => [
@@ -134,7 +143,7 @@ function thingTies(alert: Tied, rule: Rule, { hosts, findHost }: Surroundings): 
   ];
   const host = hosts.get(alert.host);
   const server = serviceOf(alert, rule, host?.services ?? []);
-  // That alert is about the application. nginx itself works.
+  // That alert is about the application. The proxy itself works.
   const isUpstream = rule.about === 'upstream';
   const service = isUpstream ? undefined : server;
   const container = service?.container ?? label('container.name');
@@ -144,8 +153,7 @@ function thingTies(alert: Tied, rule: Rule, { hosts, findHost }: Surroundings): 
     isUpstream ? undefined : (service?.port ?? label('port')),
     ...(label(isUpstream ? 'upstream_ports' : 'container.ports')?.split(',') ?? []),
     unit || container ? undefined : portOfProgram(host, label('process.executable.name')),
-    // A database has one port. The others of its unit belong to other programs.
-    ...(service === undefined || serviceNamed(service.name)?.kind === 'proxy' ? portsOfUnit(host, unit) : []),
+    ...(service === undefined ? portsOfUnit(host, unit) : otherPortsOf(host, service, unit)),
   ];
   const isProxy = (one: HostService): boolean =>
     isUpstream ? one === server : one.upstreams?.some((port) => ports.includes(`${port}`)) === true;

@@ -100,6 +100,7 @@ export class Scrape {
   /** The beginning of a line that continues in the next piece. */
   #rest = '';
   #failure = '';
+  #zeros: readonly string[] = [];
 
   constructor(options: ScrapeOptions) {
     this.#options = options;
@@ -142,7 +143,9 @@ export class Scrape {
     yield* each(lines, LINE_UNITS, (line) => this.#readLine(line));
   }
 
-  fail(reason: string): void {
+  /** @param zeros further series that are 0, like `up`. */
+  fail(reason: string, zeros: readonly string[] = []): void {
+    this.#zeros = zeros;
     this.#failure = reason;
   }
 
@@ -167,6 +170,7 @@ export class Scrape {
         scrape_series_added: isUp ? this.#added : 0,
       }),
       ...(!isUp && namesError && { [errorSeries(this.problems[0] ?? '')]: 1 }),
+      ...Object.fromEntries(this.#zeros.map((series) => [series, 0])),
     };
     const written = new Set<Series>();
     for (const [name, value] of Object.entries(isBare ? {} : own)) {

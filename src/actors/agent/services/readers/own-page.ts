@@ -8,7 +8,7 @@ const FIRST_CHARACTERS = 200;
 const EXPORTER_CHARACTERS = 100_000;
 
 /** Matches the line of a page that says that a server is down. */
-export const downLine = (up: string): RegExp => new RegExp(`^${up}(?:\\{.*\\})? 0(?:\\.0)?\\n`, 'm');
+const downLine = (up: string): RegExp => new RegExp(`^${up}(?:\\{.*\\})? 0(?:\\.0)?\\n`, 'm');
 
 function pageOf(process: ServiceProcess, { listeners, userName }: HostView, { page }: KnownService): Located[] {
   if (page === undefined) return [];
