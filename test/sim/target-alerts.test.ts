@@ -382,7 +382,7 @@ test('a found Caddy that stops has `up` 0, and is one message before, during and
         for (const body of bodies)
           cluster
             .broker(id)
-            .service.write({ body }, { forwarded: false, remoteAddress: '' })
+            .service.write({ body, format: vedette.v1.WriteFormat.REMOTE_WRITE_2 }, CALL)
             .catch(() => {});
       },
     },

@@ -756,6 +756,7 @@ test('a program with its own page is scraped, or told how to turn it on', async 
   host.run(2, 7, 'caddy', 'caddy run');
   host.listen(2019, 7);
   host.servers.set('http://127.0.0.1:2019/metrics', () => '<html>');
+  host.servers.set('127.0.0.1:2019', () => 'HTTP/1.1 200 OK');
   await host.pass(10);
   assert.equal(host.states(), ['caddy 2019 refused', 'haproxy 80 refused']);
   assert.not.ok(host.asked.includes('127.0.0.1:80'));
@@ -979,6 +980,7 @@ test('two versions of PHP-FPM are watched apart, although the agent may not use 
 test('a temporary server and a moved port are no outage, but the end of one of two servers is', async () => {
   const host = makeHost();
   for (const port of [6379, 6380]) host.redis(port, () => NOAUTH);
+  for (const pid of [6379, 7777]) host.write(`/proc/${pid}/cgroup`, '0::/\n');
   for (const pid of [6380, 6381]) host.write(`/proc/${pid}/cgroup`, '0::/system.slice/cache.service\n');
   await host.pass(10);
   host.redis(40_000, () => INFO);
@@ -1088,6 +1090,7 @@ test('an exporter replaces only one of two servers on usual ports', async () => 
   for (const port of [27_017, 27_019]) {
     host.run(port, 112, 'mongod', `mongod --port ${port}`);
     host.listen(port, 112);
+    host.servers.set(`127.0.0.1:${port}`, () => '12345678\x01\0\0\0\x01\0\0\0');
   }
   host.run(1, 9, 'mongodb_exporter', 'mongodb_exporter');
   host.listen(9216, 9);

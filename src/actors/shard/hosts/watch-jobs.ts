@@ -182,9 +182,7 @@ function nextJobs(watched: Watched, all: readonly Seen[], record: HostRecord, cl
     const next = nextState(old, seen, { now, arrivedMs, quietForMs: at - last.at, intervalMs });
     if (next === undefined) continue;
     const isDown = isJobDown(seen, old?.isDown === true, all, record, now);
-    // The series of the error ends before the job counts as back.
-    const error = isDown ? seen.error || (old?.error ?? '') : '';
-    const job = { labels, state: next.state, sinceMs: next.sinceMs, isDown, error };
+    const job = { labels, state: next.state, sinceMs: next.sinceMs, isDown, error: isDown ? seen.error : '' };
     jobs.set(key, intervalMs > 0 ? { ...job, intervalMs } : job);
   }
   watched.heard = heard;
