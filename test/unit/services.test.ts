@@ -1169,4 +1169,19 @@ test('a server is down while its container exists, and is forgotten when an engi
   assert.match(await host.scrape(6380), 'redis_up 0');
 });
 
+for (const flag of ['', '--scrape_uri=http://localhost:8081/server-status?auto'])
+  test(`an Apache behind another server is probed unless its exporter names it: ${flag}`, async () => {
+    const host = makeHost();
+    host.listen(80, 0);
+    host.run(2, 33, 'apache2', 'apache2');
+    host.listen(8081, 33);
+    host.run(1, 9, 'apache_exporter', `apache_exporter ${flag}`);
+    host.listen(9117, 9);
+    host.servers.set('http://127.0.0.1:9117/metrics', () => 'apache_up 1\n');
+    await host.pass(20);
+    host.listen(8081, null);
+    await host.pass(10);
+    assert.is((await host.scrape(8081)).includes('apache_up 0'), flag === '');
+  });
+
 test.run();

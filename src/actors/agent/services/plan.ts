@@ -203,7 +203,9 @@ function isMeantBy(
   // One that the agent reads may be alone only because the exporter's server has stopped.
   const isAlone = !wasRead && !all.some((other) => other.known === known && other !== service);
   const usual = known.ports.find((one) => all.some((other) => other.known === known && other.port === one));
-  return isAlone || port === usual;
+  // By default, the exporter asks the usual port, and may take any program there for its server: nginx for Apache.
+  const mayBeMisled = !known.load && !known.page && facts.ownersAt(`127.0.0.1:${known.ports[0]}`).length > 0;
+  return (isAlone && !mayBeMisled) || port === usual;
 }
 
 function readBy(service: PlannedService, all: readonly PlannedService[], facts: Facts): string | undefined {

@@ -14,7 +14,7 @@ function pageOf(process: ServiceProcess, { listeners, userName }: HostView, { pa
   if (page === undefined) return [];
   const told = /-web\.listen-address[= ]\S*:(\d+)/.exec(process.title)?.[1];
   const path = /-web\.telemetry-path[= ](\/[\w./-]*)/.exec(process.title)?.[1] ?? '/metrics';
-  const reads = /-(?:redis\.addr|memcached\.address)(?:=| (?!-)|$)(\S*)/.exec(process.title)?.[1];
+  const reads = /-(?:redis\.addr|memcached\.address|scrape_uri)(?:=| (?!-)|$)(\S*)/.exec(process.title)?.[1];
   const own = listenersOf(process, listeners);
   const ports = told === undefined ? page.ports : [Number(told)];
   const [at] = ports.flatMap((port) => own.filter((one) => one.port === port));
