@@ -152,7 +152,8 @@ test('the busiest programs lead to their host, whose table follows the cursor in
   await page.goto(`${cluster.url}/top`);
   await page.getByRole('button', { name: 'Programs' }).click();
   await page.getByRole('button', { name: 'Total' }).click();
-  await page.locator('.race li', { hasText: /postgres.*4 hosts/ }).waitFor();
+  // The real host is a fifth while another test runs PostgreSQL.
+  await page.locator('.race li', { hasText: /postgres.*[45] hosts/ }).waitFor();
   await page.getByRole('button', { name: 'On each host' }).click();
   await page.locator('.race li', { hasText: /convert shop\s*web-3/ }).click();
   const first = page.locator('.moment tbody tr').first();

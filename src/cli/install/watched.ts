@@ -23,6 +23,7 @@ function choicesText(given: Values): string {
     value === 'on' ? values.switch(flag) : values.text(flag) === value,
   );
   const missing = WATCHED_BY_ALL.filter((one) => !added.includes(one) && !values.isSet(one.flag));
+  const isBasic = given.isSet('watch') && given.text('watch') === 'basic';
   const hasContainers = isOn(values, 'containers');
   const sendsLines = values.switch('journal') || Boolean(values.optional('logs'));
   const watched = [
@@ -35,6 +36,9 @@ function choicesText(given: Values): string {
   const lines = [
     `The agent watches ${listed(watched.filter((what) => what !== false))}.`,
     missing.length > 0 && `To add ${listed(missing.map(({ what }) => what))}: sudo vedette install agent --watch all`,
+    isBasic &&
+      added.length > 0 &&
+      `--watch basic does not override ${listed(added.map(({ flag, value }) => `--${flag} ${value}`))}.`,
     !sendsLines && 'No text of logs leaves this host. With --journal, alerts have the last lines of what has failed.',
     `Rights: it runs as the user ${serviceUser('agent')}, and changes no server.`,
     sendsLines && `  It has the group ${JOURNAL_GROUP}, and sends log lines.`,

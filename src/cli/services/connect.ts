@@ -32,7 +32,6 @@ const PLANNERS: ReadonlyMap<string, Planner> = new Map<(typeof CONNECTABLE)[numb
   ['redis', planRedis],
   ['nginx', planNginx],
 ]);
-const OTHER_NAMES: Readonly<Record<string, string>> = { postgres: 'postgresql', mariadb: 'mysql', valkey: 'redis' };
 /** The agent needs a look at the host, and then a reading. */
 const READ_MS = 60_000;
 
@@ -64,8 +63,7 @@ async function readingAgent(): Promise<Values> {
 /** @param words each is NAME or NAME:PORT. */
 function chosen(all: readonly HostService[], words: readonly string[]): readonly HostService[] {
   const named = words.flatMap((word) => {
-    const meant = word.toLowerCase().replace(/^\w+/, (name) => OTHER_NAMES[name] ?? name);
-    const some = all.filter((service) => [service.name, nameOf(service)].includes(meant));
+    const some = all.filter((service) => [service.name, nameOf(service)].includes(word));
     if (some.length > 0) return some;
     const found = all.map(nameOf).join(', ') || 'no service';
     throw invalidArgument('words', `there is no ${JSON.stringify(word)} on this host; the agent has found ${found}`);

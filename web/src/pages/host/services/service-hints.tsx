@@ -29,8 +29,10 @@ function hintsOf(all: readonly Found[]) {
     const names = LIST.format(group.map((one) => titleOf(one, all)));
     const verb = state === 'refused' ? 'cannot be read' : group.length === 1 ? 'runs here' : 'run here';
     const reasons = new Set(group.flatMap(({ reason }) => reason ?? []));
+    const named = group.flatMap((one) => (one.reason ? `${titleOf(one, all)}: ${one.reason}` : []));
+    const reason = (reasons.size > 1 ? named : [...reasons]).join(' ');
     const text = downOnly ? `Only outages of ${names} are watched.` : `${names} ${verb}.`;
-    return { state: downOnly ? 'down-only' : state, remedy, text, reason: [...reasons].join(' ') };
+    return { state: downOnly ? 'down-only' : state, remedy, text, reason };
   });
 }
 
@@ -42,7 +44,8 @@ export function ServiceHints(props: { hostId: string; services: readonly Found[]
         {(one) => (
           <div class="card service-hint" data-state="down">
             <p>
-              <b>{titleOf(one(), props.services)} is down.</b> <span class="muted">Was it removed on purpose?</span>
+              <b>{titleOf(one(), props.services)} is down.</b>{' '}
+              <span class="muted">{one().reason} If that is on purpose, forget it.</span>
             </p>
             <ForgetService host={props.hostId} name={one().name} port={one().port} />
           </div>
