@@ -1068,6 +1068,7 @@ test('an nginx without a status page tells that its upstream has stopped', async
   await host.pass(0);
   host.listen(3000, null);
   assert.match(await host.scrape(80), /nginx_up 1\n.*\nnginx_upstream_down/);
+  assert.match(rememberedIn(host.directory).list()[0]?.troubles?.join() ?? '', 'nginx_upstream_down');
   assert.equal(host.sent, []);
 });
 
@@ -1169,19 +1170,23 @@ test('a server is down while its container exists, and is forgotten when an engi
   assert.match(await host.scrape(6380), 'redis_up 0');
 });
 
-for (const flag of ['', '--scrape_uri=http://localhost:8081/server-status?auto'])
-  test(`an Apache behind another server is probed unless its exporter names it: ${flag}`, async () => {
-    const host = makeHost();
-    host.listen(80, 0);
-    host.run(2, 33, 'apache2', 'apache2');
-    host.listen(8081, 33);
-    host.run(1, 9, 'apache_exporter', `apache_exporter ${flag}`);
-    host.listen(9117, 9);
-    host.servers.set('http://127.0.0.1:9117/metrics', () => 'apache_up 1\n');
-    await host.pass(20);
-    host.listen(8081, null);
-    await host.pass(10);
-    assert.is((await host.scrape(8081)).includes('apache_up 0'), flag === '');
-  });
+test('a server that hangs or stops is down, although its exporter reads another program', async () => {
+  const host = makeHost();
+  host.run(2, 33, 'apache2', 'apache2');
+  host.listen(8081, 33);
+  host.run(1, 9, 'apache_exporter', 'apache_exporter');
+  host.listen(9117, 9);
+  host.servers.set('http://127.0.0.1:9117/metrics', () => 'apache_up 1\n');
+  await host.pass(20);
+  for (let reading = 0; reading < 2; reading++) assert.is(await host.scrape(9117), 'apache_up 1\n');
+  host.hanging.add('127.0.0.1:8081');
+  assert.is(await scrapeSlowly(host, 9117), 'apache_up 0\n');
+  host.listen(8081, null);
+  await host.pass(10);
+  assert.is(await host.scrape(9117), 'apache_up 0\n');
+  assert.is(host.services.forget?.('apache', 8081), 'forgotten');
+  await host.pass(10);
+  for (let reading = 0; reading < 2; reading++) assert.is(await host.scrape(9117), 'apache_up 1\n');
+});
 
 test.run();

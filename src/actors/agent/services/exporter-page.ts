@@ -1,10 +1,10 @@
 // Passes on the page of an exporter. Many exporters hang or end together with their server. That is one outage, and it is the server's.
+// Others read the wrong program, or a cache. So the agent probes the server, and sets their `up` metric to 0 while it is down.
 import { limits } from '../../../core/limits.ts';
 import { ServiceDown } from '../../../core/services/scrape-error.ts';
+import { isSuspended } from './host-signs.ts';
 import type { PlannedService } from './plan.ts';
 import { Prober, type ProberPorts } from './prober.ts';
-
-const LINE_LENGTH = 1_000;
 
 export class ExporterPage {
   readonly #ports: ProberPorts;
@@ -12,7 +12,6 @@ export class ExporterPage {
   readonly #series: Set<string>;
   /** Without one, its server may be on another host. */
   lastServer: PlannedService | undefined;
-  /** Exists while the exporter fails. */
   #prober: Prober | undefined;
 
   /** @param series outlasts the agent. */
@@ -25,36 +24,45 @@ export class ExporterPage {
   async *read(pieces: AsyncIterable<string>, plan: () => PlannedService): AsyncGenerator<string, string> {
     const { exportedUp: up, exports = '' } = plan().known;
     this.lastServer = plan().server ?? this.lastServer;
+    const isDown = plan().server?.remembered === undefined && (await this.#isServerDown(plan(), false));
     const values = new Map<string, number>();
-    let lastLine = '';
+    function note(line: string, series: string, value: string): string {
+      if (values.size < limits.services.upSeriesMax) values.set(series, Number(value));
+      return isDown ? `${series} 0` : line;
+    }
+    const checked = (lines: string): string =>
+      up === undefined ? lines : lines.replace(new RegExp(`^(${up}(?:\\{.*\\})?) (\\S+)$`, 'gm'), note);
+    let rest = '';
     try {
       for await (const piece of pieces) {
-        const text = lastLine + piece;
-        const lines = up === undefined ? [] : text.matchAll(new RegExp(`^(${up}(?:\\{.*\\})?) (\\S+)\\n`, 'gm'));
-        for (const [, series = '', value] of lines)
-          if (values.size < limits.services.upSeriesMax) values.set(series, Number(value));
-        lastLine = text.slice(text.lastIndexOf('\n') + 1).slice(0, LINE_LENGTH);
-        yield piece;
+        const text = rest + piece;
+        const end = rest.length > limits.scrape.lineSizeMax ? text.length : text.lastIndexOf('\n') + 1;
+        rest = text.slice(end);
+        yield checked(text.slice(0, end));
       }
+      yield checked(rest);
     } catch (error) {
-      if (!(await this.#isServerDown(plan()))) throw error;
+      if (!isDown && !(await this.#isServerDown(plan(), true))) throw error;
       // A server that the agent watches itself has its own series.
       throw new ServiceDown(exports, error, plan().server?.remembered === undefined ? [...this.#series] : []);
     }
-    this.#prober = undefined;
     if (this.lastServer !== undefined) {
       this.#series.clear();
       for (const series of values.keys()) this.#series.add(series);
     }
-    return [...values.values()].includes(0) ? `The exporter answers, but cannot read its server: ${up} is 0.` : '';
+    if ([...values.values()].includes(0)) return `The exporter answers, but cannot read its server: ${up} is 0.`;
+    return isDown ? 'The exporter answers, but its server on this host does not.' : '';
   }
 
-  /** True only if a series will say so. Otherwise `target-down` must tell the outage. */
-  async #isServerDown({ server }: PlannedService): Promise<boolean> {
+  /** True only if a series can say so. Otherwise `target-down` must tell the outage. @param hasFailed true if the exporter has. */
+  async #isServerDown({ server, serverPorts }: PlannedService, hasFailed: boolean): Promise<boolean> {
     if (server?.remembered === undefined && this.#series.size === 0) return false;
-    if (!server?.found) return true;
-    const prober = (this.#prober ??= new Prober(server.known.probes ?? [], this.#ports, server.remembered?.way));
+    if (!server?.found) return !serverPorts.some((port) => port === (this.lastServer?.port ?? port));
+    const { probes = [] } = server.known;
+    // A probe that begins a login would show in the exporter's figures, such as Aborted_connects.
+    if (!hasFailed && probes.some(({ spare }) => spare)) return isSuspended(this.#ports.root, server.found.pid);
+    const prober = (this.#prober ??= new Prober(probes, this.#ports, server.remembered?.way));
     const { kind } = await prober.ask(server.found);
-    return kind !== 'up';
+    return hasFailed ? kind !== 'up' : kind === 'down' && prober.way !== undefined;
   }
 }

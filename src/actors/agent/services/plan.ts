@@ -19,6 +19,8 @@ export interface PlannedService {
   readonly settleReadings: number;
   /** For an exporter, the server of this host that it reads. */
   readonly server?: PlannedService | undefined;
+  /** For an exporter, the ports of all servers of its kind that run. */
+  readonly serverPorts: readonly number[];
   /** Its file, if it was read or probed. */
   readonly remembered: RememberedService | undefined;
   /** The server that its password is meant for, as it was first read. */
@@ -172,6 +174,7 @@ function ofKind(known: KnownService, facts: Facts): PlannedService[] {
         runsIn,
         wasRead: before !== undefined && !before.isProbed,
         settleReadings: isExpected ? 0 : settleReadingsOf(server, sightingOf(port)),
+        serverPorts: facts.found.flatMap((other) => (other.known.name === known.exports ? other.port : [])),
         remembered: before,
         trusted,
         ownersAt,
@@ -203,9 +206,7 @@ function isMeantBy(
   // One that the agent reads may be alone only because the exporter's server has stopped.
   const isAlone = !wasRead && !all.some((other) => other.known === known && other !== service);
   const usual = known.ports.find((one) => all.some((other) => other.known === known && other.port === one));
-  // By default, the exporter asks the usual port, and may take any program there for its server: nginx for Apache.
-  const mayBeMisled = !known.load && !known.page && facts.ownersAt(`127.0.0.1:${known.ports[0]}`).length > 0;
-  return (isAlone && !mayBeMisled) || port === usual;
+  return isAlone || port === usual;
 }
 
 function readBy(service: PlannedService, all: readonly PlannedService[], facts: Facts): string | undefined {

@@ -39,7 +39,7 @@ export interface RunningServicePorts extends AccessPorts, ProberPorts {
   readonly inspector: Inspector;
   readonly intervalMs: Millis;
   readonly remembered: Remembered;
-  /** Called when the service is watched more closely than before, or is forgotten. */
+  /** Called when the service is watched more closely than before, has a trouble, or is forgotten. */
   readonly changed: () => void;
 }
 
@@ -281,6 +281,8 @@ export class RunningService {
     const page = await this.#look();
     const earlier = this.#troubles === undefined ? (this.#plan.remembered?.troubles ?? []) : [];
     this.#troubles = troublesIn(page);
+    // That saves them. The next agent must end these series, even if this is the last page.
+    if (this.#troubles.length > 0) this.#ports.changed();
     yield this.#upLine() + page + endsOf(earlier, this.#troubles);
   }
 

@@ -1,4 +1,5 @@
 // Exporters, and all programs without a reader of their own. The scraper reads their /metrics; this only checks that there is such a page.
+import { serviceNamed } from '../../../../core/services/catalog.ts';
 import { addressOf, listenersOf, type ServiceProcess } from '../../../../core/services/listeners.ts';
 import { findServer } from '../find-server.ts';
 import { type HostView, type KnownService, type Located, type Reader, Refusal } from '../reader.ts';
@@ -24,10 +25,11 @@ function pageOf(process: ServiceProcess, { listeners, userName }: HostView, { pa
   return [{ port: at.port, address, endpoints: [addressOf(at)], owner: userName(at.uid), remedy: page.setup, reads }];
 }
 
-function whyNoFigures({ page, exporter }: KnownService): string {
-  if (page === undefined) return `Its figures need ${exporter ?? 'an exporter'}.`;
+function whyNoFigures({ name, page, exporter }: KnownService): string {
+  if (page === undefined) return `For its figures, install and start ${exporter ?? 'an exporter'}. The agent finds it.`;
+  const loss = serviceNamed(name)?.kind === 'proxy' ? ', so a dead backend is not seen' : '';
   const step = page.setup?.startsWith('sudo ') ? 'run this' : 'add this to its configuration, and restart it';
-  return `It serves no metrics on port ${page.ports[0]}${page.setup === undefined ? '' : `; ${step}`}.`;
+  return `It serves no metrics on port ${page.ports[0]}${loss}${page.setup === undefined ? '' : `; ${step}`}.`;
 }
 
 export const ownPage: Reader = {
