@@ -48,6 +48,7 @@ export default ({ production = false }) => ({
   ignoreBinaries: [
     'cc',
     'ip',
+    'setsid',
     'docker-compose',
     'dpkg-deb',
     'taskset',

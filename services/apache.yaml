@@ -35,7 +35,7 @@ rules:
     like: nearly-full
     promql: ${USED}
     words: Apache uses more than {share} of its workers
-    message: '{service} uses {value} of its workers'
+    message: "{service} uses {value} of its workers"
     why: At MaxRequestWorkers new clients wait. Its page server-status shows what the workers do. Look for a slow application or slow clients.
     fires:
       apache_scoreboard{state="reply"}: 136
@@ -60,7 +60,7 @@ charts:
     onAxis: [workers-full]
   Workers:
     lines:
-      '{{state}}': apache_scoreboard{state=~"idle|read|reply|keepalive|closing|logging|graceful_stop"}
+      "{{state}}": apache_scoreboard{state=~"idle|read|reply|keepalive|closing|logging|graceful_stop"}
   Response time:
     unit: s
     lines:

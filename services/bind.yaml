@@ -9,7 +9,7 @@ otherPorts: [953, 8053]
 probes:
   # A DNS header with the opcode STATUS and no question. The server answers "not implemented", asks no other server, and logs nothing.
   - send: "\x00\x0cvd\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00"
-    expect: '^..vd'
+    expect: "^..vd"
 exporter: { name: bind, port: 9119 }
 prefix: bind_
 up: bind_up
@@ -39,7 +39,7 @@ rules:
     threshold: 0.8
     recover: 0.5
     words: BIND answers more than {share} of its queries with SERVFAIL
-    message: '{service} fails {value} of its queries'
+    message: "{service} fails {value} of its queries"
     why: Its clients get SERVFAIL. Look in its log for servers that it cannot reach, an expired zone, or DNSSEC errors from a wrong clock.
     fires:
       bind_responses_total{result="SERVFAIL"}: 0+95x8
@@ -53,7 +53,7 @@ charts:
   Answers:
     unit: /s
     lines:
-      '{{result}}': rate(bind_responses_total)
+      "{{result}}": rate(bind_responses_total)
     rules: [down, queries-fail]
   Waiting clients:
     lines:

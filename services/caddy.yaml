@@ -47,7 +47,7 @@ rules:
     about: upstream
     holdsBack: [upstream-unhealthy, files-full]
     words: All upstreams are unhealthy, or most requests to a server of Caddy get 502, 503 or 504
-    message: '{service} answers with errors: an application behind it is not available'
+    message: "{service} answers with errors: an application behind it is not available"
     why: Visitors get 502, 503 or 504. Start the application. The log of Caddy has its address.
     fires:
       - caddy_reverse_proxy_upstreams_healthy{upstream="127.0.0.1:3001"}: 1 0
@@ -70,7 +70,7 @@ rules:
     for: 3m
     about: upstream
     words: An upstream fails its health check
-    message: '{service} has lost its upstream {labels.upstream}'
+    message: "{service} has lost its upstream {labels.upstream}"
     why: If its site has no other upstream, visitors get 503. Start it. If you have removed it, restart Caddy.
     fires:
       caddy_reverse_proxy_upstreams_healthy{upstream="127.0.0.1:3001"}: 0
@@ -85,7 +85,7 @@ rules:
     for: 3m
     means: behind
     words: Caddy has rejected its new configuration
-    message: '{service} has rejected its new configuration, and runs with the old one'
+    message: "{service} has rejected its new configuration, and runs with the old one"
     why: It may not come back after a restart. Its log has the error. Correct that, and run `caddy reload --force`.
     fires: { caddy_config_last_reload_successful: 1 0 }
     # Somebody corrects the mistake at once.
@@ -97,7 +97,7 @@ rules:
     # Many programs have the first two metrics.
     promql: process_open_fds / (process_max_fds > 0) and on (instance, job, port) caddy_admin_http_requests_total
     words: Caddy uses more than {share} of the files that it may open
-    message: '{service} uses {value} of the files that it may open'
+    message: "{service} uses {value} of the files that it may open"
     why: Each connection needs a file, so at the limit it accepts no clients. Look for a slow application behind it, or raise LimitNOFILE.
     fires:
       process_open_fds: 950
@@ -114,7 +114,7 @@ charts:
   Responses:
     unit: /s
     lines:
-      '{{code}}': max by (code) (sum by (code, handler) (rate(caddy_http_request_duration_seconds_count)))
+      "{{code}}": max by (code) (sum by (code, handler) (rate(caddy_http_request_duration_seconds_count)))
     rules: [down, upstream-down]
   Response time:
     unit: s

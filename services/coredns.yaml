@@ -4,11 +4,11 @@ programs: [coredns]
 ports: [53]
 # The plugins health and ready.
 otherPorts: [8080, 8181]
-page: { ports: [9153], setup: 'prometheus 127.0.0.1:9153' }
+page: { ports: [9153], setup: "prometheus 127.0.0.1:9153" }
 probes:
   # A DNS header with the opcode STATUS and no question. The server answers "not implemented", asks no other server, and logs nothing.
   - send: "\x00\x0cvd\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00"
-    expect: '^..vd'
+    expect: "^..vd"
 prefix: coredns_
 up: coredns_up
 
@@ -30,7 +30,7 @@ rules:
     promql: rate(coredns_forward_healthcheck_broken_total[150s]) > 0 and changes(coredns_forward_healthcheck_broken_total[6m]) > 3
     about: upstream
     words: Queries keep finding no healthy upstream
-    message: '{service} cannot resolve names: the servers that it forwards them to do not answer'
+    message: "{service} cannot resolve names: the servers that it forwards them to do not answer"
     why: Its clients get SERVFAIL for names that are not in its cache. Check the servers after `forward` in the Corefile, and the network to them.
     fires: { coredns_forward_healthcheck_broken_total: 0+15x8 }
     # The upstream restarts.
@@ -40,7 +40,7 @@ charts:
   Answers:
     unit: /s
     lines:
-      '{{rcode}}': sum by (rcode) (rate(coredns_dns_responses_total))
+      "{{rcode}}": sum by (rcode) (rate(coredns_dns_responses_total))
     rules: [down, upstreams-down]
   Response time:
     unit: s

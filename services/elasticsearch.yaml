@@ -19,7 +19,7 @@ metrics:
   elasticsearch_cluster_health_unassigned_shards: unassigned shards
   elasticsearch_indices_search_query_total: searches
   elasticsearch_indices_indexing_index_total: indexed documents
-gauges: ['elasticsearch_thread_pool_(active|largest|queue|threads)_count']
+gauges: ["elasticsearch_thread_pool_(active|largest|queue|threads)_count"]
 
 rules:
   down:
@@ -42,7 +42,7 @@ rules:
     for: 2m
     needsDisk: true
     words: A cluster of Elasticsearch lacks a primary shard
-    message: '{service} cannot reach some of its data: the cluster {labels.cluster} is red'
+    message: "{service} cannot reach some of its data: the cluster {labels.cluster} is red"
     why: Searches miss documents, and writes to those shards fail. GET _cluster/allocation/explain has the reason.
     fires: { 'elasticsearch_cluster_health_status{cluster="shop",color="red"}': 1 }
     # A single node opens its shards after a restart.
@@ -59,7 +59,8 @@ charts:
       rejected: sum(rate(elasticsearch_thread_pool_rejected_count))
     rules: [down]
   Shards:
-    lines: { active: elasticsearch_cluster_health_active_shards, unassigned: elasticsearch_cluster_health_unassigned_shards }
+    lines:
+      { active: elasticsearch_cluster_health_active_shards, unassigned: elasticsearch_cluster_health_unassigned_shards }
     rules: [cluster-red]
   Heap:
     unit: By

@@ -4,7 +4,7 @@ kind: database
 programs: [etcd]
 ports: [2379]
 otherPorts: [2380, 2381]
-page: { ports: [2381, 2379], setup: '--listen-metrics-urls http://127.0.0.1:2381' }
+page: { ports: [2381, 2379], setup: "--listen-metrics-urls http://127.0.0.1:2381" }
 probes:
   # A plain port has the page, so only a port with TLS is probed. That logs each client without a certificate.
   - send: "GET /version HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
@@ -31,7 +31,7 @@ rules:
     promql: etcd_server_has_leader == 0
     holdsBack: [writes-hang, member-late, disk-slow]
     words: A member of etcd has no leader
-    message: '{service} refuses requests: it has no leader'
+    message: "{service} refuses requests: it has no leader"
     why: It needs a majority of the members. Start those that have stopped, and look at the network between them.
     fires: { etcd_server_has_leader: 1 0 }
     # An election.
@@ -46,7 +46,7 @@ rules:
       (${USED} > 0.999 or changes(${REFUSED}[5m]) > 2 and ${REFUSED} > ${REFUSED} offset 70s)
     holdsBack: [database-full, member-late]
     words: etcd has reached its quota, or refuses writes again and again
-    message: '{service} refuses writes'
+    message: "{service} refuses writes"
     why: If `etcdctl alarm list` shows NOSPACE, run `etcdctl compact`, `etcdctl defrag` and `etcdctl alarm disarm`. Otherwise look at its log.
     fires:
       - { etcd_mvcc_db_total_size_in_bytes: 9486336, etcd_server_quota_backend_bytes: 8e6 }
@@ -62,7 +62,7 @@ rules:
     like: nearly-full
     promql: ${USED}
     words: etcd uses more than {share} of its quota
-    message: 'The database of {service} uses {value} of its quota'
+    message: "The database of {service} uses {value} of its quota"
     why: At the quota, the whole cluster refuses writes. Run `etcdctl compact` and `etcdctl defrag`, and set --auto-compaction-retention.
     fires: { etcd_mvcc_db_total_size_in_bytes: 19e8, etcd_server_quota_backend_bytes: 2147483648 }
     quiet: { etcd_mvcc_db_total_size_in_bytes: 19e8, etcd_server_quota_backend_bytes: -1 }
@@ -76,7 +76,7 @@ rules:
     needsDisk: true
     holdsBack: [member-late, disk-slow]
     words: Writes wait in etcd, and none is applied
-    message: 'Writes hang in {service}'
+    message: "Writes hang in {service}"
     why: Its clients time out. Look for a disk that hangs, or a long defragmentation.
     fires: { etcd_server_proposals_pending: 12, etcd_server_proposals_applied_total: 500, etcd_server_has_leader: 1 }
     quiet:
@@ -92,7 +92,7 @@ rules:
     means: behind
     holdsBack: [disk-slow]
     words: A member of etcd has more than {n} changes left to apply
-    message: '{service} is {value} changes behind'
+    message: "{service} is {value} changes behind"
     why: Its clients wait, and at 5,000 it refuses writes. Look for a slow disk, or for large requests in its log.
     fires: { etcd_server_proposals_committed_total: 9000+900x12, etcd_server_proposals_applied_total: 7000+800x12 }
     # It catches up after a restart.
@@ -107,7 +107,7 @@ rules:
     recover: 0.05
     for: 5m
     words: etcd needs more than {n} s to save a change
-    message: '{service} waits {value} for its disk at each write'
+    message: "{service} waits {value} for its disk at each write"
     why: Writes are slow, and late heartbeats cause elections. Find out what else uses the disk, or give etcd its own.
     fires: { etcd_disk_wal_fsync_duration_seconds_sum: 0+12x26, etcd_disk_wal_fsync_duration_seconds_count: 0+40x26 }
     # An idle server has one slow write.
@@ -116,7 +116,8 @@ rules:
 charts:
   Requests:
     unit: /s
-    lines: { reads: rate(etcd_mvcc_range_total), writes: rate(etcd_mvcc_put_total), deletions: rate(etcd_mvcc_delete_total) }
+    lines:
+      { reads: rate(etcd_mvcc_range_total), writes: rate(etcd_mvcc_put_total), deletions: rate(etcd_mvcc_delete_total) }
     rules: [down, refuses-writes]
   Database:
     unit: By

@@ -60,7 +60,7 @@ rules:
     about: upstream
     holdsBack: [server-down, refuses-connections, connections-full, requests-wait]
     words: A backend that has clients has no working server, or most connections to it fail
-    message: '{service} cannot reach its backend {labels.proxy} {labels.backend}'
+    message: "{service} cannot reach its backend {labels.proxy} {labels.backend}"
     why: Its clients get 503, or lose their connection. Start the servers of the backend. The log of HAProxy says how they fail.
     fires:
       - haproxy_backend_status{proxy="shop",state="UP"}: 1 0
@@ -91,7 +91,7 @@ rules:
     for: 3m
     about: upstream
     words: A server that has had clients since the last reload fails its health check
-    message: '{service} has lost the server {labels.server} of its backend {labels.proxy} {labels.backend}'
+    message: "{service} has lost the server {labels.server} of its backend {labels.proxy} {labels.backend}"
     why: The other servers carry its load. Start it, or put it in maintenance. The log of HAProxy says how its check fails.
     fires:
       - haproxy_server_status{proxy="shop",server="app1",state="DOWN"}: 1
@@ -119,7 +119,7 @@ rules:
     for: 70s
     holdsBack: [connections-full, requests-wait]
     words: HAProxy or one of its frontends uses more than {share} of maxconn
-    message: '{service} is full, and new clients wait at its frontend {labels.proxy} {labels.frontend}'
+    message: "{service} is full, and new clients wait at its frontend {labels.proxy} {labels.frontend}"
     why: At maxconn it accepts no connections. Look for a slow backend or slow clients, or raise maxconn.
     fires:
       - haproxy_frontend_current_sessions{proxy="web"}: 2000
@@ -136,7 +136,7 @@ rules:
     like: nearly-full
     promql: max without (proxy, frontend) (${FRONTEND_USED} or ${PROCESS_USED})
     words: HAProxy or one of its frontends uses more than {share} of maxconn
-    message: '{service} uses {value} of its connections'
+    message: "{service} uses {value} of its connections"
     why: At maxconn new clients wait. Look for a slow backend or slow clients, or raise maxconn.
     fires:
       - haproxy_frontend_current_sessions{proxy="web"}: 1800
@@ -153,7 +153,7 @@ rules:
     for: 3m
     means: behind
     words: Requests wait in the queue of a backend
-    message: 'Requests to {service} wait for its backend {labels.proxy} {labels.backend}'
+    message: "Requests to {service} wait for its backend {labels.proxy} {labels.backend}"
     why: All its servers are at their maxconn. After `timeout queue` a client gets 503. Find out why they are slow, or add a server.
     fires:
       - haproxy_backend_current_queue{proxy="shop"}: 14
@@ -166,26 +166,26 @@ charts:
   Responses:
     unit: /s
     lines:
-      '{{code}}': sum by (code) (rate(haproxy_frontend_http_responses_total))
+      "{{code}}": sum by (code) (rate(haproxy_frontend_http_responses_total))
     rules: [down, backend-down]
   Connections:
     lines:
-      '{{proxy}}{{frontend}}': haproxy_frontend_current_sessions
+      "{{proxy}}{{frontend}}": haproxy_frontend_current_sessions
     rules: [refuses-connections, connections-full]
   Working servers:
     lines:
-      '{{proxy}}': haproxy_backend_active_servers
-      '{{backend}}': haproxy_backend_current_server
+      "{{proxy}}": haproxy_backend_active_servers
+      "{{backend}}": haproxy_backend_current_server
     rules: [backend-down, server-down]
   Waiting requests:
     lines:
-      '{{proxy}}{{backend}}': haproxy_backend_current_queue
+      "{{proxy}}{{backend}}": haproxy_backend_current_queue
     rules: [requests-wait]
   Response time:
     unit: s
     lines:
-      '{{proxy}}': haproxy_backend_response_time_average_seconds
-      '{{backend}}': haproxy_backend_http_response_time_average_seconds
+      "{{proxy}}": haproxy_backend_response_time_average_seconds
+      "{{backend}}": haproxy_backend_http_response_time_average_seconds
   Traffic:
     unit: By/s
     lines:

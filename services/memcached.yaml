@@ -8,12 +8,12 @@ exporter: { name: memcached, port: 9150 }
 probes:
   # With a password, the answer is an error.
   - send: "version\r\n"
-    expect: '^(VERSION|CLIENT_ERROR) '
-    refuses: { it has reached its limit of connections: '^ERROR Too many open connections' }
+    expect: "^(VERSION|CLIENT_ERROR) "
+    refuses: { it has reached its limit of connections: "^ERROR Too many open connections" }
   # With SASL, it speaks only the binary protocol.
   - send: "\x80\x0b\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"
     expect: '^\x81\x0b'
-    refuses: { it has reached its limit of connections: '^ERROR Too many open connections' }
+    refuses: { it has reached its limit of connections: "^ERROR Too many open connections" }
 prefix: memcached_
 up: memcached_up
 note: A cache is full by design, so no rule watches its memory or its evictions.
@@ -39,7 +39,7 @@ rules:
     promql: increase(memcached_connections_rejected_total[150s]) > 10 and changes(memcached_connections_rejected_total[5m]) > 2
     holdsBack: [connections-full]
     words: Memcached refuses connections again and again
-    message: '{service} refuses some clients: it keeps reaching its limit of connections'
+    message: "{service} refuses some clients: it keeps reaching its limit of connections"
     why: They get an error. `ss -tnp` shows who holds the connections. Raise the limit with -c.
     fires: { memcached_connections_rejected_total: 0+20x8 }
     quiet: { memcached_connections_rejected_total: 0 0 300 450x6 }
@@ -49,7 +49,7 @@ rules:
     like: nearly-full
     promql: memcached_current_connections / (memcached_max_connections > 0)
     words: Memcached uses more than {share} of its connections
-    message: '{service} uses {value} of its connections'
+    message: "{service} uses {value} of its connections"
     why: At the limit it refuses new clients. `ss -tnp` shows who holds them. Raise the limit with -c.
     fires: { memcached_current_connections: 920, memcached_max_connections: 1024 }
     # Old and new workers overlap during a deployment.
@@ -62,7 +62,7 @@ rules:
       sum without (slab) (increase(memcached_slab_items_outofmemory_total[150s])
       and changes(memcached_slab_items_outofmemory_total[5m]) > 2) > 10
     words: Memcached finds no memory for new items
-    message: '{service} refuses writes: it is out of memory'
+    message: "{service} refuses writes: it is out of memory"
     why: It cannot evict old items to make room. Raise -m, or remove -M, which forbids evictions.
     fires: { 'memcached_slab_items_outofmemory_total{slab="12"}': 0+50x8 }
     # A full cache evicts, and fails once while it moves a page to another slab.
@@ -75,7 +75,7 @@ rules:
     like: restarts
     promql: resets(memcached_uptime_seconds[5m])
     words: Memcached has restarted more than {n} times in 5 min
-    message: '{service} restarts again and again'
+    message: "{service} restarts again and again"
     why: Each restart empties the cache. Look at its log, and for a lack of memory.
     fires: { memcached_uptime_seconds: 900 5 20 5 20 5 20 5+15x4 }
     quiet: { memcached_uptime_seconds: 900 5+15x4 }
@@ -83,7 +83,7 @@ rules:
 charts:
   Commands:
     unit: /s
-    lines: { '{{command}}': 'sum by (command) (rate(memcached_commands_total{command=~"get|set|delete"}))' }
+    lines: { "{{command}}": 'sum by (command) (rate(memcached_commands_total{command=~"get|set|delete"}))' }
     rules: [down, restarting]
   Cache hits:
     unit: share

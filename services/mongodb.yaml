@@ -22,7 +22,7 @@ metrics:
   mongodb_op_counters_total: operations
   mongodb_ss_opcounters: operations
 hiddenLabels: [cl_id, cl_role, rs_state]
-counters: [mongodb_ss_opcounters, 'mongodb_ss_opLatencies_(ops|latency)', 'mongodb_ss_network_bytes(In|Out)']
+counters: [mongodb_ss_opcounters, "mongodb_ss_opLatencies_(ops|latency)", "mongodb_ss_network_bytes(In|Out)"]
 # Each figure has the name in Percona's exporter, and those in older ones. With --compatible-mode a page has both, so `max` makes them one.
 define:
   # rs_state changes at each election, and must not begin a new alert.
@@ -55,8 +55,8 @@ rules:
     promql: ${FREE} < 1
     holdsBack: [connections-full]
     words: MongoDB has no connections left
-    message: '{service} refuses clients: it has reached its limit of connections'
-    why: '`ss -tnp` shows who holds them. Make the pools of the clients smaller, or raise maxIncomingConnections and LimitNOFILE of its unit.'
+    message: "{service} refuses clients: it has reached its limit of connections"
+    why: "`ss -tnp` shows who holds them. Make the pools of the clients smaller, or raise maxIncomingConnections and LimitNOFILE of its unit."
     fires: { 'mongodb_connections{state="available"}': 0 }
     quiet: { 'mongodb_ss_connections{conn_type="available",rs_state="1"}': 40 0 40 }
   connections-full:
@@ -64,7 +64,7 @@ rules:
     like: nearly-full
     promql: ${OPEN} / (${OPEN} + ${FREE})
     words: MongoDB uses more than {share} of its connections
-    message: '{service} uses {value} of its connections'
+    message: "{service} uses {value} of its connections"
     why: At the limit it refuses new clients. Make their pools smaller, or raise maxIncomingConnections and LimitNOFILE of its unit.
     fires:
       'mongodb_ss_connections{conn_type="current",rs_state="1"}': 740
@@ -81,7 +81,7 @@ rules:
     for: 30s
     holdsBack: [writes-hang]
     words: A member of a replica set sees no primary
-    message: '{service} takes no writes: it sees no primary in its replica set'
+    message: "{service} takes no writes: it sees no primary in its replica set"
     why: An election needs a majority of the members. rs.status() shows which cannot be reached.
     fires:
       'mongodb_replset_member_state{name="db-1:27017",set="rs0"}': 1 2
@@ -104,7 +104,7 @@ rules:
     needsDisk: true
     holdsBack: [connections-full]
     words: Writes wait for a lock in MongoDB, and hardly any pass
-    message: 'Writes hang in {service}'
+    message: "Writes hang in {service}"
     why: Their clients wait, or time out. db.currentOp() shows who has the lock. If a backup has left it behind, run db.fsyncUnlock().
     fires: { 'mongodb_global_lock_current_queue{type="writer"}': 2, 'mongodb_op_counters_total{type="insert"}': 2 }
     quiet:
@@ -125,7 +125,7 @@ rules:
     for: 150s
     means: behind
     words: A secondary is more than {n} s behind
-    message: 'The replica {labels.member} of {service} is {value} behind'
+    message: "The replica {labels.member} of {service} is {value} behind"
     why: Its clients read old data, and writes that need a majority may wait. Look for a slow disk, a slow network, or a lock on the replica.
     fires:
       'mongodb_rs_myState{rs_state="1"}': 1
@@ -142,13 +142,13 @@ charts:
   Operations:
     unit: /s
     lines:
-      '{{type}}': max by (type) (label_replace(rate(mongodb_ss_opcounters), "type", "$1", "legacy_op_type", "(.*)") or rate(mongodb_op_counters_total))
+      "{{type}}": max by (type) (label_replace(rate(mongodb_ss_opcounters), "type", "$1", "legacy_op_type", "(.*)") or rate(mongodb_op_counters_total))
     rules: [down, no-primary]
   Connections:
-    lines: { open: '${OPEN}' }
+    lines: { open: "${OPEN}" }
     rules: [connections-full, refuses-connections]
   Waiting for locks:
-    lines: { writes: '${WAITING}' }
+    lines: { writes: "${WAITING}" }
     rules: [writes-hang]
   Cache:
     unit: By
@@ -157,5 +157,5 @@ charts:
       limit: max(mongodb_ss_wt_cache_maximum_bytes_configured or mongodb_mongod_wiredtiger_cache_max_bytes or mongodb_wiredtiger_cache_max_bytes)
   Replication lag:
     unit: s
-    lines: { '{{member}}': '${LAG}' }
+    lines: { "{{member}}": "${LAG}" }
     onAxis: [replica-late]

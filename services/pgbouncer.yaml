@@ -11,7 +11,7 @@ probes:
       vedette-vedette-vedette-vedette-vedette-vedette-vedette-vedette-\
       vedette-vedette-vedette-vedette-vedette-vedette-vedette-vedette-\0\0"
     expect: '^(R\x00|E.{4}S.*\x00\x00)'
-    refuses: { it has reached max_client_conn: 'max_client_conn' }
+    refuses: { it has reached max_client_conn: "max_client_conn" }
     logs: 55
 prefix: pgbouncer_
 up: pgbouncer_up
@@ -39,7 +39,7 @@ rules:
     promql: ${USED} >= 1
     holdsBack: [connections-full]
     words: PgBouncer has no connections left
-    message: '{service} refuses clients: it has reached max_client_conn'
+    message: "{service} refuses clients: it has reached max_client_conn"
     why: *full
     fires: { pgbouncer_used_clients: 101, pgbouncer_config_max_client_connections: 100 }
     quiet: { pgbouncer_used_clients: 60 100 60, pgbouncer_config_max_client_connections: 100 }
@@ -49,7 +49,7 @@ rules:
     like: nearly-full
     promql: ${USED}
     words: PgBouncer uses more than {share} of its connections for clients
-    message: '{service} uses {value} of its connections for clients'
+    message: "{service} uses {value} of its connections for clients"
     why: At max_client_conn it refuses new clients. SHOW CLIENTS in the database pgbouncer shows who holds them.
     fires: { pgbouncer_used_clients: 90, pgbouncer_config_max_client_connections: 100 }
     # Old and new workers overlap during a deployment.
@@ -66,7 +66,7 @@ rules:
     means: stuck
     holdsBack: [connections-full, refuses-connections]
     words: Clients of PgBouncer wait more than {n} s for a server
-    message: 'Clients of {service} wait {value} for the database {labels.database}'
+    message: "Clients of {service} wait {value} for the database {labels.database}"
     why: The pool is used up or paused, or PostgreSQL cannot be reached. Look at SHOW POOLS, and for long transactions. Raise pool_size if there are none.
     fires: { 'pgbouncer_pools_client_maxwait_seconds{database="shop",user="app"}': 0+15x7 }
     quiet:
@@ -81,7 +81,7 @@ charts:
     unit: /s
     # Newer exporters have `totals` in the name.
     lines:
-      '{{database}}': sum by (database) (rate(pgbouncer_stats_totals_queries_pooled_total) or rate(pgbouncer_stats_queries_pooled_total))
+      "{{database}}": sum by (database) (rate(pgbouncer_stats_totals_queries_pooled_total) or rate(pgbouncer_stats_queries_pooled_total))
     rules: [down]
   Clients:
     lines:
@@ -95,5 +95,5 @@ charts:
       idle: sum(pgbouncer_pools_server_idle_connections + pgbouncer_pools_server_used_connections)
   Longest wait:
     unit: s
-    lines: { '{{database}}': max by (database) (pgbouncer_pools_client_maxwait_seconds) }
+    lines: { "{{database}}": max by (database) (pgbouncer_pools_client_maxwait_seconds) }
     onAxis: [clients-wait]

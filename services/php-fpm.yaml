@@ -7,7 +7,7 @@ family: [php]
 # Debian adds the version: php-fpm8.2.
 programs: [php-fpm*]
 ports: [9000]
-sockets: '^(/var)?/run/php[^/]*/[^/]+$'
+sockets: "^(/var)?/run/php[^/]*/[^/]+$"
 probes:
   # Only a free worker closes the connection. It runs no script, and logs nothing.
   - {}
@@ -49,16 +49,26 @@ rules:
     means: full
     holdsBack: [workers-stuck]
     words: A pool has no free worker, and can start none
-    message: '{service} has no free worker in its pool {labels.pool}'
+    message: "{service} has no free worker in its pool {labels.pool}"
     why: Visitors wait, or get 504. Look for a slow database or script; request_slowlog_timeout finds them. If memory allows, raise pm.max_children.
     fires:
       - phpfpm_listen_queue{pool="www",scrape_uri="tcp://127.0.0.1:9000/status"}: 30
-      - { phpfpm_active_processes: 5, phpfpm_max_active_processes: 5, phpfpm_idle_processes: 0, phpfpm_max_children_reached: 1 }
+      - {
+          phpfpm_active_processes: 5,
+          phpfpm_max_active_processes: 5,
+          phpfpm_idle_processes: 0,
+          phpfpm_max_children_reached: 1,
+        }
     quiet:
       # One scrape a minute meets a burst.
       - phpfpm_listen_queue{pool="www",scrape_uri="tcp://127.0.0.1:9000/status"}: 30 _x3 0
       # A pool with pm = ondemand keeps no idle workers. It was full some time ago.
-      - { phpfpm_active_processes: 2, phpfpm_max_active_processes: 5, phpfpm_idle_processes: 0, phpfpm_max_children_reached: 1 }
+      - {
+          phpfpm_active_processes: 2,
+          phpfpm_max_active_processes: 5,
+          phpfpm_idle_processes: 0,
+          phpfpm_max_children_reached: 1,
+        }
 
   workers-stuck:
     since: release-0.5
@@ -70,7 +80,7 @@ rules:
     severity: critical
     means: stuck
     words: All workers of a pool are busy, and it takes no new request
-    message: '{service} is stuck: no request ends in its pool {labels.pool}'
+    message: "{service} is stuck: no request ends in its pool {labels.pool}"
     why: Its scripts wait, or loop. The status page names them with `?full`, and request_terminate_timeout ends them.
     fires:
       phpfpm_active_processes{pool="www"}: 5
@@ -88,15 +98,15 @@ charts:
   Requests:
     unit: /s
     lines:
-      'all {{pool}}': rate(phpfpm_accepted_connections)
-      'slow {{pool}}': rate(phpfpm_slow_requests)
+      "all {{pool}}": rate(phpfpm_accepted_connections)
+      "slow {{pool}}": rate(phpfpm_slow_requests)
     rules: [down, workers-stuck]
   Workers:
     lines:
-      'busy {{pool}}': phpfpm_active_processes
-      'idle {{pool}}': phpfpm_idle_processes
+      "busy {{pool}}": phpfpm_active_processes
+      "idle {{pool}}": phpfpm_idle_processes
     rules: [workers-full]
   Waiting requests:
     lines:
-      'waiting {{pool}}': phpfpm_listen_queue
+      "waiting {{pool}}": phpfpm_listen_queue
     rules: [workers-full]

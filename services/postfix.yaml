@@ -2,14 +2,14 @@ title: Postfix
 tried: Postfix 3.7.11 with postfix_exporter 0.3.0
 speaksFirst: true
 programs: [master]
-commandLine: 'postfix/(s?bin/)?master'
+commandLine: "postfix/(s?bin/)?master"
 ports: [25, 587]
 otherPorts: [465]
 exporter: { name: postfix, port: 9154 }
 probes:
   # postscreen blocks a client that speaks before the last line of the greeting. 554 is about this client only.
   - expect: '(^|\n)(220|554) [^\n]*\n'
-    refuses: { it greets them with the error 421: '^421[ -]' }
+    refuses: { it greets them with the error 421: "^421[ -]" }
     goodbye: "QUIT\r\n"
     via: local
     logs: true
@@ -49,7 +49,7 @@ rules:
       > increase(postfix_cleanup_messages_processed_total[5m])
     needsDisk: true
     words: Postfix refuses most mails with the error 451 or 452
-    message: '{service} refuses most mails with a temporary error'
+    message: "{service} refuses most mails with a temporary error"
     why: Other servers try again, but applications may not. Search the mail log for NOQUEUE. Often a lookup table or a policy service fails.
     fires: { 'postfix_smtpd_messages_rejected_total{code="451"}': 0+2x8, postfix_cleanup_messages_processed_total: 30 }
     quiet:
@@ -67,7 +67,7 @@ rules:
     needsDisk: true
     holdsBack: [cannot-deliver, queue-grows]
     words: New mails wait in Postfix, and none leaves the queue
-    message: 'New mails are stuck in {service}'
+    message: "New mails are stuck in {service}"
     why: Postfix does not try to deliver them. Look in the mail log for errors of pickup, cleanup and qmgr, and for a filter that has stopped.
     fires:
       'postfix_showq_message_age_seconds_count{queue="maildrop"}': 3
@@ -89,8 +89,8 @@ rules:
     means: behind
     holdsBack: [queue-grows]
     words: At least 5 recent mails have been deferred for 17 min, and fewer have left the queue
-    message: '{service} cannot deliver {value} mails'
-    why: '`mailq` has the reason for each. Look at the relay and its password, at DNS, and at blocklists. `postqueue -f` tries again.'
+    message: "{service} cannot deliver {value} mails"
+    why: "`mailq` has the reason for each. Look at the relay and its password, at DNS, and at blocklists. `postqueue -f` tries again."
     fires:
       'postfix_showq_message_age_seconds_count{queue="deferred"}': 20
       'postfix_showq_message_age_seconds_bucket{queue="deferred",le="1000.0"}': 12
@@ -109,7 +109,7 @@ rules:
     for: 10m
     means: full
     words: More than 1,000 mails wait in Postfix, and their number keeps growing
-    message: 'The queue of {service} keeps growing: {value} mails wait'
+    message: "The queue of {service} keeps growing: {value} mails wait"
     why: Mails arrive late. `qshape active deferred` shows their destinations. Look also for a loop, or an account that sends spam.
     fires: { 'postfix_showq_message_age_seconds_count{queue="active"}': 1000+50x46 }
     # A newsletter is being sent.
@@ -124,12 +124,13 @@ charts:
       rejected: sum(rate(postfix_smtpd_messages_rejected_total))
     rules: [down, refuses-mail]
   Queues:
-    lines: { '{{queue}}': '${QUEUED}' }
+    lines: { "{{queue}}": "${QUEUED}" }
     rules: [queue-stuck, cannot-deliver, queue-grows]
   Mean age of queued mails:
     unit: s
-    lines: { '{{queue}}': 'postfix_showq_message_age_seconds_sum / clamp_min(${QUEUED}, 1)' }
+    lines: { "{{queue}}": "postfix_showq_message_age_seconds_sum / clamp_min(${QUEUED}, 1)" }
   Connections:
     unit: /s
-    lines: { new: rate(postfix_smtpd_connects_total), failed logins: rate(postfix_smtpd_sasl_authentication_failures_total) }
+    lines:
+      { new: rate(postfix_smtpd_connects_total), failed logins: rate(postfix_smtpd_sasl_authentication_failures_total) }
     rules: [turns-clients-away]

@@ -18,7 +18,7 @@ probes:
     spare: 3
   # Any other login would be logged. This only asks whether it speaks TLS, and a Unix socket never does.
   - send: "\0\0\0\x08\x04\xd2\x16\x2f"
-    expect: '^N'
+    expect: "^N"
     refuses:
       it cannot start more processes: '^E[^\0]'
   - {}

@@ -2,7 +2,7 @@ title: RabbitMQ
 tried: RabbitMQ 3.10.8
 kind: database
 programs: [beam.smp]
-commandLine: '-s.rabbit.boot'
+commandLine: "-s.rabbit.boot"
 ports: [5672, 5671]
 # Erlang's own ports, the management pages, and the plugins for MQTT, STOMP and streams.
 otherPorts: [25672, 4369, 15671, 15672, 15674, 15675, 15691, 15692, 1883, 8883, 61613, 61614, 5551, 5552]
@@ -45,7 +45,7 @@ rules:
     knowsCause: true
     needsDisk: true
     words: RabbitMQ has an alarm about memory or disk space
-    message: '{service} takes no messages: {labels.cause}'
+    message: "{service} takes no messages: {labels.cause}"
     why: Publishers hang on all nodes of the cluster. Free the disk, or work off the long queues. The limits are disk_free_limit and vm_memory_high_watermark.
     fires:
       - { rabbitmq_alarms_memory_used_watermark: 1, rabbitmq_alarms_free_disk_space_watermark: 0 }
@@ -59,7 +59,7 @@ rules:
     promql: rabbitmq_alarms_file_descriptor_limit == 1 or rabbitmq_process_open_fds / (rabbitmq_process_max_fds > 0) > 0.99
     holdsBack: [files-full]
     words: RabbitMQ has no open files left for new clients
-    message: '{service} refuses connections: it has reached its limit of open files'
+    message: "{service} refuses connections: it has reached its limit of open files"
     why: New clients hang. `rabbitmqctl list_connections` shows who holds the connections. Raise LimitNOFILE of its unit.
     fires: { rabbitmq_alarms_file_descriptor_limit: 1 }
     quiet: { rabbitmq_alarms_file_descriptor_limit: 0, rabbitmq_process_open_fds: 850, rabbitmq_process_max_fds: 1024 }
@@ -69,7 +69,7 @@ rules:
     like: nearly-full
     promql: rabbitmq_process_open_fds / (rabbitmq_process_max_fds > 0)
     words: RabbitMQ uses more than {share} of its open files
-    message: '{service} uses {value} of its open files'
+    message: "{service} uses {value} of its open files"
     why: Near the limit it takes no new clients. Look for a client that leaks connections, or raise LimitNOFILE of its unit.
     fires: { rabbitmq_process_open_fds: 850, rabbitmq_process_max_fds: 1024 }
     quiet: { rabbitmq_process_open_fds: 430 850x4 430, rabbitmq_process_max_fds: 1024 }
@@ -80,7 +80,7 @@ rules:
     threshold: 0.9
     recover: 0.8
     words: RabbitMQ uses more than {share} of its memory
-    message: '{service} uses {value} of its memory'
+    message: "{service} uses {value} of its memory"
     why: At vm_memory_high_watermark it blocks all publishers. `rabbitmq-diagnostics memory_breakdown` shows what takes the memory.
     fires: { rabbitmq_process_resident_memory_bytes: 95e7, rabbitmq_resident_memory_limit_bytes: 1e9 }
     # The memory of quorum queues grows until their log is flushed.
@@ -97,7 +97,7 @@ rules:
     means: stuck
     holdsBack: [backlog-grows]
     words: Messages pile up in RabbitMQ, and no consumer takes any
-    message: 'Messages pile up in {service}: no consumer takes them'
+    message: "Messages pile up in {service}: no consumer takes them"
     why: The consumers have stopped, or hang. `rabbitmqctl list_queues name messages_ready messages_unacknowledged consumers` names the queue.
     fires:
       rabbitmq_queue_messages_ready: 0+20x12
@@ -118,7 +118,7 @@ rules:
     for: 10m
     means: behind
     words: More than 1,000 messages wait in RabbitMQ, and their number keeps growing
-    message: 'The consumers of {service} fall behind: {value} messages wait in the queue {labels.queue}'
+    message: "The consumers of {service} fall behind: {value} messages wait in the queue {labels.queue}"
     why: Messages arrive faster than they are taken. `rabbitmqctl list_queues name messages_ready consumers` names the queue. Repair its consumers, or add some.
     fires: { 'rabbitmq_queue_messages_ready{vhost="/",queue="jobs"}': 1000+100x46 }
     # A batch is being worked off.

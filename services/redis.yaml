@@ -10,8 +10,8 @@ probes:
   - send: "PING\r\n"
     expect: '^[-+].*\r\n'
     refuses:
-      it has reached maxclients: '^-ERR max number of clients'
-      a script keeps it busy: '^-BUSY'
+      it has reached maxclients: "^-ERR max number of clients"
+      a script keeps it busy: "^-BUSY"
 prefix: redis_
 up: redis_up
 # The exporter calls some of them gauges.

@@ -53,7 +53,7 @@ rules:
     about: upstream
     holdsBack: [server-down, files-full]
     words: A service has no healthy server, or most requests to it get 502 or 504
-    message: '{service} answers with errors: its service {labels.service} is not available'
+    message: "{service} answers with errors: its service {labels.service} is not available"
     why: Visitors get 502, 503 or 504. Start the application, and see that Traefik has its port and shares a network with it.
     fires:
       - traefik_service_server_up{service="shop@file",url="http://127.0.0.1:3001"}: 1 0
@@ -72,7 +72,7 @@ rules:
     for: 3m
     about: upstream
     words: A server fails its health check
-    message: '{service} has lost the server {labels.url} of its service {labels.service}'
+    message: "{service} has lost the server {labels.url} of its service {labels.service}"
     why: The other servers carry its load. Start it, or remove it from the service.
     fires:
       traefik_service_server_up{service="shop@file",url="http://127.0.0.1:3001"}: 0
@@ -86,7 +86,7 @@ rules:
     # Many programs have the first two metrics.
     promql: process_open_fds / (process_max_fds > 0) and on (instance, job, port) traefik_config_reloads_total
     words: Traefik uses more than {share} of the files that it may open
-    message: '{service} uses {value} of the files that it may open'
+    message: "{service} uses {value} of the files that it may open"
     why: Each connection needs a file, so at the limit it accepts no clients. Look for a slow application behind it, or raise LimitNOFILE.
     fires:
       process_open_fds: 950
@@ -102,21 +102,21 @@ charts:
   Responses:
     unit: /s
     lines:
-      '{{code}}': sum by (code) (rate(traefik_entrypoint_requests_total))
+      "{{code}}": sum by (code) (rate(traefik_entrypoint_requests_total))
     rules: [down, service-down]
   Response time:
     unit: s
     lines:
-      '{{service}}': >-
+      "{{service}}": >-
         sum by (service) (rate(traefik_service_request_duration_seconds_sum{protocol="http"}))
         / sum by (service) (rate(traefik_service_request_duration_seconds_count{protocol="http"}))
   Connections:
     lines:
-      '{{entrypoint}}': sum by (entrypoint) (traefik_open_connections)
+      "{{entrypoint}}": sum by (entrypoint) (traefik_open_connections)
       # Traefik 2 has this name.
       open: sum(traefik_entrypoint_open_connections)
     rules: [files-full]
   Healthy servers:
     lines:
-      '{{service}}': sum by (service) (traefik_service_server_up)
+      "{{service}}": sum by (service) (traefik_service_server_up)
     rules: [service-down, server-down]

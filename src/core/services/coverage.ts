@@ -63,7 +63,7 @@ const NAMED = 3;
 export const serviceKey = ({ host, name, port }: ServiceId): string => `${host} ${port} ${name}`;
 const dismissalKey = (one: Dismissal): string => `${one.watch} ${one.firstSeen} ${one.runsIn} ${serviceKey(one)}`;
 
-export const watchOf = ({ state, downOnly }: HostService): Watch =>
+const watchOf = ({ state, downOnly }: HostService): Watch =>
   downOnly ? 'outages' : state === 'read' ? 'full' : 'none';
 
 /** Its agent has the last word, because the service may have come back meanwhile. */
