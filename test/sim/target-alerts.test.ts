@@ -400,6 +400,9 @@ test('a found Caddy that stops has `up` 0, and is one message before, during and
   assert.equal([await newsWhile('down', EVERY_MS), await newsWhile('up', 3 * MINUTE)], ['', '']);
   assert.is(await newsWhile('down'), 'ops: Caddy on web is down');
   assert.is(await newsWhile('up'), 'ops: over: Caddy on web is down');
+  await put('caddy-down', { metric: 'caddy_up{port=2020}' });
+  assert.match(await newsWhile('down'), SCRAPE);
+  await newsWhile('up');
   await put('caddy-down', { off: true });
   assert.match(await newsWhile('down'), SCRAPE);
   target.stop();

@@ -1,6 +1,6 @@
 // The values of the rules about offline hosts, failed scrapes and silent jobs. They follow from the list of hosts (core/host-jobs.ts).
 import { type Alert, alertKey, type AlertLog } from '../../core/alerts/alert-log.ts';
-import { JOB_SILENT_METRIC, MACHINE_OFFLINE_METRIC } from '../../core/alerts/built-in.ts';
+import { builtInRules, JOB_SILENT_METRIC, MACHINE_OFFLINE_METRIC } from '../../core/alerts/built-in.ts';
 import { keyOf, type SeriesValue } from '../../core/alerts/findings.ts';
 import { isServiceDown } from '../../core/alerts/meaning.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
@@ -74,6 +74,12 @@ async function goneTargets(
   return new Set(unlisted.filter((id) => !silent.has(id) || deleted.has(id)));
 }
 
+/** Any other rule may leave a server out. */
+function hasUsualQuery({ name, isBuiltIn, metric, promql }: Rule): boolean {
+  const usual = builtInRules.get(name);
+  return isBuiltIn && metric === usual?.metric && promql === usual.promql;
+}
+
 /** True if a rule such as caddy-down tells why this scrape fails. An alert that began before that rule goes on. */
 function isLeftToService(ports: TargetReadingsPorts, rule: Rule, host: HostAnswer, job: HostJob): boolean {
   if (!rule.isBuiltIn || !job.isDown || job.labels['port'] === undefined) return false;
@@ -81,6 +87,7 @@ function isLeftToService(ports: TargetReadingsPorts, rule: Rule, host: HostAnswe
   const tells = (other: Rule): boolean =>
     isServiceDown(other) &&
     !other.off &&
+    hasUsualQuery(other) &&
     job.error.startsWith(errorPrefixOf(other.service)) &&
     selectorOf(other)(host, job.labels);
   return !alert?.firedMs && [...ports.rules().values()].some(tells);
