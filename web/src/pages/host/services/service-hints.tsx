@@ -44,8 +44,7 @@ export function ServiceHints(props: { hostId: string; services: readonly Found[]
         {(one) => (
           <div class="card service-hint" data-state="down">
             <p>
-              <b>{titleOf(one(), props.services)} is down.</b>{' '}
-              <span class="muted">{one().reason} If that is on purpose, forget it.</span>
+              <b>{titleOf(one(), props.services)} is down.</b> <span class="muted">Was it removed on purpose?</span>
             </p>
             <ForgetService host={props.hostId} name={one().name} port={one().port} />
           </div>
