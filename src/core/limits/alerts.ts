@@ -48,7 +48,7 @@ export const alerts = {
     graceMaxMs: 10 * 60_000,
     /** A cause that has been recovering for this time holds only the alerts that its messages have named. */
     recoveringMs: 30_000,
-    /** The longest waits of an alert for the next sign of a parent: of a check, a host, or a service, which is read within `scrapeMs`, and `hangMs` more if it hangs. `oom-kill` waits for its victim. A program waits `queueMs` for the alert about its port, a check for that about its upstream, and a full server for that about its refusals. */
+    /** The longest waits of an alert for the next sign of a parent: of a check, a host, or a service, which is read within `scrapeMs`, and `hangMs` more if it hangs. `oom-kill` waits for its victim. A program waits `queueMs` for the alert about its port, and a check for that about its upstream. A full server waits `refusalMs` for its refusals: two readings, and the rest of their rule. */
     wait: {
       maxMs: 2 * 60_000,
       hostMs: 45_000,
@@ -57,6 +57,7 @@ export const alerts = {
       hangMs: 12_000,
       victimMs: 8_000,
       queueMs: 30_000,
+      refusalMs: 36_000,
     },
     /** If no message has named a held alert for this time, the message about its cause is sent again. */
     updateMs: 60_000,
