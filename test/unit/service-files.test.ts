@@ -1,4 +1,5 @@
 // level: full
+// watchdog: 180s
 // The files in services/. `SERVICE=redis npm test -- service-files` plays the examples of only one, and prints its messages.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
