@@ -65,7 +65,9 @@ export function createRouter(dispatch: Dispatch, { labelsOf, alertTies }: Router
       if (state === 'recovering') return { ...fields, to, raisedMs: raisedBefore };
       const isRaised = state === 'firing' && !isPartOfRoot(alert, hold);
       // Nobody can acknowledge an alert of which nobody was told. So its time for `after` begins anew.
-      const raisedMs = isRaised ? raisedBefore || dispatch.now : notified.length > 0 ? raisedBefore : 0;
+      // A clock that was ahead must not put the escalations off.
+      const startMs = Math.min(raisedBefore || dispatch.now, dispatch.now);
+      const raisedMs = isRaised ? startMs : notified.length > 0 ? raisedBefore : 0;
       const receivers =
         state === 'firing'
           ? dispatch.receiversOf({ ...alert, ...fields, state, raisedMs, acknowledged, notified, deliveries })
