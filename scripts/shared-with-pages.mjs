@@ -37,6 +37,7 @@ export const SHARED_WITH_PAGES = [
   'src/core/limits/rows.ts',
   'src/core/limits/units.ts',
   'src/core/log-search/priorities.ts',
+  'src/core/machine-past.ts',
   'src/core/names.ts',
   'src/core/programs/program.ts',
   'src/core/prometheus/across.ts',

@@ -180,6 +180,7 @@ async function runDashboard(values: Values): Promise<number> {
     processFigures: () => ({ ...processFigures(), certificateExpiresMs: certificates?.expiresMs() ?? null }),
     askSupervisor: supervisor === null ? null : askOverChannel(supervisor),
     drawChart: drawInThread,
+    keepsLanes: true,
     clock,
     random: createRandom(randomName()),
     inspector,

@@ -287,6 +287,11 @@ export const limits = {
     /** The number of recent messages that a broker records while the inspector is open, and how long it goes on after the last request. */
     messagesKeptMax: 10_000,
     keptForMs: 10_000,
+    /** The number of recent messages of elections that a broker or a dashboard keeps, also while nobody asks. */
+    votesKeptMax: 1_000,
+    /** A dashboard asks for the roles in the control group after this time for each broker, and more seldom if there is only one. */
+    laneMs: 333,
+    singleLaneMs: 30_000,
     /** Agents that have not responded by then are left out. */
     agentTimeoutMs: 500,
     /** Equal requests within this time share one response of an agent. */

@@ -40,6 +40,7 @@ export interface MachineDetail extends MachineSummary {
   /** The chart as JSON, which Stately's editor can open. */
   readonly definition: unknown;
   readonly context: unknown;
+  readonly startedAt: Millis;
   /** The most recent changes of state, oldest first. */
   readonly transitions: readonly MachineTransition[];
   /** The number of events handled so far. */
@@ -202,13 +203,13 @@ export function createInspector({ clock }: { readonly clock: Clock }): Inspector
     machine(id) {
       const actor = live.get(id);
       if (actor === undefined) return undefined;
-      const { machine, transitions, events } = actor;
       return {
         ...summary(actor),
-        definition: definitionOf(machine),
+        definition: definitionOf(actor.machine),
         context: toJson(actor.chart.snapshot.context),
-        transitions: transitions.map(withPaths),
-        events,
+        startedAt: actor.start.at,
+        transitions: actor.transitions.map(withPaths),
+        events: actor.events,
       };
     },
     transitionsSince(moment) {

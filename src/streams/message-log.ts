@@ -1,4 +1,5 @@
 // Records the messages that this broker sends and receives in the control group, and its heartbeats, while the inspector shows them.
+// Votes are rare, and people look for them afterwards, so they are always recorded.
 import { Subject, type Subscription } from 'rxjs';
 import type { BrokerId, Millis, Term } from '../core/ids.ts';
 import { limits } from '../core/limits.ts';
@@ -21,22 +22,27 @@ export interface SeenMessage {
 export const seenType = (message: RaftMessage): string =>
   'granted' in message && !message.granted ? message.type.replace('Reply', 'Refusal') : message.type;
 
+export const isVote = ({ type }: { readonly type: string }): boolean =>
+  type.startsWith('vote') || type.startsWith('preVote');
+
 export interface MessageLog {
-  /** Senders and receivers report their messages here, but only while there is a subscriber. */
+  /** Messages other than votes are reported only while this has a subscriber. */
   readonly seen: Subject<SeenMessage>;
-  /** Messages since a moment. They are recorded from the first call until some seconds after the last one. */
+  report(message: SeenMessage): void;
+  /** Messages since a moment. All but votes are recorded from the first call until some seconds after the last one. */
   since(moment: Millis): readonly SeenMessage[];
 }
 
 export function createMessageLog(clock: Clock): MessageLog {
-  const { keptForMs, messagesKeptMax } = limits.inspector;
+  const { keptForMs, messagesKeptMax, votesKeptMax } = limits.inspector;
   const seen = new Subject<SeenMessage>();
+  const votes: SeenMessage[] = [];
   let kept: SeenMessage[] = [];
   let keeping: Subscription | null = null;
   let end: Timer | null = null;
 
   function keep(message: SeenMessage): void {
-    kept.push(message);
+    if (!isVote(message)) kept.push(message);
     if (kept.length > 2 * messagesKeptMax) kept = kept.slice(-messagesKeptMax);
   }
 
@@ -48,11 +54,16 @@ export function createMessageLog(clock: Clock): MessageLog {
 
   return {
     seen,
+    report(message) {
+      if (isVote(message)) votes.push(message);
+      if (votes.length > votesKeptMax) votes.shift();
+      seen.next(message);
+    },
     since(moment) {
       keeping ??= seen.subscribe(keep);
       end?.cancel();
       end = clock.after(keptForMs, stop);
-      return kept.filter(({ at }) => at >= moment);
+      return [...votes, ...kept].filter(({ at }) => at >= moment).sort((a, b) => a.at - b.at);
     },
   };
 }

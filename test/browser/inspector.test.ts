@@ -12,6 +12,7 @@ import { replay } from '../../scenarios/engine/sim/replay.ts';
 import { parseScenario } from '../../scenarios/engine/sim/scenario-file.ts';
 import { encodeRecording } from '../../src/actors/inspector/recording-file.ts';
 import { createRecorder } from '../../src/actors/inspector/recorder.ts';
+import type { Json } from '../../src/actors/api/table/json.ts';
 import { launchBrowser, watchProblems } from '../support/browser.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
@@ -36,6 +37,51 @@ cluster: { brokers: 3 }
 for: 4s
 steps: [{ at: 1s, fault: crash, target: leader, for: 1s }]
 `;
+
+type Leader = Json<'MachineSummary'> & { readonly broker: string; readonly term: number };
+
+function inject({ url }: ClusterProcess, broker: string, fault: string): Promise<void> {
+  const call = { method: 'PUT', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ fault }) };
+  return until(`${fault} ${broker}`, async () => (await fetch(`${url}/api/v1/faults/${broker}`, call)).ok, TIMEOUT);
+}
+
+async function openInspector(browser: Browser, { url }: ClusterProcess, width = 1360): Promise<Page> {
+  const page = await browser.newPage({ viewport: { width, height: 850 } });
+  page.setDefaultTimeout(TIMEOUT);
+  await page.goto(`${url}/inspector`);
+  return page;
+}
+
+/** Asks the brokers themselves who leads, until so many of them run, and the page and the dashboard have seen that leader. */
+async function shownLeader(page: Page, cluster: ClusterProcess, running: number): Promise<Leader> {
+  const ask = (address: string) =>
+    fetch(`http://${address}/api/v1/machines?kind=raft&q=control`)
+      .then(async (response) => ((await response.json()) as Json<'MachineList'>).machines ?? [])
+      .catch(() => []);
+  let leader!: Leader;
+  async function isShown(): Promise<boolean> {
+    const members = (await Promise.all(cluster.http.map(ask))).flat();
+    const found = members.find(({ state }) => state === 'leader.serving');
+    if (found === undefined || members.length !== running) return false;
+    leader = { ...found, broker: found.id.split('/')[0] ?? '', term: found.term ?? 0 };
+    const { lanes } = (await cluster.json('/api/v1/lanes')) as Json<'LaneList'>;
+    return (
+      lanes.some(({ last }) => last.id === found.id && last.since === found.since) &&
+      (await laneOf(page, leader.broker)).at(-1)?.since === found.since &&
+      (await page.locator('.leadership').innerText()) === `Now: term ${leader.term}, ${leader.broker} leads.`
+    );
+  }
+  await until('the page shows the real leader', isShown, TIMEOUT);
+  return leader;
+}
+
+const laneOf = (page: Page, broker: string) =>
+  page.locator('.lanes .piece', { hasText: `${broker}/raft/control` }).evaluateAll((pieces) =>
+    pieces.map((piece) => ({
+      state: /: (.*) for /.exec(piece.textContent ?? '')?.[1],
+      since: Number(piece.dataset['since'] ?? 0),
+    })),
+  );
 
 test.before(async (context) => {
   [context.cluster, context.browser] = await Promise.all([startCluster(['--shards', '1']), launchBrowser()]);
@@ -110,12 +156,7 @@ test('after the leader crashes, the chart of a follower goes through preCandidat
   await watchers.find(({ broker }) => broker === leader)?.page.close();
   const followers = watchers.filter(({ broker }) => broker !== leader);
   assert.is(followers.length, 2);
-  const crash = await fetch(`${cluster.url}/api/v1/faults/${leader}`, {
-    method: 'PUT',
-    headers: { 'Content-Type': 'application/json' },
-    body: '{"fault":"crash"}',
-  });
-  assert.is(crash.status, 200);
+  await inject(cluster, leader, 'crash');
   const elected = /preCandidate.* candidate.* leader\.settling.* leader\.serving/;
   const shown = () => Promise.all(followers.map(({ states }) => states()));
   await until(
@@ -129,9 +170,71 @@ test('after the leader crashes, the chart of a follower goes through preCandidat
       .first()
       .waitFor({ state: 'attached', timeout: TIMEOUT });
   assert.equal([problems, ...otherProblems].flat(), []);
-  // The next test needs the CPU, but no cluster.
   await Promise.all(pages.map((one) => one.close()));
+  await inject(cluster, leader, 'heal');
+});
+
+test('ten leaders are killed, and an open page and a later one both draw what happened', async ({
+  browser,
+  cluster,
+}) => {
+  const page = await openInspector(browser, cluster);
+  const problems = watchProblems(page);
+  const kills: { leader: Leader; before: number; after: number }[] = [];
+  while (kills.length < 10) {
+    const leader = await shownLeader(page, cluster, 3);
+    const pid = await cluster.pid(leader.broker);
+    const before = Date.now();
+    // `vedette up` restarts the first by itself. The last stays dead.
+    if (kills.length === 0) process.kill(pid, 'SIGKILL');
+    else await inject(cluster, leader.broker, 'crash');
+    kills.push({ leader, before, after: Date.now() });
+    if (kills.length > 1 && kills.length < 10) await inject(cluster, leader.broker, 'heal');
+  }
+  for (const one of [page, await openInspector(browser, cluster)]) {
+    const successor = await shownLeader(one, cluster, 2);
+    const dead = kills.at(-1)?.leader.broker ?? '';
+    await one.getByTitle(`${dead}/raft/control: unknown`).waitFor();
+    for (const { leader, before, after } of kills) {
+      const lane = await laneOf(one, leader.broker);
+      const story = JSON.stringify({ leader, before, after, lane });
+      assert.ok(
+        lane.some(({ state, since }) => state === 'leader.serving' && since === leader.since),
+        story,
+      );
+      const gap = lane.findLastIndex(({ since }) => since <= after);
+      assert.is(lane[gap]?.state, 'unknown', story);
+      assert.is(gap === lane.length - 1, leader === kills.at(-1)?.leader, story);
+      const vote = one.locator('.lanes .message[data-tone="reply"][data-lost="false"]');
+      if (leader.since > Date.now() - 60_000)
+        await vote
+          .filter({ hasText: `${leader.broker}: voteReply, term ${leader.term},` })
+          .first()
+          .waitFor({ state: 'attached' });
+    }
+    await one.getByTitle(`Show ${dead}/raft/control`).click();
+    await one.getByRole('button', { name: 'Last leader' }).click();
+    const [, term] = /^At .*: term (\d+), broker-\d leads/.exec(await one.locator('.leadership').innerText()) ?? [];
+    assert.ok(Number(term) >= successor.term);
+    assert.match(await one.locator('.machine-card header').innerText(), /unknown\s+since \d\d:/);
+    assert.is(await one.locator('[data-active]').count(), 0);
+    assert.is(await one.locator(`.machine[title^="${dead}/"] .pill:not([data-tone="unknown"])`).count(), 0);
+    await one.close();
+  }
+  assert.equal(problems, []);
+});
+
+test('a phone shows the active state, and no state once the dashboard is gone', async ({ browser, cluster }) => {
+  const page = await openInspector(browser, cluster, 420);
+  await page.waitForFunction(() => {
+    const box = document.querySelector('[data-active]')?.getBoundingClientRect();
+    return box !== undefined && box.left >= 0 && box.right <= 420 && document.documentElement.scrollWidth <= 420;
+  });
   await cluster.stop();
+  await page.getByText('All states are unknown').waitFor();
+  assert.is(await page.locator('.inspector .pill:is([data-tone="ok"], [data-tone="lead"]), [data-active]').count(), 0);
+  assert.match(await page.locator('.leadership').innerText(), 'no known leader');
+  await page.close();
 });
 
 test('a recording opens at its failure, and steps forwards and backwards', async ({ browser }) => {

@@ -7,6 +7,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type AnyStateMachine, setup } from 'xstate';
 import { boxesIn } from '../../src/actors/inspector/chart.ts';
+import { arrowLines } from '../../src/actors/inspector/chart-labels.ts';
 import { describeChart } from '../../src/actors/inspector/describe-chart.ts';
 import { drawChart } from '../../src/actors/inspector/draw-chart.ts';
 import { layOutChart } from '../../src/actors/inspector/lay-out-chart.ts';
@@ -85,6 +86,17 @@ test('a change of role leads through the state that chooses the role', () => {
   assert.equal(path('leader.settling', 'leader.serving'), ['leader.serving']);
   assert.equal(path('leader.serving', 'follower'), ['opening', 'follower']);
   assert.equal(path('storageUncertain', 'follower'), ['opening', 'follower']);
+});
+
+test('every role has a way out, and the reasons of one arrow are told apart', () => {
+  const { arrows } = describeChart(raftMachine);
+  for (const role of ['learner', 'removed', 'storageUncertain'])
+    assert.ok(
+      arrows.some(({ from }) => from === role),
+      role,
+    );
+  const back = arrows.filter(({ from, to }) => from === 'preCandidate' && to === 'follower');
+  assert.is(back.flatMap(arrowLines).join(' '), '• most refuse • votes for another • leader heard');
 });
 
 test('docs/machines has a current picture of every chart', async () => {

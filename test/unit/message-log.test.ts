@@ -7,14 +7,15 @@ import { pairMessages } from '../../src/actors/inspector/pair-messages.ts';
 import type { RecordedMessage } from '../../src/actors/inspector/recording.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
+import { isVote } from '../../src/streams/message-log.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { started } from '../support/scenes.ts';
 
-test('messages are kept only while somebody watches, and lost ones have no arrival time', async () => {
+test('votes are always kept, other messages only while somebody watches, and lost ones have no arrival time', async () => {
   const cluster = await started(1);
   const logs = cluster.ids.map((id) => cluster.inspector(id).messages);
   const since = (moment: number) => logs.flatMap((log) => log.since(moment));
-  assert.equal(since(0), []);
+  assert.ok(since(0).length > 0 && since(0).every(isVote));
 
   const began = cluster.clock.now();
   const { leader } = cluster.broker(cluster.ids[0] as BrokerId).view.status();
@@ -29,7 +30,7 @@ test('messages are kept only while somebody watches, and lost ones have no arriv
 
   await cluster.advance(11_000);
   assert.ok(logs.every(({ seen: messages }) => !messages.observed));
-  assert.equal(since(0), []);
+  assert.ok(since(began).length > 0 && since(0).every(isVote));
 });
 
 test('a message whose sender has died is known from its receiver', () => {

@@ -10,7 +10,7 @@ import type { Clock } from '../../streams/clock.ts';
 import { accessRoutes } from '../access/access-routes.ts';
 import { changeTexts } from '../access/change-text.ts';
 import { changed, reply, type Route } from '../api/http-route.ts';
-import { type AskMachines, answerMachines, gatherMachines } from '../inspector/machine-questions.ts';
+import { type AskMachines, answerMachines, concernsAgents, gatherMachines } from '../inspector/machine-questions.ts';
 import { machineRoutes } from '../inspector/machine-routes.ts';
 import { annotationRoutes } from '../annotations/annotation-routes.ts';
 import { dashboardRoutes } from '../dashboards/dashboard-routes.ts';
@@ -66,7 +66,7 @@ export function brokerRoutes(broker: Broker, clock: Clock, inspector: Inspector,
     ...dashboardRoutes(broker.documents),
     ...annotationRoutes(broker.documents, pool),
     // Agents are not asked about `messages`: those are the messages between brokers.
-    ...machineRoutes((question) => (question.about === 'messages' ? askOwn(question) : askAll(question))),
+    ...machineRoutes((question) => (concernsAgents(question) ? askAll(question) : askOwn(question))),
     ...commonRoutes(metricsText),
     route('GET /readyz', async () => {
       const health = await broker.readiness();

@@ -18,6 +18,8 @@ import type { Chart } from '../inspector/chart.ts';
 import type { AskMachines } from '../inspector/machine-questions.ts';
 import { machineRoutes } from '../inspector/machine-routes.ts';
 import { clusterRoutes, createAskBrokers, type FetchJson, linkRoutes } from './cluster-routes.ts';
+import { dashboardRoute } from '../api/route.ts';
+import { keepLanes } from './lanes.ts';
 import { askAllProcesses } from './machines.ts';
 import { createLiveQueries } from './live-queries.ts';
 import { createSharedStreams } from './shared-streams.ts';
@@ -34,6 +36,8 @@ export interface DashboardPorts {
   /** Asks `vedette up` for its statecharts. Null if it did not start this dashboard. */
   readonly askSupervisor: AskMachines | null;
   readonly drawChart: (chart: Chart) => Promise<string>;
+  /** True to follow the control group while no page is open. */
+  readonly keepsLanes?: boolean;
   readonly clock: Clock;
   readonly random: Random;
   readonly inspector: Inspector;
@@ -62,6 +66,8 @@ export function createDashboard(ports: DashboardPorts): Dashboard {
   });
   const queries = createLiveQueries({ pool, clock, askBrokers: createAskBrokers(pool, clock, ports.fetchJson) });
   const streams = createSharedStreams({ pool, clock, random: random.fork('streams'), inspector });
+  const askMachines = askAllProcesses({ ...ports, pool });
+  const lanes = ports.keepsLanes ? keepLanes({ ...ports, pool }, askMachines) : null;
   const sessions = new Set<BrowserSession>();
   let subscriptionNumber = 0;
 
@@ -95,7 +101,8 @@ export function createDashboard(ports: DashboardPorts): Dashboard {
       ...queryRoutes(pool, clock),
       ...clusterRoutes(pool, clock, ports.fetchJson),
       ...linkRoutes(pool, ports.fetchJson),
-      ...machineRoutes(askAllProcesses({ ...ports, pool })),
+      ...machineRoutes(askMachines),
+      dashboardRoute('GET /api/v1/lanes', () => ({ lanes: lanes?.list() ?? [] })),
       ...processRoutes({ pool, fetchJson: ports.fetchJson, processFigures: ports.processFigures, viewers }),
     ],
     pool,
@@ -107,6 +114,7 @@ export function createDashboard(ports: DashboardPorts): Dashboard {
       for (const session of sessions) session.close();
       queries.stop();
       streams.stop();
+      lanes?.stop();
       pool.stop();
     },
   };

@@ -3,11 +3,13 @@ import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
+import { isVote } from '../../streams/message-log.ts';
 import type { Chart } from '../inspector/chart.ts';
 import {
   type AskMachines,
   answerMachines,
   gatherMachines,
+  type MachineList,
   type OtherProcess,
   type SeenMessages,
 } from '../inspector/machine-questions.ts';
@@ -64,14 +66,18 @@ export function askAllProcesses({
     const extendedMs = Math.min(withinMs + TRANSIT_MS, limits.inspector.withinMaxMs);
     const { seen, complete } = (await ask({ about: 'messages', withinMs: extendedMs })) as SeenMessages;
     const all = new Map([...cached, ...seen.map((message) => [Object.values(message).join(' '), message] as const)]);
-    const { keptForMs } = limits.inspector;
-    cached = new Map([...all].filter(([, { at }]) => at >= clock.now() - keptForMs));
+    const { keptForMs, votesKeptMax } = limits.inspector;
+    const votes = [...all].filter(([, message]) => isVote(message)).sort(([, a], [, b]) => a.at - b.at);
+    const recent = [...all].filter(([, { at }]) => at >= clock.now() - keptForMs);
+    cached = new Map([...votes.slice(-votesKeptMax), ...recent]);
     return { from, messages: pairMessages([...all.values()]).filter(({ sentAt }) => sentAt >= from), complete };
   }
 
   return async (question) => {
     if (question.about === 'messages') return askMessages(question.withinMs);
+    const at = clock.now();
     const answer = await ask(question);
+    if (question.about === 'machines') return { ...(answer as MachineList), at } satisfies MachineList;
     return question.about === 'chart'
       ? ({ ...(answer as Chart), svg: await draw(answer as Chart) } satisfies Json<'DrawnChart'>)
       : answer;

@@ -27,7 +27,8 @@ export function arrowLines({ reasons }: Arrow): string[] {
   // A label "1 more" would take as much room as the last reason.
   const kept =
     texts.length <= REASONS_MAX + 1 ? texts : [...texts.slice(0, REASONS_MAX), `${texts.length - REASONS_MAX} more`];
-  return kept.flatMap(wrap);
+  // A reason may take several lines, so a bullet marks where each begins.
+  return kept.flatMap((text) => wrap(text).map((line, at) => (at === 0 && kept.length > 1 ? `• ${line}` : line)));
 }
 
 function wrap(text: string): string[] {

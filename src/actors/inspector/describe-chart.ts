@@ -4,8 +4,7 @@
 //   2. There is one arrow for each pair of states, with all its reasons.
 //   3. A transition from a state to one of its children starts at "any state". So does a transition that all siblings of its target have
 //      in common, if there are at least three. Final states do not count.
-//   4. A state that is always left at once is a choice. If "any state" leads into a choice, the arrows from the choice's targets back
-//      to the choice are left out.
+//   4. A state that is always left at once is a choice.
 import type { AnyStateMachine, AnyStateNode } from 'xstate';
 import { type Arrow, type Box, type BoxKind, boxesIn, type Chart, type Reason } from './chart.ts';
 
@@ -22,7 +21,7 @@ const COMMON_MIN = 3;
 export function describeChart(machine: AnyStateMachine): Chart {
   const arrows: Arrow[] = [];
   const root = describeState(machine.root, arrows);
-  return withoutReturns(withCommonArrows({ machine: machine.id, root, arrows: joinArrows(arrows) }));
+  return withCommonArrows({ machine: machine.id, root, arrows: joinArrows(arrows) });
 }
 
 const pathOf = (node: AnyStateNode): string => node.path.join('.');
@@ -142,16 +141,4 @@ function withCommonArrows(chart: Chart): Chart {
     children: [...(pseudoStates.get(box.id) ?? []), ...box.children.map(withPseudoStates)],
   });
   return { ...chart, root: withPseudoStates(chart.root), arrows };
-}
-
-/** Rule 4: leaves out the arrows back into a choice that "any state" leads to. */
-function withoutReturns(chart: Chart): Chart {
-  const { arrows } = chart;
-  const choices = boxesIn(chart.root).filter(({ kind }) => kind === 'choice');
-  const entered = new Set(
-    choices.map(({ id }) => id).filter((id) => arrows.some(({ from, to }) => to === id && from.includes(':any '))),
-  );
-  const isReturn = ({ from, to }: Arrow): boolean =>
-    entered.has(to) && !isPseudoState(from) && arrows.some((back) => back.from === to && back.to === from);
-  return { ...chart, arrows: arrows.filter((arrow) => !isReturn(arrow)) };
 }

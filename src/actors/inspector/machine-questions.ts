@@ -1,5 +1,5 @@
 // Questions about running statecharts. Every process answers them for its own charts. A broker also passes them to its agents, and the
-// dashboard to all brokers. So one question reaches every statechart, and nothing is sent while nobody asks.
+// dashboard to all brokers. So one question reaches every statechart.
 //
 //   page ─▶ dashboard ─┬─▶ brokers ─▶ agents
 //                      └─▶ vedette up
@@ -15,7 +15,7 @@ export type MachineQuestion =
   | { readonly about: 'machine'; readonly id: string }
   /** Returns the changes of state in the last `withinMs`. */
   | { readonly about: 'transitions'; readonly withinMs: number }
-  /** Returns the Raft messages of the control group in the last `withinMs`. They are recorded only while this question keeps being asked. */
+  /** Returns the Raft messages of the control group in the last `withinMs`. All but votes are recorded only while this question keeps being asked. */
   | { readonly about: 'messages'; readonly withinMs: number }
   /** Returns the definition of a statechart, by its name. */
   | { readonly about: 'chart'; readonly name: string };
@@ -64,6 +64,10 @@ export function answerMachines(inspector: Inspector, clock: Clock, question: Mac
       throw invalidArgument('about', `unknown question ${JSON.stringify(question)}`);
   }
 }
+
+/** Agents have one kind of statechart, and no Raft messages. */
+export const concernsAgents = (question: MachineQuestion): boolean =>
+  question.about === 'machines' ? (question.filter.kind ?? 'agent') === 'agent' : question.about !== 'messages';
 
 export interface OtherProcess {
   /** The ids of its statecharts are equal to this, or begin with it and a slash. */

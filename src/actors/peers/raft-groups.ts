@@ -7,7 +7,7 @@ import { Channel, consume, routeBy } from '../../streams/channel.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { BrokerHeartbeat, RaftEnvelope } from '../../streams/envelope.ts';
 import type { Inspector } from '../../streams/inspector.ts';
-import { type SeenMessage, seenType } from '../../streams/message-log.ts';
+import { isVote, type SeenMessage, seenType } from '../../streams/message-log.ts';
 import type { Random } from '../../streams/random.ts';
 import type { RaftMessage } from '../../machines/raft/messages.ts';
 import type { RaftGroup, StateMachine } from '../raft/raft-group.ts';
@@ -81,10 +81,10 @@ export function createRaftGroups(ports: RaftGroupsPorts): RaftGroups {
   const creations = new Map<GroupId, number>();
 
   function showMessage(end: SeenMessage['end'], { group, message }: RaftEnvelope): void {
-    const { seen } = inspector.messages;
-    if (group !== 'control' || !seen.observed) return;
+    const { messages } = inspector;
+    if (group !== 'control' || !(messages.seen.observed || isVote(message))) return;
     const { from, to, term } = message;
-    seen.next({ end, from, to, type: seenType(message), term, number: numberOf(message), at: clock.now() });
+    messages.report({ end, from, to, type: seenType(message), term, number: numberOf(message), at: clock.now() });
   }
 
   function showHeartbeat(end: SeenMessage['end'], from: BrokerId, to: BrokerId, { seq }: BrokerHeartbeat): void {

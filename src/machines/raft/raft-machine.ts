@@ -50,7 +50,10 @@ const append = [
 const takeHeartbeat = { guard: 'ofThisTerm', actions: 'takeHeartbeat' } as const;
 /** The messages that every member but the leader accepts from the leader. A new configuration can change this member's role. */
 const takesEntries = {
-  append: [{ guard: 'bringsMembership', target: 'opening', actions: 'takeEntries' }, ...append],
+  append: [
+    { description: 'new members', guard: 'bringsMembership', target: 'opening', actions: 'takeEntries' },
+    ...append,
+  ],
   heartbeat: [
     {
       description: 'entries lost',
@@ -60,7 +63,7 @@ const takesEntries = {
     },
     takeHeartbeat,
   ],
-  installSnapshot: { guard: 'ofThisTerm', target: 'opening', actions: 'installSnapshot' },
+  installSnapshot: { description: 'snapshot', guard: 'ofThisTerm', target: 'opening', actions: 'installSnapshot' },
 } as const;
 /** Learners and removed members vote, too: their configuration may be out of date, and the candidate counts by a newer one. */
 const votes = {
@@ -126,7 +129,7 @@ export const raftMachine = raft.createMachine({
         heartbeat: takeHeartbeat,
         preVote: {},
         vote: {},
-        vouch: [{ guard: 'isVouchedFor', target: 'opening', actions: 'becomeIntact' }],
+        vouch: [{ description: 'confirmed', guard: 'isVouchedFor', target: 'opening', actions: 'becomeIntact' }],
         trusted: { target: 'opening', actions: 'trustStorage' },
       },
     },
@@ -152,7 +155,7 @@ export const raftMachine = raft.createMachine({
         ...takesEntries,
         timeoutNow: { description: 'leader hands over', guard: 'mayLeadNow', target: 'candidate' },
         // The configuration that removes this member from the voters is now committed.
-        applied: { guard: 'mayNotCampaign', target: 'opening', actions: 'noteApplied' },
+        applied: { description: 'new members', guard: 'mayNotCampaign', target: 'opening', actions: 'noteApplied' },
         vote: { guard: 'mayVote', target: 'follower', reenter: true, actions: 'grantVote' },
         'peer.closed': { guard: 'leaderClosed', target: 'follower', reenter: true, actions: 'noteLeaderClosed' },
         'link.silent': { target: 'follower', reenter: true, actions: 'noteSilence' },

@@ -24,9 +24,18 @@ const RecordedTransition = Transition.extend({ id: text });
 const MachineDetail = MachineSummary.extend({
   definition: z.unknown().describe("The chart as JSON, which Stately's editor can open."),
   context: z.unknown(),
+  startedAt: time.exactOptional(),
   transitions: z.array(Transition).describe('The most recent changes of state, oldest first.'),
   events: count.describe('The number of events handled so far.'),
 });
+
+const lane = z.object({
+  last: MachineSummary,
+  seenAt: time.describe('The time of the last request that it answered.'),
+  transitions: z.array(Transition),
+  gaps: z.array(z.object({ from: time, to: time.nullable() })).describe('The times in which it did not answer.'),
+});
+const askedAt = time.exactOptional().describe('The time at which a dashboard asked the processes.');
 
 const message = z.object({ from: text, to: text, type: text, term: count });
 const seenMessage = message.extend({
@@ -71,7 +80,8 @@ const Recording = z.object({
 
 export const machineSchemas = {
   MachineSummary,
-  MachineList: z.object({ machines: z.array(MachineSummary), complete }),
+  MachineList: z.object({ machines: z.array(MachineSummary), complete, at: askedAt }),
+  LaneList: z.object({ lanes: z.array(lane) }),
   MachineDetail,
   Transition,
   RecordedTransition,

@@ -28,11 +28,18 @@ export const machines = {
     answer: 'TransitionList',
   },
   'GET /api/v1/messages': {
-    summary: 'Lists the messages of the control group. They are recorded until ten seconds after the last request.',
+    summary:
+      'Lists the messages of the control group. Votes are always recorded, and the others until ten seconds after the last request.',
     ...read,
     query,
     answer: 'SeenMessages',
     dashboardAnswer: 'MessageList',
+  },
+  'GET /api/v1/lanes': {
+    summary: 'Returns the past of each member of the control group, also of those that no longer answer.',
+    at: 'dashboard',
+    access: 'viewer',
+    answer: 'LaneList',
   },
   'GET /api/v1/charts/{name}': {
     summary: 'Returns the states and arrows of a statechart. A dashboard adds its picture.',

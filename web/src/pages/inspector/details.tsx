@@ -57,13 +57,17 @@ export function RecentTransitions(props: {
   instant: number | null;
   onPick: (at: number) => void;
 }) {
-  const recent = () => props.track.transitions.slice(-RECENT).reverse();
+  const recent = () =>
+    props.track.transitions
+      .filter(({ event }) => event !== '')
+      .slice(-RECENT)
+      .reverse();
   const before = (at: number) => props.track.transitions.findLast((transition) => transition.at < at);
   return (
     <section class="card recent">
       <h2>Recent transitions</h2>
       <ol>
-        <For each={recent()} fallback={<li class="muted">None since the machine was started.</li>}>
+        <For each={recent()} fallback={<li class="muted">None in this time.</li>}>
           {(transition) => {
             const { at, event, from, to } = transition;
             const previous = before(at);

@@ -3,25 +3,22 @@ import { createMemo, createSignal, For, type JSX, Show } from 'solid-js';
 import './inspector.css';
 import { query, setQuery } from '../../frame/address.ts';
 import { useKeys } from '../../frame/keyboard.ts';
-import { duration } from '../../parts/format.ts';
-import { browserNow } from '../../parts/now.ts';
 import { Context, RecentTransitions, clockText } from './details.tsx';
 import { createLiveSource } from './live-source.ts';
-import { MachineChart } from './machine-chart.tsx';
+import { MachineCard } from './machine-card.tsx';
 import { MachineTree } from './machine-tree.tsx';
-import { createPaced, type Shown } from './paced.ts';
 import type { Source } from './source.ts';
 import { Timeline } from './timeline.tsx';
-import { lastTransition, processOf, stateAt, toneOf, type Track } from './track.ts';
+import { processOf, stateAt, type Track, UNKNOWN } from './track.ts';
 
 const byId = (a: Track, b: Track): number => a.id.localeCompare(b.id, undefined, { numeric: true });
 
 const interest = ({ state }: Track): number =>
-  state.startsWith('leader') ? 3 : /candidate/i.test(state) ? 2 : state === '' ? 0 : 1;
+  state.startsWith('leader') ? 3 : /candidate/i.test(state) ? 2 : state === '' || state === UNKNOWN ? 0 : 1;
 
 /**
  * The machine to show until the user chooses one: a member of the control group, at first its leader. It changes only if that one no longer
- * runs, or if it follows while another one stands for election and none leads. Without a control group, it is the first machine.
+ * answers, or if it follows while another one stands for election and none leads. Without a control group, it is the first machine.
  */
 function mostInteresting(tracks: ReadonlyMap<string, Track>, before: string | null): string | null {
   const control = [...tracks.values()].filter(({ id }) => id.endsWith('/raft/control'));
@@ -122,50 +119,27 @@ function Machine(props: {
   onPick: (instant: number | null) => void;
   children: JSX.Element;
 }) {
-  const live = createPaced(() => props.track);
-  const shown = createMemo((): Shown | null => {
-    if (props.instant === null) return live().state === '' ? null : live();
-    const state = stateAt(props.track, props.instant);
-    return state === '' ? null : { state, last: lastTransition(props.track, props.instant) };
-  });
-  const since = () =>
-    (props.instant ?? (props.source.began === null ? browserNow() : props.source.span()[1])) -
-    (shown()?.last?.at ?? props.track.since);
   return (
     <div class="machine-view">
       <Show when={!props.source.isLive}>{props.children}</Show>
-      <section class="card">
-        <header>
-          <h2>{props.track.id}</h2>
-          <Show when={shown()} fallback={<span class="pill">not running</span>}>
-            {(now) => (
-              <>
-                <span class="pill" data-tone={toneOf(now().state)}>
-                  {now().state.replaceAll(',', ' · ')}
-                </span>
-                <span class="muted small">for {duration(since())}</span>
-              </>
-            )}
-          </Show>
-          <Show when={props.instant}>
-            {(at) => (
-              <span class="instant">
-                at {clockText(props.source, at())}{' '}
-                <Show when={props.source.isLive}>
-                  <button type="button" class="primary" onClick={() => props.onPick(null)}>
-                    Back to live
-                  </button>
-                </Show>
-              </span>
-            )}
-          </Show>
-        </header>
-        <MachineChart source={props.source} machine={props.track.machine} shown={shown()} />
-      </section>
+      <MachineCard source={props.source} track={props.track} instant={props.instant}>
+        <Show when={props.instant}>
+          {(at) => (
+            <span class="instant">
+              at {clockText(props.source, at())}{' '}
+              <Show when={props.source.isLive}>
+                <button type="button" class="primary" onClick={() => props.onPick(null)}>
+                  Back to live
+                </button>
+              </Show>
+            </span>
+          )}
+        </Show>
+      </MachineCard>
       <Show when={props.source.isLive}>{props.children}</Show>
       <div class="machine-details">
         <RecentTransitions source={props.source} track={props.track} instant={props.instant} onPick={props.onPick} />
-        <Show when={props.source.isLive && props.instant === null}>
+        <Show when={props.source.isLive && props.instant === null && props.track.state !== UNKNOWN}>
           <Context source={props.source} id={props.track.id} />
         </Show>
       </div>

@@ -2,11 +2,11 @@
 //
 // All shapes have fixed positions, in milliseconds. Only the part that is in view changes, so time can pass without drawing anything again.
 import { createMemo, For, Show } from 'solid-js';
-import { shortDuration } from '../../parts/format.ts';
+import { shortDuration, timeOfDay } from '../../parts/format.ts';
 import { clockText } from './details.tsx';
-import type { Fault, Message, Source } from './source.ts';
+import { type Fault, isVote, type Message, type Source } from './source.ts';
 import { timelineTicks } from './ticks.ts';
-import { withoutProcess, processOf, toneOf, type Track } from './track.ts';
+import { withoutProcess, processOf, toneOf, type Track, UNKNOWN } from './track.ts';
 
 export type Range = readonly [from: number, to: number];
 
@@ -30,15 +30,14 @@ interface Piece {
 
 function piecesOf({ state, transitions }: Track): Piece[] {
   const ends = transitions.map(({ at }) => at);
-  const states = transitions.map(({ from }) => from);
-  return [...states, state].map((pieceState, at) => ({
+  const states = [transitions[0]?.from ?? state, ...transitions.map(({ to }) => to)];
+  return states.map((pieceState, at) => ({
     state: pieceState,
     from: ends[at - 1] ?? null,
     to: ends[at] ?? null,
   }));
 }
 
-const isVote = ({ type }: Message): boolean => /vote/i.test(type);
 const toneOfMessage = (message: Message): string =>
   isVote(message)
     ? message.type.endsWith('Reply')
@@ -59,6 +58,21 @@ function thinned(messages: readonly Message[], every: number): Message[] {
     last.set(key, part);
     return isFirst;
   });
+}
+
+function labelsOf(track: Track, row: number, faults: readonly Fault[]) {
+  const ofStates = piecesOf(track).flatMap(({ state, from, to }) => {
+    const unknown = from === null ? UNKNOWN : `unknown since ${timeOfDay(from)}`;
+    const tone = toneOf(state);
+    return tone === 'lead' || tone === UNKNOWN
+      ? [{ row, text: tone === 'lead' ? 'leader' : unknown, tone, from, to }]
+      : [];
+  });
+  const own = faults.filter(({ on }) => on.includes(processOf(track.id)));
+  return [
+    ...ofStates,
+    ...own.map(({ kind, from, to }) => ({ row, text: FAULTS[kind] ?? kind, tone: 'fault', from, to })),
+  ];
 }
 
 export function Lanes(props: {
@@ -129,20 +143,7 @@ export function Lanes(props: {
     grabbed = null;
   }
 
-  const labels = createMemo(() => [
-    ...props.tracks.flatMap((track, row) =>
-      piecesOf(track)
-        .filter(({ state }) => toneOf(state) === 'lead')
-        .map(({ from, to }) => ({ row, text: 'leader', tone: 'lead', from, to })),
-    ),
-    ...props.source
-      .faults()
-      .flatMap(({ kind, on, from, to }) =>
-        props.tracks.flatMap(({ id }, row) =>
-          on.includes(processOf(id)) ? [{ row, text: FAULTS[kind] ?? kind, tone: 'fault', from, to }] : [],
-        ),
-      ),
-  ]);
+  const labels = createMemo(() => props.tracks.flatMap((track, row) => labelsOf(track, row, props.source.faults())));
   const placed = () =>
     labels().flatMap(({ row, text, tone, from, to }) => {
       const start = Math.max(0, share(from ?? 0));
@@ -205,6 +206,7 @@ export function Lanes(props: {
                   return (
                     <rect
                       class="piece"
+                      data-since={piece.from}
                       data-tone={piece.state === '' ? 'none' : toneOf(piece.state)}
                       x={from() - base}
                       y={yOf(row())}
@@ -316,5 +318,5 @@ function Band(props: {
 
 function textOf({ from, to, type, term, sentAt, arrivedAt }: Message): string {
   const about = term > 0 ? `, term ${term}` : '';
-  return `${from} → ${to}: ${type}${about}${arrivedAt === null ? ', lost' : `, ${shortDuration(arrivedAt - sentAt)}`}`;
+  return `${from} → ${to}: ${type}${about}${arrivedAt === null ? ', not seen to arrive' : `, ${shortDuration(arrivedAt - sentAt)}`}`;
 }

@@ -1,5 +1,4 @@
-// The lines below the timeline: who led at the picked instant, and what the colours mean.
-import { Show } from 'solid-js';
+// The lines below the timeline: who leads now or at the picked instant, and what the colours mean.
 import { clockText } from './details.tsx';
 import type { Source } from './source.ts';
 import { leadershipAt, type Track } from './track.ts';
@@ -13,6 +12,7 @@ const SHAPES = {
     ok: 'works',
     warn: 'waits',
     bad: 'down',
+    unknown: 'unknown',
     none: 'not running',
   },
   fault: { crash: 'fault', pause: 'frozen' },
@@ -21,14 +21,15 @@ const SHAPES = {
 
 export function Legend(props: { source: Source; tracks: readonly Track[]; instant: number | null }) {
   const time = (at: number): string => clockText(props.source, at);
-  function textAt(at: number): string {
+  function textAt(at: number | null): string {
+    if (at === null) return `Now: ${leadershipAt(props.tracks, Infinity)}.`;
     const gap = props.source.noMajority?.find(({ from, to }) => from <= at && at <= to);
     const gone = gap ? ` The majority was gone from ${time(gap.from)} to ${time(gap.to)}.` : '';
     return `At ${time(at)}: ${leadershipAt(props.tracks, at)}.${gone}`;
   }
   return (
     <footer>
-      <Show when={props.instant}>{(at) => <p class="leadership">{textAt(at())}</p>}</Show>
+      <p class="leadership">{textAt(props.instant)}</p>
       <ul class="muted small" aria-label="Legend">
         {Object.entries(SHAPES).flatMap(([shape, tones]) =>
           Object.entries(tones).map(([tone, meaning]) => (

@@ -1,5 +1,5 @@
 // The chart of a machine, with its active state and the last transition highlighted.
-import { createEffect, createResource, Show } from 'solid-js';
+import { createEffect, createMemo, createResource, Show } from 'solid-js';
 import type { Shown } from './paced.ts';
 import type { Source } from './source.ts';
 import { arrowsTaken, withOuter } from './arrows-taken.ts';
@@ -32,8 +32,11 @@ export function MachineChart(props: { source: Source; machine: string; shown: Sh
     mark(place, '[data-from]', 'data-last', ({ dataset }) =>
       way.some(({ from, to }) => from === dataset['from'] && to === dataset['to']),
     );
-    showActive();
   });
+
+  // Only a change scrolls, so that the user can look around. The chart must be visible by then.
+  const view = createMemo(() => (chart.loading ? '' : `${props.machine} ${props.shown?.state}`));
+  createEffect(() => view() !== '' && requestAnimationFrame(showActive));
 
   /** Scrolls to the active state, because on a narrow screen the chart is wider than its frame. */
   function showActive(): void {
@@ -42,7 +45,7 @@ export function MachineChart(props: { source: Source; machine: string; shown: Sh
     if (active === undefined || frame === null || frame.scrollWidth <= frame.clientWidth) return;
     const box = frame.getBoundingClientRect();
     const left = frame.scrollLeft + active.left + active.width / 2 - box.left - box.width / 2;
-    frame.scrollTo({ left, behavior: 'smooth' });
+    frame.scrollTo({ left });
   }
 
   return (

@@ -1,6 +1,6 @@
 // An election takes a few milliseconds. While the inspector follows a machine live, it shows each change of state for a moment.
 import { createEffect, createSignal, on, onCleanup } from 'solid-js';
-import type { Track, Transition } from './track.ts';
+import { type Track, type Transition, UNKNOWN } from './track.ts';
 
 const SHOWN_MS = 450;
 /** When many changes are waiting, each is shown more briefly, so that together they take about this long. */
@@ -28,16 +28,16 @@ export function createPaced(track: () => Track): () => Shown {
 
   createEffect(
     on(track, (now, before) => {
-      const countBefore = before?.transitions.length ?? 0;
-      // The user has chosen another machine or rewound the lab, or no transitions were known before.
-      if (before?.id !== now.id || countBefore === 0 || now.transitions.length < countBefore) {
+      // Nothing is played if the user has chosen another machine or rewound the lab, or across a time without answers.
+      if (before?.id !== now.id || now.since < before.since || [before.state, now.state].includes(UNKNOWN)) {
         clearTimeout(timer);
         timer = undefined;
         waiting = [];
         setShown(newestOf(now));
         return;
       }
-      waiting.push(...now.transitions.slice(countBefore));
+      const played = now.transitions.findLastIndex(({ at, to }) => at <= before.since && to === before.state);
+      if (played >= 0) waiting.push(...now.transitions.slice(played + 1));
       if (timer === undefined) next();
     }),
   );

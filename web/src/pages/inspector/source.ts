@@ -15,6 +15,7 @@ export interface Fault {
 }
 
 export type Message = Json<'Message'>;
+export const isVote = ({ type }: Message): boolean => /vote/i.test(type);
 
 export interface Source extends Pick<Json<'Recording'>, 'failures' | 'noMajority'> {
   /** True if more data is to come. Otherwise it is a recording. */

@@ -59,7 +59,7 @@ export function Timeline(props: {
   function step(what: Stop, forward = true): void {
     setPlaying(false);
     const moments = momentsOf(what, props.source, props.tracks);
-    const next = forward && !isNow() ? nextMoment(moments, now()) : previousMoment(moments, now());
+    const next = forward && !isNow() ? nextMoment(moments, now()) : previousMoment(moments, props.instant ?? Infinity);
     if (next !== undefined) props.onPick(next);
   }
   function resetZoom(): void {

@@ -1,6 +1,8 @@
 // The history of one machine: from the live cluster, a recording or the lab.
+import { UNKNOWN } from '../../../../src/core/machine-past.ts';
 import type { Json } from '../../parts/api.ts';
 
+export { UNKNOWN };
 export type Transition = Json<'Transition'>;
 
 export interface Track extends Json<'MachineSummary'> {
@@ -10,7 +12,7 @@ export interface Track extends Json<'MachineSummary'> {
 
 /** The state at `instant`; '' if the machine was not running. */
 export function stateAt({ state, since, transitions }: Track, instant: number): string {
-  if (transitions.length === 0 && instant < since) return '';
+  if (transitions.length === 0 && instant < since && state !== UNKNOWN) return '';
   const next = transitions.findIndex(({ at }) => at > instant);
   if (next > 0) return transitions[next - 1]?.to ?? state;
   return next === 0 ? (transitions[0]?.from ?? state) : state;
@@ -40,8 +42,9 @@ export const processOf = (id: string): string => id.split('/', 1)[0] ?? id;
 export const withoutProcess = (id: string): string => id.slice(processOf(id).length + 1) || id;
 
 /** The colour of a state. `stand`: a Raft member stands for election. */
-export type Tone = 'lead' | 'stand' | 'ok' | 'warn' | 'bad' | 'plain';
+export type Tone = 'lead' | 'stand' | 'ok' | 'warn' | 'bad' | 'unknown' | 'plain';
 const TONES: readonly (readonly [tone: Tone, states: RegExp])[] = [
+  ['unknown', /^unknown$/],
   ['lead', /^leader/],
   ['stand', /^(preCandidate|candidate)/],
   ['ok', /^(online|up$|live|serving|ready|streaming|following|writing)/],

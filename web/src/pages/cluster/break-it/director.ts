@@ -13,6 +13,8 @@ const STEP_MS = 2_400;
  * start.
  */
 const EXPECT_MS = 3_000;
+/** A step that comes later than this has another cause, such as a kill from outside. */
+const RELATED_MS = 10_000;
 const STORY_MAX = 40;
 
 /** The entries of "Try this" (tries.ts): crash the leader; freeze it and heal it; crash a majority. */
@@ -24,7 +26,7 @@ interface Played extends Step {
 }
 
 export interface StoryEntry extends Step {
-  /** Milliseconds since the user's last action. Null if this is an action of the user. */
+  /** Milliseconds since the start of this chain of events. Null for the start, such as an action of the user. */
   readonly after: number | null;
 }
 
@@ -41,6 +43,11 @@ const ACTION_TEXT: Readonly<Record<Fault, (id: string) => string>> = {
   freeze: (id) => `You freeze ${id}`,
   heal: (id) => `You heal ${id}`,
 };
+
+function sinceStart({ at }: Step, story: readonly StoryEntry[]): number | null {
+  const after = Math.round(at - (story.find((entry) => entry.after === null)?.at ?? at));
+  return after > 0 && after < RELATED_MS ? after : null;
+}
 
 export function createDirector(ports: {
   readonly members: () => readonly Member[];
@@ -81,13 +88,12 @@ export function createDirector(ports: {
     if (next.challenge !== undefined) achieve(next.challenge);
     setStory((before) => [{ ...next, after }, ...before].slice(0, STORY_MAX));
   }
-  const sinceLastAction = ({ at }: Step) => Math.max(0, Math.round(at - (deed()?.at ?? at)));
 
   function play(): void {
     const next = queue.shift();
     setStep(next ?? null);
     if (next === undefined) return follow();
-    apply(next, sinceLastAction(next));
+    apply(next, sinceStart(next, story()));
     timer = setTimeout(play, isSlow() ? STEP_MS : 0);
   }
   function enqueue(steps: readonly Played[]): void {
@@ -97,7 +103,7 @@ export function createDirector(ports: {
   /** Called when the user acts. Steps that have not been shown yet go directly to the list of events. */
   function finish(): void {
     clearTimeout(timer);
-    for (const next of queue) apply(next, sinceLastAction(next));
+    for (const next of queue) apply(next, sinceStart(next, story()));
     queue = [];
     setStep(null);
   }
@@ -118,9 +124,9 @@ export function createDirector(ports: {
     const won = recorded.findLast(isElection);
     const winner = now.find(({ id }) => id === won?.id);
     if (won !== undefined && winner !== undefined) {
-      shownUntil = won.at;
       const cause = deed();
-      const since = cause?.led === true && cause.fault !== 'heal' ? cause : null;
+      const since = cause?.led === true && cause.fault !== 'heal' && cause.at > shownUntil ? cause : null;
+      shownUntil = won.at;
       const all = recorded.filter(({ at }) => at <= won.at && at >= (since?.at ?? 0));
       const before = since?.id ?? leader();
       const steps = electionSteps({

@@ -1,0 +1,61 @@
+// The tracks that the inspector draws of processes that stop answering.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Json } from '../../src/actors/api/table/json.ts';
+import type { Past } from '../../src/core/machine-past.ts';
+import { KEPT_MS, takeAnswers, trackOf } from '../../web/src/pages/inspector/live-tracks.ts';
+import type { Fault } from '../../web/src/pages/inspector/source.ts';
+import { momentsOf } from '../../web/src/pages/inspector/steps.ts';
+
+const id = 'b1/raft/control';
+const leader = { id, kind: 'raft', machine: 'raft', state: 'leader.serving', since: 1 };
+
+/** Returns a page that has seen the leader at the time 10. */
+function watching() {
+  const pasts = new Map<string, Past>();
+  const answer = (at: number, machines: Json<'MachineSummary'>[], changes: Json<'RecordedTransition'>[] = []) =>
+    takeAnswers(pasts, { machines, complete: false }, changes, { from: at, to: at + 1 });
+  const track = (of = id, faults: Fault[] = []) => trackOf(pasts.get(of) as Past, faults);
+  const lane = (of = id, faults: Fault[] = []) => track(of, faults).transitions.map(({ at, to }) => `${at} ${to}`);
+  answer(10, [leader]);
+  return { pasts, answer, track, lane };
+}
+
+test('a leader that was cut off is unknown since its last answer, and its return is no election', () => {
+  const { answer, track, lane } = watching();
+  answer(20, []);
+  assert.is(track().state, 'unknown');
+  answer(30, [leader]);
+  assert.equal(lane(), ['1 leader.serving', '10 unknown', '31 leader.serving']);
+  assert.equal(momentsOf('leader', { faults: () => [] }, [track()]), [1]);
+});
+
+test('a restart between two answers leaves a gap', () => {
+  const { answer, lane } = watching();
+  answer(
+    30,
+    [{ ...leader, state: 'follower', since: 25 }],
+    [{ id, at: 25, event: 'started', from: '', to: 'follower' }],
+  );
+  assert.equal(lane(), ['1 leader.serving', '10 unknown', '25 follower']);
+});
+
+test('a leader does not lead while it is frozen, also if no request has failed', () => {
+  const { answer, lane } = watching();
+  answer(30, [leader]);
+  const freeze = { kind: 'frozen', on: ['b1'], from: 12, to: 20 };
+  assert.equal(lane(id, [freeze]), ['1 leader.serving', '12 unknown', '20 leader.serving']);
+});
+
+test('a missing session has ended, a missing agent is unknown, and only a silent broker stays for long', () => {
+  const { pasts, answer, track } = watching();
+  const agent = { ...leader, id: 'agent/a', kind: 'agent', state: 'streaming' };
+  answer(20, [leader, agent, { ...agent, id: 'agent/b' }, { ...agent, id: 'b1/session/1', kind: 'session' }]);
+  answer(30, [leader, agent]);
+  assert.is(track('b1/session/1').state, '');
+  assert.is(track('agent/b').state, 'unknown');
+  answer(2 * KEPT_MS, []);
+  assert.equal([...pasts.keys()], [id]);
+});
+
+test.run();

@@ -1,0 +1,55 @@
+// Builds the tracks of the running cluster from its answers, and from their absence.
+import { type Asked, changesWithGaps, type Past, withAnswer, withSilence } from '../../../../src/core/machine-past.ts';
+import type { Json } from '../../parts/api.ts';
+import type { Fault } from './source.ts';
+import { processOf, type Track, type Transition, withoutProcess } from './track.ts';
+
+/** The length of the timeline. */
+export const KEPT_MS = 5 * 60_000;
+/** The states in which a process of `vedette up` is shown as a fault. */
+const BROKEN = /^(crashing|crashed|frozen|backingOff)/;
+
+export function faultsOf({ last, transitions }: Past): Fault[] {
+  if (last.kind !== 'process') return [];
+  return transitions.flatMap(({ to: kind, at }, index) =>
+    BROKEN.test(kind)
+      ? [{ kind, on: [withoutProcess(last.id)], from: at, to: transitions[index + 1]?.at ?? null }]
+      : [],
+  );
+}
+
+export function takeAnswers(
+  pasts: Map<string, Past>,
+  { machines, complete }: Json<'MachineList'>,
+  transitions: readonly Json<'RecordedTransition'>[],
+  asked: Asked,
+): void {
+  const changes = new Map<string, Transition[]>(machines.map(({ id }) => [id, []]));
+  for (const { id, ...transition } of transitions) changes.get(id)?.push(transition);
+  for (const machine of machines)
+    pasts.set(machine.id, withAnswer(pasts.get(machine.id), machine, changes.get(machine.id) ?? [], asked));
+  const answering = new Set(['dashboard', ...machines.map(({ id }) => processOf(id))]);
+  for (const [id, past] of pasts) {
+    if (changes.has(id)) continue;
+    const { state, since, kind } = past.last;
+    // Sessions and agents come and go, while the page may be open for days. A broker that is still awaited stays.
+    if (past.seenAt < asked.from - KEPT_MS && (complete || state === '' || kind === 'agent')) pasts.delete(id);
+    // Each agent is a process of its own.
+    else if (kind === 'agent' || !answering.has(processOf(id))) pasts.set(id, withSilence(past));
+    else if (state !== '') {
+      const end = { at: Math.max(asked.from, since), event: 'ended', from: state, to: '' };
+      pasts.set(id, withAnswer(past, { ...past.last, state: '', since: end.at }, [end], asked));
+    }
+  }
+}
+
+/** Returns `before` if nothing has changed, so that nothing is drawn again. */
+export function trackOf({ last, transitions, gaps }: Past, faults: readonly Fault[], before?: Track): Track {
+  // A short freeze only delays an answer, but `vedette up` knows of it.
+  const freezes = faults.filter(({ kind, on }) => kind === 'frozen' && on.includes(processOf(last.id)));
+  const all = changesWithGaps(transitions, [...gaps, ...freezes]);
+  const track = { ...last, state: all.at(-1)?.to ?? last.state, since: all.at(-1)?.at ?? last.since, transitions: all };
+  const versionOf = (one: Track): string =>
+    [one.state, one.since, one.term, one.transitions.length, one.transitions.at(-1)?.event].join();
+  return before !== undefined && versionOf(before) === versionOf(track) ? before : track;
+}

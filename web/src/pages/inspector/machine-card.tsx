@@ -1,0 +1,37 @@
+// The chart of one machine, below its name and its state: now, or at an instant.
+import { createMemo, type JSX, Show } from 'solid-js';
+import './inspector.css';
+import { duration, timeOfDay } from '../../parts/format.ts';
+import { MachineChart } from './machine-chart.tsx';
+import { createPaced, type Shown } from './paced.ts';
+import type { Source } from './source.ts';
+import { lastTransition, stateAt, toneOf, type Track, UNKNOWN } from './track.ts';
+
+/** @param props.children are added to the header. */
+export function MachineCard(props: { source: Source; track: Track; instant?: number | null; children?: JSX.Element }) {
+  const live = createPaced(() => props.track);
+  const shown = createMemo((): Shown => {
+    const at = props.instant ?? null;
+    return at === null ? live() : { state: stateAt(props.track, at), last: lastTransition(props.track, at) };
+  });
+  const isKnown = (): boolean => shown().state !== '' && shown().state !== UNKNOWN;
+  function timeText(since: number, before: string): string {
+    if (isKnown()) return `for ${duration(Math.max(0, (props.instant ?? props.source.span()[1]) - since))}`;
+    return `since ${timeOfDay(since)}, when it was last seen in ${before}`;
+  }
+  return (
+    <section class="card machine-card" data-known={isKnown()}>
+      <header>
+        <h2>{props.track.id}</h2>
+        <span class="pill" data-tone={toneOf(shown().state)}>
+          {shown().state.replaceAll(',', ' · ') || 'not running'}
+        </span>
+        <Show when={shown().state !== '' && shown().last}>
+          {(last) => <span class="muted small">{timeText(last().at, last().from)}</span>}
+        </Show>
+        {props.children}
+      </header>
+      <MachineChart source={props.source} machine={props.track.machine} shown={isKnown() ? shown() : null} />
+    </section>
+  );
+}
