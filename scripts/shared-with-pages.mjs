@@ -26,6 +26,7 @@ export const SHARED_WITH_PAGES = [
   'src/core/errors.ts',
   'src/core/explain/service-titles.ts',
   'src/core/explain/shown-values.ts',
+  'src/core/follow-mark.ts',
   'src/core/hash.ts',
   'src/core/host-figures/derived.ts',
   'src/core/host-figures/devices.ts',

@@ -25,7 +25,7 @@ const ACTORS = [
   ...['stores', 'processes', 'api', 'inspector', 'faults'],
   ...['raft', 'peers', 'shard', 'control', 'access'],
   ...['agent', 'fleet', 'ingest'],
-  ...['redis', 'history', 'compute', 'reader', 'queries', 'explain', 'logs', 'services', 'subscriptions'],
+  ...['redis', 'history', 'compute', 'reader', 'queries', 'explain', 'logs', 'services', 'subscriptions', 'follow'],
   ...['protocols', 'promql', 'targets', 'checks', 'upkeep', 'alerts', 'mcp'],
   ...['dashboards', 'annotations', 'status-pages'],
   ...['provisioning', 'broker', 'dashboard', 'sign-on', 'transports'],

@@ -296,6 +296,12 @@ export const limits = {
     agentTimeoutMs: 500,
     /** Equal requests within this time share one response of an agent. */
     sharedMs: 900,
+    /** Hosts whose batches are followed at the same time. A further one is refused. */
+    followedHostsMax: 16,
+    /** The steps that a process keeps for such a host. Then it drops the older half. */
+    followedStepsMax: 10_000,
+    /** If a step concerns more rows or log entries, only the newest are noted. */
+    followedRowsMax: 100,
   },
   dashboard: {
     /** How often each broker is asked for the list of brokers: normally, and while the cluster is being created or no broker responds. */

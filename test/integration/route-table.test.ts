@@ -313,6 +313,10 @@ async function speakProtocols({ server, call, post, form }: Client): Promise<voi
 async function inspect({ call }: Client): Promise<void> {
   const { machine } = await call('GET /api/v1/machines/{id}', { params: { id: 'broker-1/broker' } });
   await call('GET /api/v1/charts/{name}', { params: { name: machine } });
+  await until('a row is followed', async () => {
+    const { processes } = await call('GET /api/v1/batch-steps', { query: { host: HOST } });
+    return processes.some(({ steps }) => steps.some(({ step }) => step === 'applied'));
+  });
 }
 
 for (const client of [broker, dashboard]) {

@@ -1,5 +1,6 @@
 // The HTTP API of a broker.
 import { VedetteError } from '../../core/errors.ts';
+import { parseHostName } from '../../core/ids.ts';
 import { recordingRuleKind } from '../../core/promql/recording-rule.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { AdminService } from '../api/admin-service.ts';
@@ -67,6 +68,9 @@ export function brokerRoutes(broker: Broker, clock: Clock, inspector: Inspector,
     ...annotationRoutes(broker.documents, pool),
     // Agents are not asked about `messages`: those are the messages between brokers.
     ...machineRoutes((question) => (concernsAgents(question) ? askAll(question) : askOwn(question))),
+    route('GET /api/v1/batch-steps', ({ query }) => ({
+      processes: [broker.stepsOf(parseHostName(query.get('host') ?? '', 'host'))],
+    })),
     ...commonRoutes(metricsText),
     route('GET /readyz', async () => {
       const health = await broker.readiness();

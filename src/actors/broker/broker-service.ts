@@ -13,6 +13,7 @@ import type { ClusterConfig } from '../control/cluster-config.ts';
 import type { ClusterEvents } from '../control/cluster-events.ts';
 import type { ControlGroup } from '../control/control-group.ts';
 import { createExplain } from '../explain/explain.ts';
+import { createBrokerSteps } from '../follow/broker-steps.ts';
 import { type BrokerHistoryPorts, createBrokerHistory } from '../history/broker-history.ts';
 import type { Gatherer } from '../ingest/gatherer.ts';
 import { createIngest } from '../ingest/ingest.ts';
@@ -84,15 +85,15 @@ function createIntakes(
 
 export function createBrokerService({ broker, directory, config, clusterEvents, ...ports }: BrokerServicePorts) {
   const { id, clock, random, inspector, warn } = broker;
-  const { schemas, queue, budget, guard, refusal, stops } = ports;
+  const { schemas, queue, budget, guard, refusal, stops, recentWaitMs, isStrained } = ports;
   const common = { directory, clock, inspector, warn };
   const readers = createShardReaders(directory, clock);
   const reach = createReachShard(directory, clock);
 
-  const { recentWaitMs, isStrained } = ports;
   const pacing = stops.add(createPacing({ ...common, self: id, isStrained, random: random.fork('pacing') }));
+  const steps = stops.add(createBrokerSteps({ ...common, storage: () => storage }));
   const ingest = stops.add(
-    createIngest({ ...common, schemas, queue, pacing, random: random.fork('ingest'), config, recentWaitMs }),
+    createIngest({ ...common, schemas, queue, pacing, steps, random: random.fork('ingest'), config, recentWaitMs }),
   );
   const history =
     broker.history === undefined
@@ -124,12 +125,10 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
   const prometheus = createPrometheusApi(promql, clock, ports.controlClients);
   const tsdbStatus = createTsdbStatus({ directory, clock, reach });
   const subscriptions = createSubscriptions({
-    directory,
+    ...common,
     readers,
     schemas,
     clusterEvents,
-    clock,
-    inspector,
     config,
     random: random.fork('subscriptions'),
   });
@@ -189,12 +188,14 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
     }),
     reportMetrics: (call, context) => open(call.responses, () => ingest.open(call, context)),
     streamMetrics: (request, sink, context) => open(sink, () => queries.streamMetrics(request, sink, context)),
-    subscribe: (request, sink, context) => open(sink, () => subscriptions.subscribe(request, sink, context)),
+    subscribe: (request, sink, context) =>
+      open(sink, () => subscriptions.subscribe(request, steps.aroundSink(request, sink, context), context)),
   };
 
   return {
     service,
     leader,
+    steps,
     readers,
     ingest,
     pacing,

@@ -9,7 +9,7 @@ import type { Checks } from '../checks/checks.ts';
 import type { ClusterAccess } from '../access/cluster-access.ts';
 import type { SendMessage } from '../alerts/send-message.ts';
 import type { AlarmTwin } from '../alerts/alarm-twin.ts';
-import type { BrokerId, ClusterId, Millis, ShardId } from '../../core/ids.ts';
+import type { BrokerId, HostId, ClusterId, Millis, ShardId } from '../../core/ids.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
@@ -23,6 +23,7 @@ import type { DocumentPorts } from '../control/document-store.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
 import type { MonitorService } from '../api/monitor-service.ts';
 import type { ReducePool } from '../compute/reduce-pool.ts';
+import type { Json } from '../api/table/json.ts';
 import type { OtherProcess } from '../inspector/machine-questions.ts';
 import type { SearchLogs } from '../logs/log-search.ts';
 import type { ForgetService } from '../services/forget.ts';
@@ -115,6 +116,8 @@ export interface Broker {
   readonly durations: { readonly writes: Histogram; readonly queries: Histogram };
   /** Returns the agents that report to this broker, to ask them for their statecharts. */
   agents(): readonly OtherProcess[];
+  /** Returns the recent steps of the host's rows, and notes them for some more seconds. */
+  stepsOf(host: HostId): Json<'ProcessSteps'>;
   readonly searchLogs: SearchLogs;
   readonly forgetService: ForgetService;
   readonly groups: readonly RaftGroup[];

@@ -88,7 +88,6 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
   );
   const lifecycle = createLifecycle({ id, clusterId: () => cluster.value, clock, inspector });
   const { fail, state } = lifecycle;
-
   const formats = { isHeld: ports.holdsFormats === true, readable: ports.readsFormats };
   const features = createFeatureSwitch({ self: id, identity, ...formats, peers: () => peers, say, fail });
   const peers: Peers = createPeers({
@@ -402,6 +401,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
 
   return {
     agents: () => ingest.agents(),
+    stepsOf: parts.steps.stepsOf,
     service: measured.service,
     durations: { writes: ingest.durations, queries: measured.queries.durations },
     view,

@@ -11,6 +11,7 @@ import type { MonitorClient } from '../api/monitor-client.ts';
 import type { ProcessFigures } from '../api/metrics-text.ts';
 import { hostRoutes } from '../queries/host-routes.ts';
 import { queryRoutes } from '../promql/query-routes.ts';
+import { createBatchSteps } from './batch-steps.ts';
 import type { BrowserConnection } from './browser-connection.ts';
 import { type BrokerPool, createBrokerPool } from './broker-pool.ts';
 import { type BrowserSession, serveBrowser } from './browser-session.ts';
@@ -65,9 +66,10 @@ export function createDashboard(ports: DashboardPorts): Dashboard {
     },
   });
   const queries = createLiveQueries({ pool, clock, askBrokers: createAskBrokers(pool, clock, ports.fetchJson) });
-  const streams = createSharedStreams({ pool, clock, random: random.fork('streams'), inspector });
   const askMachines = askAllProcesses({ ...ports, pool });
   const lanes = ports.keepsLanes ? keepLanes({ ...ports, pool }, askMachines) : null;
+  const steps = createBatchSteps(pool, ports.fetchJson, clock);
+  const streams = createSharedStreams({ pool: steps.pool, clock, random: random.fork('streams'), inspector });
   const sessions = new Set<BrowserSession>();
   let subscriptionNumber = 0;
 
@@ -97,7 +99,8 @@ export function createDashboard(ports: DashboardPorts): Dashboard {
   return {
     routes: [
       ...hostRoutes(pool),
-      ...pullRoutes({ pool, queries, clock }),
+      steps.route,
+      ...pullRoutes({ pool: steps.pool, queries, clock }),
       ...queryRoutes(pool, clock),
       ...clusterRoutes(pool, clock, ports.fetchJson),
       ...linkRoutes(pool, ports.fetchJson),
@@ -115,6 +118,7 @@ export function createDashboard(ports: DashboardPorts): Dashboard {
       queries.stop();
       streams.stop();
       lanes?.stop();
+      steps.stop();
       pool.stop();
     },
   };

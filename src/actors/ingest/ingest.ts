@@ -1,4 +1,5 @@
 // All sessions of agents with this broker, and the heartbeats received in them.
+import { identity } from 'rxjs';
 import { unavailable, VedetteError } from '../../core/errors.ts';
 import { createHistogram, type Histogram } from '../../core/histogram.ts';
 import type { Millis } from '../../core/ids.ts';
@@ -67,11 +68,13 @@ export interface IngestPorts {
   /** The longest time that a request may have waited for this broker's processor. */
   readonly recentWaitMs: () => Millis;
   readonly sessionsMax?: number;
+  /** Notes when the rows of a followed host are submitted and stored. */
+  readonly steps?: { readonly aroundRouter: (router: Gatherer) => Gatherer };
 }
 
 export function createIngest(ports: IngestPorts): Ingest {
   const { directory, clock, random, sessionsMax = limits.ingest.sessionsMax } = ports;
-  const router = createGatherer(createRouter(directory, clock, random), clock);
+  const router = (ports.steps?.aroundRouter ?? identity)(createGatherer(createRouter(directory, clock, random), clock));
   const sessions = new Set<ReportSession>();
   const room = createSessionRoom(sessionsMax);
   const byAgent = new Map<string, ReportSession>();

@@ -1,4 +1,5 @@
 // Connects a broker to Redis. Writes the rows of the shards that the broker leads, answers queries if so configured, and reports the status.
+import type { HostId, LogIndex, ShardId } from '../../core/ids.ts';
 import { storageName } from '../../core/storage-url.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
@@ -42,6 +43,8 @@ export interface BrokerStorage {
   figures(): StorageFigures | null;
   /** Null if all queries are answered from the broker's own rows. */
   readonly reads: RedisReads | null;
+  /** As `ShardWriter.indexOf`; null if this broker does not write the shard. */
+  indexOf(shard: ShardId, host: HostId): LogIndex | null;
   stop(): void;
 }
 
@@ -55,7 +58,7 @@ export function createBrokerStorage(ports: BrokerStoragePorts): BrokerStorage {
     log.full ? 'the disk is full or read-only, or the log has reached its limit: writes are refused' : '';
   if (redis === null) {
     const status = (): StorageStatus => statusOf('embedded', ownProblem());
-    return { status, figures: () => null, reads: null, stop: () => {} };
+    return { status, figures: () => null, reads: null, indexOf: () => null, stop: () => {} };
   }
 
   const { store, primary, replicas } = redis;
@@ -99,6 +102,7 @@ export function createBrokerStorage(ports: BrokerStoragePorts): BrokerStorage {
       memoryShare: redis.memory.share,
     }),
     reads,
+    indexOf: (shard, host) => writers.writerOf(shard)?.indexOf(host) ?? null,
     stop() {
       reportTimer.cancel();
       writers.stop();

@@ -48,6 +48,12 @@ export const machines = {
     answer: 'Chart',
     dashboardAnswer: 'DrawnChart',
   },
+  'GET /api/v1/batch-steps': {
+    summary: "Lists the steps that a host's rows take. They are recorded until ten seconds after the last request.",
+    ...read,
+    query: { host: { about: 'The name of a host with an agent.', isRequired: true } },
+    answer: 'BatchSteps',
+  },
   'GET /api/v1/recording': {
     summary: 'Returns the recording that is open.',
     at: 'inspect',

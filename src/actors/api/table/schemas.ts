@@ -7,6 +7,7 @@ import { clusterSchemas } from './cluster-schemas.ts';
 import { Failure } from './common-schemas.ts';
 import { dashboardSchemas } from './dashboards-schemas.ts';
 import { faultSchemas } from './faults-schemas.ts';
+import { followSchemas } from './follow-schemas.ts';
 import { hostSchemas } from './hosts-schemas.ts';
 import { logSchemas } from './logs-schemas.ts';
 import { machineSchemas } from './machines-schemas.ts';
@@ -33,6 +34,7 @@ export const schemas = {
   ...dashboardSchemas,
   ...protocolSchemas,
   ...machineSchemas,
+  ...followSchemas,
   ...faultSchemas,
   ...processSchemas,
 };

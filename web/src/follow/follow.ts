@@ -1,0 +1,49 @@
+// Follows the next batch of a host. It asks for the steps again and again, so it keeps those of a broker that dies on the way.
+import type { Json } from '../../../src/client/browser.ts';
+import { NO_REDIS, type Seen, type Sequence, sequenceOf } from './sequence.ts';
+
+export interface FollowPorts {
+  /** The mark of this page's subscription. */
+  readonly mark: string;
+  /** The steps `arrived` of that subscription so far. */
+  readonly arrivals: readonly Seen[];
+  readonly ask: () => Promise<Json<'BatchSteps'>>;
+  readonly sleep: (ms: number) => Promise<void>;
+  readonly monotonic: () => number;
+}
+
+const EVERY_MS = 400;
+/** After this, a row is taken although no session has noted it. Its broker may be unable to. */
+const SESSION_MS = 4_000;
+const BATCH_MS = 65_000;
+const STEPS_MS = 10_000;
+
+/** Yields null until a batch comes, and then its growing sequence. Ends when that is complete, or the time is up. */
+export async function* followBatch(ports: FollowPorts): AsyncGenerator<Sequence | null> {
+  const { mark, arrivals, ask, sleep, monotonic } = ports;
+  const steps = new Map<string, Seen>();
+  const began = monotonic();
+  let endAt = began + BATCH_MS;
+  /** Rows that may have passed a broker before it took notes. */
+  let early: ReadonlySet<number> | undefined;
+  let row: number | undefined;
+  await ask();
+  while (monotonic() < endAt) {
+    await sleep(EVERY_MS);
+    const { processes } = await ask();
+    for (const { name, steps: noted } of processes)
+      for (const step of noted)
+        if ((step.mark ?? mark) === mark) steps.set(name + JSON.stringify(step), { process: name, ...step });
+    const all = [...steps.values(), ...arrivals];
+    early ??= new Set(all.flatMap(({ rows = [] }) => rows));
+    if (row === undefined) {
+      const fresh = all.filter(({ rows }) => rows?.length && !early?.has(rows.at(-1) ?? 0));
+      const other = monotonic() - began > SESSION_MS ? fresh.findLast(({ step }) => step === 'passed') : undefined;
+      row = (fresh.find(({ step }) => step === 'received') ?? other)?.rows?.at(-1);
+      if (row !== undefined) endAt = monotonic() + STEPS_MS;
+    }
+    const sequence = row === undefined ? null : sequenceOf(row, all, processes);
+    yield sequence;
+    if (sequence?.lines.every(({ ms, why }) => ms !== null || why === NO_REDIS)) return;
+  }
+}
