@@ -1,12 +1,12 @@
 // Tracks the messages in flight between the simulated brokers. Only the leader's heartbeats are shown, not those of the followers.
-import type { Mail } from '../web/src/pages/cluster/break-it/election.ts';
+
 import type { Message } from '../web/src/pages/inspector/source.ts';
 
 type Sent = Omit<Message, 'arrivedAt'>;
 
 export interface Parcel {
   readonly message: Sent;
-  readonly kind: Mail['kind'] | 'no' | 'row';
+  readonly kind: 'beat' | 'ask' | 'yes' | 'no' | 'row';
   /** The fraction of the distance that the message has travelled. */
   readonly share: number;
   readonly isLost: boolean;

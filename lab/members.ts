@@ -1,16 +1,9 @@
 // The current state of each simulated broker, and the speed at which to play the simulation.
 import { endings, type Lab, type LabFault } from '../scenarios/engine/sim/lab.ts';
 import type { Inspector } from '../src/streams/inspector.ts';
-import { type Role, roleOf } from '../web/src/pages/cluster/break-it/election.ts';
+import { type Member as StoryMember, roleOf } from '../web/src/break-it/story.ts';
 
-export interface Member {
-  readonly id: string;
-  readonly number: number;
-  readonly role: Role;
-  readonly term: number;
-  readonly faults: readonly LabFault[];
-  /** True unless the broker is crashed or frozen. It may still be cut off, or have a slow disk. */
-  readonly isWell: boolean;
+export interface Member extends StoryMember {
   /** The fraction of its election timeout that is left. */
   readonly patience: number;
 }
@@ -21,7 +14,7 @@ interface Context {
   readonly timer: { readonly timeout: number };
 }
 
-const FAULTS = Object.keys(endings) as LabFault[];
+export const FAULTS = Object.keys(endings) as LabFault[];
 
 /** @param heardAt when each member last heard the leader, or voted, in ms since 1970. */
 export function membersOf(lab: Lab, inspector: Inspector, heardAt: (id: string) => number): Member[] {
@@ -33,7 +26,6 @@ export function membersOf(lab: Lab, inspector: Inspector, heardAt: (id: string) 
     const since = Math.max(heardAt(id), machine?.since ?? now);
     return {
       id,
-      number,
       faults,
       role: faults.includes('crash') ? 'follower' : roleOf(machine?.state ?? ''),
       term: context?.term ?? 0,

@@ -4,13 +4,13 @@ import chart from 'virtual:raft-chart';
 import { type ActKind, createLab, type Lab } from '../scenarios/engine/sim/lab.ts';
 import { createRecorder, type Recorder } from '../src/actors/inspector/recorder.ts';
 import type { Inspector } from '../src/streams/inspector.ts';
+import { type Change, eventsOf, type StoryEvent } from '../web/src/break-it/story.ts';
 import { tracksOf } from '../web/src/pages/inspector/recording-source.ts';
 import type { Fault, Message, Source } from '../web/src/pages/inspector/source.ts';
-import type { Track } from '../web/src/pages/inspector/track.ts';
+import { processOf, type Track } from '../web/src/pages/inspector/track.ts';
 import { linkOf, type Story } from './link.ts';
 import { createMail } from './mail.ts';
-import { NORMAL_PACE, type Member, membersOf, paceOf } from './members.ts';
-import { eventsOf, type LabEvent } from './story.ts';
+import { FAULTS, NORMAL_PACE, type Member, membersOf, paceOf } from './members.ts';
 
 export type Speed = 'pause' | 'slow' | 'full';
 
@@ -24,6 +24,16 @@ const BEFORE_EVENT_MS = 40;
 /** back() skips events that are more recent than this, so that repeated clicks go further back. */
 const RECENT_MS = 90;
 
+/** The events so far, with their times since the cluster was started. */
+function labEvents(lab: Lab, transitions: readonly Change[]): StoryEvent[] {
+  const acts = lab.acts().map(({ atMs, kind, member }) => ({ at: atMs, kind, id: lab.names[member] ?? '' }));
+  const changes = transitions.map((change) => ({ ...change, id: processOf(change.id), at: change.at - lab.epoch }));
+  return eventsOf(
+    acts.filter(({ at }) => at <= lab.now()),
+    changes,
+  );
+}
+
 export function createSession(story: Story) {
   const [speed, setSpeed] = createSignal<Speed>('slow');
   /** The time of the simulation, in ms. */
@@ -32,7 +42,7 @@ export function createSession(story: Story) {
   const [slowness, setSlowness] = createSignal(0);
   const [members, setMembers] = createSignal<readonly Member[]>([]);
   const [shownAt, setShownAt] = createSignal(0);
-  const [events, setEvents] = createSignal<readonly LabEvent[]>([]);
+  const [events, setEvents] = createSignal<readonly StoryEvent[]>([]);
   const [tracks, setTracks] = createSignal<ReadonlyMap<string, Track>>(new Map());
   const [messages, setMessages] = createSignal<readonly Message[]>([]);
   const [faults, setFaults] = createSignal<readonly Fault[]>([]);
@@ -96,7 +106,7 @@ export function createSession(story: Story) {
       setTracks(tracksOf(recording));
       setMessages(recording.messages);
       setFaults(faultsNow);
-      setEvents(eventsOf(lab, recording));
+      setEvents(labEvents(lab, recording.transitions));
     });
   }
 
@@ -144,20 +154,23 @@ export function createSession(story: Story) {
     slowness,
     now,
     members,
-    leader,
+    offered: () => FAULTS,
     events,
     names: () => lab.names,
     /** Messages under way, and those that were lost just now. */
     parcels: () => mail.parcels(lab.epoch + now()),
     heard: (id: string) => mail.heard(id),
-    act(kind: ActKind, member: number): void {
-      lab.act(kind, member);
+    act(kind: ActKind, id: string): void {
+      lab.act(
+        kind,
+        lab.names.findIndex((name) => name === id),
+      );
       if (speed() === 'pause') setSpeed('slow');
       show();
     },
     /** Rewinds to just before the last event, and replays from there. */
     back(): void {
-      const before = events().find(({ atMs }) => atMs < lab.now() - RECENT_MS)?.atMs ?? 0;
+      const before = events().find(({ at }) => at < lab.now() - RECENT_MS)?.at ?? 0;
       begin({ seed: story.seed, acts: lab.acts() }, Math.max(0, before - BEFORE_EVENT_MS));
     },
     /** Starts again with a new cluster. */

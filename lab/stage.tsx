@@ -1,33 +1,23 @@
-// The stage of the lab. Unlike the page "Break it", which replays a real election, it shows the simulation itself: each message is drawn at
-// its real position, and each "patience" bar shows what is left of an election timeout.
+// The stage of the lab. Each message is drawn at its real position, and each "patience" bar shows what is left of an election timeout.
 import { createSignal, For, Index, onCleanup, Show } from 'solid-js';
-import { endings, type LabFault } from '../scenarios/engine/sim/lab.ts';
-import type { Condition } from '../web/src/pages/cluster/break-it/faults.ts';
-import { ParcelMark } from '../web/src/pages/cluster/break-it/mail.tsx';
-import { Sentry } from '../web/src/pages/cluster/break-it/sentry.tsx';
-import { pathOf, pointOn, stagePlaces } from '../web/src/pages/cluster/break-it/stage-places.ts';
+import { FaultButtons, WORDS } from '../web/src/break-it/controls.tsx';
+import { conditionOf, Sentry } from '../web/src/break-it/sentry.tsx';
+import type { Role } from '../web/src/break-it/story.ts';
 import type { Member } from './members.ts';
+import { ParcelMark } from './parcels.tsx';
 import type { Session } from './session.ts';
+import { pathOf, pointOn, stagePlaces } from './stage-places.ts';
 
-const WORDS: Readonly<Record<LabFault, readonly [begin: string, end: string, state: string]>> = {
-  crash: ['Crash', 'Start', 'crashed'],
-  pause: ['Freeze', 'Thaw', 'frozen'],
-  cut: ['Cut off', 'Reconnect', 'cut off'],
-  slow: ['Slow disk', 'Fast disk', 'slow disk'],
-};
-const FAULTS = Object.keys(WORDS) as LabFault[];
 const ROLES = {
   leader: ['leader', 'lead'],
   follower: ['follower', ''],
+  learner: ['learner', ''],
   preCandidate: ['asks around', 'stand'],
   candidate: ['wants to lead', 'stand'],
 } as const;
-const SAYS = { leader: '', follower: '', preCandidate: 'Anyone there?', candidate: 'Vote for me!' } as const;
+const SAYS: Partial<Record<Role, string>> = { preCandidate: 'Anyone there?', candidate: 'Vote for me!' };
 
 const narrow = matchMedia('(max-width: 720px)');
-
-const conditionOf = ({ faults }: Member): Condition =>
-  faults.includes('crash') ? 'crashed' : faults.includes('pause') ? 'frozen' : 'well';
 
 export function Stage(props: { session: Session }) {
   const { session } = props;
@@ -35,7 +25,7 @@ export function Stage(props: { session: Session }) {
   const resized = () => setNarrow(narrow.matches);
   narrow.addEventListener('change', resized);
   onCleanup(() => narrow.removeEventListener('change', resized));
-  const places = () => stagePlaces(session.names(), isNarrow(), 0);
+  const places = () => stagePlaces(session.names(), isNarrow());
   const member = (id: string): Member | undefined => session.members().find((one) => one.id === id);
   const watched = () => {
     const well = session.members().filter(({ isWell }) => isWell);
@@ -123,10 +113,9 @@ function heardBy(session: Session, id: string): number {
 }
 
 function Plate(props: { session: Session; member: Member }) {
-  const has = (fault: LabFault) => props.member.faults.includes(fault);
   const pill = () => {
-    const fault = FAULTS.find((one) => one !== 'slow' && has(one));
-    if (fault !== undefined) return [WORDS[fault][2], fault === 'crash' ? 'bad' : 'ice'];
+    const fault = props.member.faults.find((one) => one !== 'slow');
+    if (fault !== undefined) return [WORDS[fault].state, fault === 'crash' ? 'bad' : 'ice'];
     return ROLES[props.member.role];
   };
   return (
@@ -144,20 +133,7 @@ function Plate(props: { session: Session; member: Member }) {
         </Show>
         <Show when={props.member.isWell && props.member.role === 'leader'}>leads term {props.member.term}</Show>
       </div>
-      <div class="do">
-        <For each={FAULTS}>
-          {(fault) => (
-            <button
-              type="button"
-              aria-pressed={has(fault)}
-              disabled={fault !== 'crash' && has('crash')}
-              onClick={() => props.session.act(has(fault) ? endings[fault] : fault, props.member.number)}
-            >
-              {WORDS[fault][has(fault) ? 1 : 0]}
-            </button>
-          )}
-        </For>
-      </div>
+      <FaultButtons cluster={props.session} member={props.member} />
     </div>
   );
 }

@@ -100,6 +100,7 @@ const PAGES = [
   /^\/hosts\/[^/]+$/,
   /^\/compare$/,
   /^\/top$/,
+  /^\/map$/,
   /^\/explore$/,
   /^\/logs$/,
   /^\/alerts(?:\/[^/]+)?$/,
@@ -116,7 +117,7 @@ const PAGES = [
 const STREAM_PATH = '/api/v1/stream';
 
 /** A release accepted these as a base path, before the dashboard had them. They are then missing only behind a proxy that removes the path. */
-const NEWER_PATHS = new Set(['targets', 'ping', 'status', 'settings', 'mcp', 'manual', 'upkeep']);
+const NEWER_PATHS = new Set(['targets', 'ping', 'status', 'settings', 'mcp', 'manual', 'upkeep', 'map']);
 
 const isOwnSegment = (segment: string): boolean =>
   segment === 'assets' ||
@@ -188,7 +189,7 @@ async function runDashboard(values: Values): Promise<number> {
     warn,
   });
   const files = openStaticFiles(fileURLToPath(new URL('dist/web', packageRoot)), PAGES, basePath);
-  const faults = createFaults(supervisor);
+  const faults = createFaults(supervisor, clock);
   const isBrokerLocal = seeds.every((seed) => isLocal(splitAddress(seed).host));
   const tokens = createKnownTokens({ pool: dashboard.pool, fetchJson, isBrokerLocal, clock, warn });
   const askBrokers = createAskBrokers(dashboard.pool, clock, fetchJson);

@@ -3,12 +3,16 @@
 // watchdog: 240s
 // needs: chromium
 /// <reference lib="dom" />
-// The page "Break it": users crash brokers, another one leads, no row is missing, and all brokers can be healed.
+// The page "Map": users crash brokers, another one leads, no row is missing, and all brokers can be healed.
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
 import type { Browser, Page, Route } from 'playwright-core';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { launchBrowser } from '../support/browser.ts';
-import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
+import { type ClusterProcess, program, startCluster } from '../support/cluster-process.ts';
+import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 
 interface Context {
@@ -36,6 +40,7 @@ test.after(async ({ browser, cluster }) => {
 });
 
 const leader = (page: Page) => page.locator('[data-plate][data-role="leader"][data-condition="well"]');
+const part = (page: Page, id: string) => page.locator(`[data-part="${id}"]`);
 const leaderOn = async (page: Page) => (await leader(page).first().getAttribute('data-plate')) ?? '';
 
 /** No row waits at the host any more. A host that was too busy to sample may have a gap, so the number is not compared. */
@@ -48,25 +53,30 @@ const allRowsArrived = (page: Page) =>
 test('after the leader crashes, another broker leads, and no row is missing', async ({ page, cluster }) => {
   await page.goto(cluster.url);
   await page.getByRole('link', { name: 'Open the failure demo' }).click();
+  for (const flow of ['taken by', 'stored by', 'sent to the dashboard', 'pushed to subscribers'])
+    await page.locator(`[data-flow^="${flow}"][data-state="moving"]`).first().waitFor();
+  assert.match(await part(page, 'redis').innerText(), '--storage');
   // On a slow connection, the page may learn of the election before it gets the response to the crash.
   const request = new Promise<Route>((resolve) => void page.route('**/api/v1/faults/*', resolve, { times: 1 }));
   await page.locator('.offers').getByRole('button', { name: 'Crash the leader' }).click();
   const route = await request;
   const crashed = route.request().url().split('/').at(-1) ?? '';
   const response = await route.fetch();
-  await page
-    .getByText(new RegExp(`(?!${crashed})broker-\\d was elected leader`))
-    .first()
-    .waitFor();
+  await page.locator('.map-log', { hasText: new RegExp(`(?!${crashed})broker-\\d leads`) }).waitFor();
   await route.fulfill({ response });
   await page.locator(`[data-plate="${crashed}"][data-condition="crashed"]`).waitFor();
   await until('another broker leads', async () => ![crashed, ''].includes(await leaderOn(page)), TIMEOUT);
   const story = page.locator('.story ol');
   await story
-    .getByText(/is a majority: broker-\d leads/)
+    .getByText(/broker-\d has the votes of a majority: it leads. That took \d/)
     .first()
     .waitFor();
   assert.match(await story.innerText(), `You crash ${crashed}, the leader.`);
+  assert.match(await part(page, `broker/${crashed}`).innerText(), /unknown\s+since \d\d:\d\d:\d\d/);
+  await page.locator(`[data-flow="stored by ${crashed}"][data-state="unknown"]`).waitFor();
+  await page.getByRole('button', { name: 'Replay slowly' }).click();
+  await page.getByText(/^Replay, /).waitFor();
+  await page.getByRole('button', { name: 'Back to live' }).click();
   await allRowsArrived(page);
 
   await page
@@ -80,23 +90,52 @@ test('after the leader crashes, another broker leads, and no row is missing', as
 test('a frozen leader wakes up, still believes that it leads, and steps down', async ({ page }) => {
   await page.getByRole('button', { name: 'Freeze the leader, then heal it' }).click();
   await page.locator('[data-condition="frozen"][data-plate]').waitFor();
+  await leader(page).waitFor();
+  await page.getByRole('button', { name: /^Heal broker/ }).click();
   await page.locator('.story ol').getByText('wakes up, and believes that it still leads').waitFor();
   await page.locator('[data-done="true"]', { hasText: 'Freeze the leader' }).waitFor();
   await allRowsArrived(page);
 });
 
+test('the saved scenario has both faults, and passes', async ({ page }) => {
+  const file = join(tempDirectory('map'), 'map.yaml');
+  const download = page.waitForEvent('download');
+  await page.getByRole('button', { name: 'Save as a scenario' }).click();
+  await (await download).saveAs(file);
+  const { stdout } = await promisify(execFile)(process.execPath, [program, 'scenario', 'run', file]);
+  assert.match(stdout, /crash leader.*pause leader.*passed/s);
+});
+
+test('a click opens the statechart of a part, or says that it has none', async ({ page }) => {
+  await leader(page).locator('[data-part]').click();
+  await page.locator('.map-panel [data-state="leader.serving"][data-active]').waitFor();
+  await part(page, 'pool').click();
+  assert.match(await page.locator('.map-panel').innerText(), /Threads.*has no statechart/s);
+});
+
+test('without the dashboard, every part and every flow is unknown', async ({ page }) => {
+  await page.route('**/api/v1/cluster/map', (route) => route.abort());
+  await page.getByText('nothing is known of the system').waitFor();
+  assert.is(
+    await page.locator('[data-part]:not([data-tone="unknown"]), [data-flow]:not([data-state="unknown"])').count(),
+    0,
+  );
+  await page.unrouteAll();
+});
+
 test('the page works on a phone, and with reduced motion', async ({ page, cluster, problems }) => {
   await page.emulateMedia({ reducedMotion: 'reduce' });
   await page.setViewportSize({ width: 420, height: 860 });
-  await page.goto(`${cluster.url}/cluster`);
+  await page.goto(`${cluster.url}/map`);
   await leader(page).first().waitFor();
+  await page.locator('[data-state="moving"]').first().waitFor();
   assert.is(await page.evaluate(() => document.documentElement.scrollWidth), 420);
-  assert.is(await page.locator('animateMotion').count(), 0);
+  assert.is(await page.evaluate(() => document.querySelector('.map')?.getAnimations({ subtree: true }).length), 0);
   assert.equal(problems, []);
 });
 
 test('other sites cannot show the page in a frame', async ({ cluster }) => {
-  const { headers } = await fetch(`${cluster.url}/cluster`);
+  const { headers } = await fetch(`${cluster.url}/map`);
   assert.is(headers.get('X-Frame-Options'), 'DENY');
   assert.match(headers.get('Content-Security-Policy') ?? '', "frame-ancestors 'none'");
 });

@@ -1,67 +1,49 @@
-// How the "Break it" page shows an election, step by step.
+// How the map and the lab tell of an election.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Member } from '../../web/src/pages/cluster/control-group.ts';
-import { isElection, type Transition } from '../../web/src/parts/elections.ts';
-import { electionSteps, recordedSince } from '../../web/src/pages/cluster/break-it/election.ts';
+import { type Act, type Change, eventsOf, type Member, narrate } from '../../web/src/break-it/story.ts';
 
 const test = suite('election steps');
 
-const change = (at: number, from: string, to: string): Transition => ({ at, from, to });
-
-const member = (id: string, transitions: readonly Transition[], votes: readonly string[] = []): Member => ({
-  id,
-  state: transitions.at(-1)?.to ?? 'follower',
-  since: 0,
-  term: 8,
-  leader: 'b3',
-  votes,
-  voters: ['b1', 'b2', 'b3'],
-  transitions,
-});
-
-/** b2 crashed at 1000; b3 won at 1087. */
-function stepsOf(b1: readonly Transition[], b3: readonly Transition[]) {
-  const winner = member('b3', b3, ['b3', 'b1']);
-  const recorded = recordedSince([member('b1', b1), winner], 1000);
-  const wonAt = recorded.find(isElection)?.at ?? 0;
-  return electionSteps({ recorded, winner, wonAt, before: 'b2', well: ['b1', 'b3'] });
-}
-
+const change = (id: string, at: number, from: string, to: string): Change => ({ id, at, from, to, term: 8 });
+const crash: Act = { at: 1000, kind: 'crash', id: 'b2' };
 const victory = [
-  change(900, 'preCandidate', 'follower'),
-  change(1040, 'follower', 'preCandidate'),
-  change(1060, 'preCandidate', 'candidate'),
-  change(1087, 'candidate', 'leader.settling'),
-  change(1090, 'leader.settling', 'leader.serving'),
+  change('b2', 500, 'leader.settling', 'leader.serving'),
+  change('b3', 900, 'preCandidate', 'follower'),
+  change('b3', 1040, 'follower', 'preCandidate'),
+  change('b3', 1060, 'preCandidate', 'candidate'),
+  change('b3', 1087, 'candidate', 'leader.settling'),
+  change('b3', 1090, 'leader.settling', 'leader.serving'),
 ];
 
 test('an election is shown as pre-vote, candidacy and victory, each with its real time', () => {
-  const steps = stepsOf([], victory);
   assert.equal(
-    steps.map(({ at, text }) => [at, text]),
+    eventsOf([crash], victory).map(({ at, text }) => [at, text]),
     [
-      [1040, 'b3 runs out of patience. Does anyone still hear b2?'],
+      [1087, 'b3 has the votes of a majority: it leads. That took 87 ms.'],
       [1060, 'Nobody does. b3 stands for election: term 8.'],
-      [1087, 'b1 votes for it. 2 of 3 is a majority: b3 leads.'],
+      [1040, 'b3 runs out of patience. Does anyone still hear a leader?'],
+      [1000, 'You crash b2, the leader.'],
     ],
   );
-  assert.equal(steps[0]?.mail, [{ from: 'b3', to: 'b1', kind: 'ask' }], 'crashed brokers get no messages');
-  assert.equal(steps.at(-1)?.mail, [{ from: 'b1', to: 'b3', kind: 'yes' }]);
-  assert.equal(steps.at(-1)?.roles, { b1: 'follower', b3: 'leader' });
 });
 
-test('two rival candidates are shown once, even if they try several times', () => {
-  const rival = [
-    change(1041, 'follower', 'preCandidate'),
-    change(1050, 'preCandidate', 'candidate'),
-    change(1055, 'candidate', 'preCandidate'),
-    change(1057, 'preCandidate', 'candidate'),
-    change(1070, 'candidate', 'follower'),
-  ];
-  const texts = stepsOf(rival, victory).map(({ text }) => text);
-  assert.is(texts.length, 4);
-  assert.match(texts[1] ?? '', /^b1 and b3 stand for election\. If nobody gets a majority, they wait/);
+test('an election is not timed from an act that did not cause it', () => {
+  for (const acts of [[], [{ ...crash, id: 'b1' }]])
+    assert.is(eventsOf(acts, victory)[0]?.text, 'b3 has the votes of a majority: it leads.');
+});
+
+test('a broker that asks again and again is shown once', () => {
+  const tries = [1100, 1400, 1700].map((at) => change('b1', at, 'follower', 'preCandidate'));
+  assert.is(eventsOf([], tries).length, 1);
+});
+
+test('only voters count for the majority', () => {
+  const roles = ['leader', 'follower', 'follower', 'learner', 'learner'] as const;
+  const without = (...dead: number[]): Member[] =>
+    roles.map((role, at) => ({ id: `b${at}`, role, term: 8, faults: [], isWell: !dead.includes(at) }));
+  assert.match(narrate(without(2, 3, 4)), 'b0 leads. 2 of 3 voters is a majority');
+  assert.match(narrate(without(1, 2)), 'Only 1 of 3 voters can be reached');
 });
 
 test.run();

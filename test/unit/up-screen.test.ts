@@ -37,6 +37,7 @@ test('the screen shows processes, addresses, leaders, figures and news', () => {
   const lines = renderScreen(content, plain);
   const line = (words: string) => lines.find((candidate) => candidate.includes(words)) ?? '';
   assert.match(line('vedette'), 'http://127.0.0.1:8080/');
+  assert.match(line('break it'), 'http://127.0.0.1:8080/map');
   assert.match(
     line('broker-1 '),
     /ready +gRPC 127\.0\.0\.1:7411 +pid 4711 +60 s +leads 1 shard and the control group$/,

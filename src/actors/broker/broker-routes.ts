@@ -42,7 +42,10 @@ export function brokerRoutes(broker: Broker, clock: Clock, inspector: Inspector,
     }),
     route('GET /api/v1/cluster/links', () => ({ links: broker.view.links() })),
     route('GET /api/v1/cluster/ring', () => broker.view.ring()),
-    route('GET /api/v1/cluster/metrics', () => broker.figures()),
+    route('GET /api/v1/cluster/metrics', () => {
+      const redis = broker.storage();
+      return { ...broker.figures(), ...(redis && { redis: { rowsWritten: redis.rowsWritten, lagMs: redis.lagMs } }) };
+    }),
     route('GET /api/v1/cluster/health', () => broker.health()),
     ...configRoutes(broker.admin),
     ...memberRoutes(broker),

@@ -33,6 +33,8 @@ export interface BrokerPool {
   readonly brokers: readonly KnownBroker[];
   /** The durations of calls, including retries. */
   readonly durations: Histogram;
+  /** Counts the answers to calls and the messages of streams. */
+  readonly received: () => number;
   /**
    * Asks one broker after another until one answers. If one is slow, the next one is asked too. If all fail quickly, they are asked once more.
    * @param timeoutFactor how many times longer than usual the call may take.
@@ -66,6 +68,19 @@ const isRetryable = (error: unknown): boolean => error instanceof VedetteError &
 const { membersIntervalMs, foundingIntervalMs, callDeadlineMs, callTimeoutMs, answerTimeoutMs, callRetry } =
   limits.dashboard;
 
+type Listed = vedette.v1.ListBrokersResponse['brokers'];
+
+const hasMajority = (brokers: Listed): boolean =>
+  2 * brokers.filter(({ state }) => state === 'up').length > brokers.length;
+
+function membersOf(brokers: Listed, before: readonly KnownBroker[]): KnownBroker[] {
+  // A broker that has just started does not know the HTTP address of one that is down.
+  const httpAddressOf = (id: string) => before.find((broker) => broker.id === id)?.httpAddress ?? '';
+  return brokers.flatMap(({ brokerId: id = '', grpcAddress, httpAddress }) =>
+    id && grpcAddress ? [{ id, grpcAddress, httpAddress: httpAddress || httpAddressOf(id) }] : [],
+  );
+}
+
 export function createBrokerPool({ seeds, clients, clock, random, reportOutage }: BrokerPoolPorts): BrokerPool {
   const balancer = createBrokerBalancer(seeds, random.integer(0, seeds.length - 1));
   const durations = createHistogram();
@@ -78,6 +93,7 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
   let version = -1;
   let isCutOff = false;
   let stopped = false;
+  let received = 0;
 
   async function call<T>(ask: Ask<T>, timeoutFactor = 1, options: PoolCallOptions = {}): Promise<T> {
     const began = clock.monotonic();
@@ -104,7 +120,9 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
     async function askOne(client: MonitorClient, cancelled: AbortSignal): Promise<T> {
       const began = clock.monotonic();
       try {
-        return await ask(client, callDeadlineMs * timeoutFactor + slackMs(), cancelled);
+        const answer = await ask(client, callDeadlineMs * timeoutFactor + slackMs(), cancelled);
+        received++;
+        return answer;
       } catch (error) {
         // A broker that another one has overtaken may hang, but its call is cancelled before it could time out.
         const isSlow = hedges && clock.monotonic() - began >= slowMs;
@@ -115,8 +133,7 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
     /** Tells a heavy query from a broker that hangs or is cut off: a broker at work still answers small calls. */
     async function isWorking(client: MonitorClient): Promise<boolean> {
       const answer = await client.listBrokers({}, { deadlineMs: slowMs / 2 }).catch(() => null);
-      const brokers = answer?.brokers ?? [];
-      const works = 2 * brokers.filter(({ state }) => state === 'up').length > brokers.length;
+      const works = hasMajority(answer?.brokers ?? []);
       if (!works) balancer.failed(client.address);
       return works;
     }
@@ -142,6 +159,7 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
         next: () => (hasAnswered = true),
         error: (error: unknown) => isRetryable(error) && balancer.failed(address),
       }),
+      tap(() => received++),
       tap((response) => checkLabelsApplied(request, response, address)),
     );
     return {
@@ -177,11 +195,7 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
     if (cluster === clusterId && ringVersion < version) return;
     clusterId = cluster;
     version = ringVersion;
-    // A broker that has just started does not know the HTTP address of one that is down.
-    const httpAddressOf = (id: string) => knownBrokers.find((broker) => broker.id === id)?.httpAddress ?? '';
-    knownBrokers = brokers.flatMap(({ brokerId: id = '', grpcAddress, httpAddress }) =>
-      id && grpcAddress ? [{ id, grpcAddress, httpAddress: httpAddress || httpAddressOf(id) }] : [],
-    );
+    knownBrokers = membersOf(brokers, knownBrokers);
     balancer.setAddresses(knownBrokers.length > 0 ? knownBrokers.map(({ grpcAddress }) => grpcAddress) : seeds);
   }
 
@@ -208,6 +222,7 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
       return knownBrokers;
     },
     durations,
+    received: () => received,
     call,
     subscribe,
     stop() {

@@ -32,11 +32,20 @@ export interface BrowserPorts {
   readonly inspector: Inspector;
   /** Returns a new number for each subscription of the dashboard. */
   readonly nextNumber: () => number;
+  /** Called for each message of a subscription. */
+  readonly countPush: () => void;
 }
 
 export interface BrowserSession {
   readonly subscriptions: number;
   close(): void;
+}
+
+function counted<Parts extends unknown[], Result>(send: (...parts: Parts) => Result, { countPush }: BrowserPorts) {
+  return (...parts: Parts): Result => {
+    countPush();
+    return send(...parts);
+  };
 }
 
 /** Serves the connection until it closes. */
@@ -67,7 +76,7 @@ export function serveBrowser(ports: BrowserPorts): BrowserSession {
   }
 
   function openSubscription(request: SubscribeMessage | LiveMessage, onEnd: () => void): ViewerSubscription {
-    const common = { send: connection.send, ended: onEnd };
+    const common = { send: counted(connection.send, ports), ended: onEnd };
     if (request.kind !== 'rows') return openLiveSubscription({ request, queries: ports.queries, ...common });
     return openViewerSubscription({
       machineId: `dashboard/subscription/${ports.nextNumber()}`,
@@ -78,7 +87,7 @@ export function serveBrowser(ports: BrowserPorts): BrowserSession {
       clock: ports.clock,
       random: ports.random,
       inspector: ports.inspector,
-      sendDatagram: connection.sendDatagram,
+      sendDatagram: connection.sendDatagram && counted(connection.sendDatagram, ports),
       ...common,
     });
   }

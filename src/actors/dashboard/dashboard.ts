@@ -24,6 +24,7 @@ import { keepLanes } from './lanes.ts';
 import { askAllProcesses } from './machines.ts';
 import { createLiveQueries } from './live-queries.ts';
 import { createSharedStreams } from './shared-streams.ts';
+import { mapRoute } from './system-map.ts';
 import { processRoutes } from './process-routes.ts';
 import { pullRoutes } from './pull.ts';
 
@@ -72,6 +73,7 @@ export function createDashboard(ports: DashboardPorts): Dashboard {
   const streams = createSharedStreams({ pool: steps.pool, clock, random: random.fork('streams'), inspector });
   const sessions = new Set<BrowserSession>();
   let subscriptionNumber = 0;
+  let pushed = 0;
 
   const connectionSubscription = ports.connections.subscribe((connection) => {
     const session = serveBrowser({
@@ -83,6 +85,7 @@ export function createDashboard(ports: DashboardPorts): Dashboard {
       random: random.fork('browser'),
       inspector,
       nextNumber: () => ++subscriptionNumber,
+      countPush: () => pushed++,
     });
     sessions.add(session);
     // The connection may be closed already.
@@ -94,6 +97,8 @@ export function createDashboard(ports: DashboardPorts): Dashboard {
     subscriptions: [...sessions].reduce((sum, session) => sum + session.subscriptions, 0),
     streams: streams.count,
     liveQueries: queries.count,
+    received: pool.received(),
+    pushed,
   });
 
   return {
@@ -103,6 +108,7 @@ export function createDashboard(ports: DashboardPorts): Dashboard {
       ...pullRoutes({ pool: steps.pool, queries, clock }),
       ...queryRoutes(pool, clock),
       ...clusterRoutes(pool, clock, ports.fetchJson),
+      mapRoute({ pool, lanes, fetchJson: ports.fetchJson, clock, viewers }),
       ...linkRoutes(pool, ports.fetchJson),
       ...machineRoutes(askMachines),
       dashboardRoute('GET /api/v1/lanes', () => ({ lanes: lanes?.list() ?? [] })),

@@ -4,10 +4,13 @@
 //
 // Without `vedette up` there is no such channel, and no such route. Like all changes, faults need the role admin (transports/access.ts).
 import { VedetteError } from '../../core/errors.ts';
+import type { Clock } from '../../streams/clock.ts';
 import type { Route } from '../api/http-route.ts';
 import type { Fault, Supervisor } from '../processes/supervisor.ts';
 import { dashboardRoute } from '../api/route.ts';
 import type { Json } from '../api/table/json.ts';
+
+const INJECTED_MAX = 40;
 
 interface Question {
   readonly broker: string;
@@ -33,7 +36,8 @@ export function answerFaults(
 }
 
 /** The routes of the dashboard. @param askSupervisor null if the dashboard was not started by `vedette up`. */
-export function createFaults(askSupervisor: ((question: Question | null) => Promise<unknown>) | null) {
+export function createFaults(askSupervisor: ((question: Question | null) => Promise<unknown>) | null, clock: Clock) {
+  let injected: NonNullable<Json<'BreakableBrokers'>['injected']> = [];
   let frozenPids: readonly number[] = [];
 
   async function ask(question: Question | null): Promise<Answer> {
@@ -45,6 +49,7 @@ export function createFaults(askSupervisor: ((question: Question | null) => Prom
 
   const change: Route = dashboardRoute('PUT /api/v1/faults/{id}', async ({ params, body }) => {
     const broker = params.id;
+    const atMs = clock.now();
     const { brokers, isDone } = await ask({ broker, fault: body.fault });
     const found = brokers.find(({ id }) => id === broker);
     if (found === undefined)
@@ -52,10 +57,11 @@ export function createFaults(askSupervisor: ((question: Question | null) => Prom
         field: 'id',
       });
     if (!isDone) throw new VedetteError('FAILED_PRECONDITION', `${broker} is ${found.state}: try again in a moment`);
+    injected = [...injected, { atMs, id: broker, fault: body.fault }].slice(-INJECTED_MAX);
     return { brokers };
   });
   const routes: readonly Route[] = [
-    dashboardRoute('GET /api/v1/faults', async () => ({ brokers: (await ask(null)).brokers })),
+    dashboardRoute('GET /api/v1/faults', async () => ({ brokers: (await ask(null)).brokers, injected })),
     ...(askSupervisor === null ? [] : [change]),
   ];
   return { routes, /** Process ids of brokers that are frozen. */ frozen: () => frozenPids };

@@ -30,10 +30,10 @@ const DRAW_EVERY_MS = 500;
 const NEWS_KEPT = 6;
 
 export function openScreen(ports: ScreenPorts): Screen {
-  return process.stdout.isTTY ? terminalScreen(ports, process.stdout) : plainScreen();
+  return process.stdout.isTTY ? terminalScreen(ports, process.stdout) : plainScreen(ports);
 }
 
-function plainScreen(): Screen {
+function plainScreen({ dashboard }: ScreenPorts): Screen {
   let wasOverloaded = false;
   return {
     say,
@@ -42,7 +42,7 @@ function plainScreen(): Screen {
       wasOverloaded = !wasOverloaded;
       say(wasOverloaded ? overloadText(brokers) : 'the brokers are no longer overloaded');
     },
-    ready: () => {},
+    ready: () => say(`watch and break it: http://${dashboard}/map`),
     close: () => {},
   };
 }
@@ -130,7 +130,7 @@ export function renderScreen(content: ScreenContent, paint: Paint): string[] {
   const rate = figures.rowsPerSecond === null ? '–' : fixed(figures.rowsPerSecond, 1);
   return [
     '',
-    `  ${paint('bold', 'vedette')}   ${where}`,
+    `  ${paint('bold', 'vedette')}   ${where}${isReady ? paint('dim', `   watch and break it: http://${dashboard}/map`) : ''}`,
     '',
     ...children.map((child) => `  ${childLine(child, content, paint)}`),
     '',

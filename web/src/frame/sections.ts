@@ -27,6 +27,7 @@ const PLACES = [
   { label: 'Logs', entry: 'Explore', href: '/logs', key: 'l', needs: 'operator' },
   { label: 'Dashboards', entry: 'Explore', href: '/dashboards', key: 'd' },
   { label: 'Upkeep', entry: 'System', href: '/upkeep', key: 'u', about: 'Versions, disks, backups and certificates' },
+  { label: 'Map', entry: 'System', href: '/map', key: 'm', about: 'The whole system, live' },
   { label: 'Cluster', entry: 'System', href: '/cluster', key: 'c', about: 'Brokers and shards' },
   { label: 'Inspector', entry: 'System', href: '/inspector', key: 'i', about: 'The statecharts, live' },
   {

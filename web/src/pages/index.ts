@@ -9,6 +9,7 @@ import { hostsPage } from './hosts/hosts-page.tsx';
 import { inspectorPage } from './inspector/inspector-page.ts';
 import { logsPage } from './logs/logs-page.ts';
 import { manualPage } from './manual/manual-page.ts';
+import { mapPage } from './map/map-page.ts';
 import { overviewPage } from './overview/overview-page.tsx';
 import type { Page } from './page.ts';
 import { settingsPage } from './settings/settings-page.ts';
@@ -31,6 +32,7 @@ export const pages: readonly Page[] = [
   dashboardListPage,
   dashboardPage,
   upkeepPage,
+  mapPage,
   clusterPage,
   inspectorPage,
   settingsPage,

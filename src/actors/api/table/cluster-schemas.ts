@@ -1,6 +1,7 @@
 // The bodies and answers of cluster.ts.
 import { z } from 'zod';
 import { count, text, texts, time, version } from './common-schemas.ts';
+import { machineSchemas } from './machines-schemas.ts';
 
 const BrokerStatus = z.object({
   id: text,
@@ -165,11 +166,43 @@ const BrokerFigures = z.object({
   }),
   queriesFailed: count,
   raftDropped: count,
+  redis: z.object({ rowsWritten: count, lagMs: z.number() }).exactOptional().describe('Missing without Redis.'),
 });
 
 const Health = z.object({
   ready: z.boolean(),
   reasons: texts.describe('The reasons why the process is not ready; empty if it is.'),
+});
+
+const BrokerHealth = Health.extend({ storage: StorageStatus.describe('Its state does not affect `ready`.') });
+
+const BrokerReport = z.object({
+  atMs: time,
+  state: text.describe('The state of its member of the control group.'),
+  term: count,
+  figures: BrokerFigures,
+  health: BrokerHealth,
+  redisLostAtMs: time.nullable().describe('Null if it is connected to Redis, or uses none.'),
+});
+
+const MapBroker = z.object({
+  id: text,
+  answeredAtMs: time.nullable().describe('The last time at which it is known to have answered.'),
+  transitions: z.array(machineSchemas.Transition).describe('The latest ones in the control group, oldest first.'),
+  report: BrokerReport.nullable().describe('Null if it does not answer.'),
+});
+
+const SystemMap = z.object({
+  atMs: time,
+  brokers: z.array(MapBroker),
+  dashboard: z.object({
+    browsers: count,
+    subscriptions: count,
+    streams: count,
+    liveQueries: count,
+    received: count.describe('The answers and the messages of streams from brokers.'),
+    pushed: count.describe('The messages sent to subscribers.'),
+  }),
 });
 
 const name = text.min(1);
@@ -194,7 +227,10 @@ export const clusterSchemas = {
   Ring: z.object({ version: count, shards: z.array(z.object({ id: count, replicas: texts })) }),
   BrokerFigures,
   Health,
-  BrokerHealth: Health.extend({ storage: StorageStatus.describe('Its state does not affect `ready`.') }),
+  BrokerHealth,
+  BrokerReport,
+  MapBroker,
+  SystemMap,
   Config: z.object({ version, config: z.record(text, z.number()).describe('The values of all keys.') }),
   NewConfig: z.object({
     version,

@@ -34,6 +34,12 @@ export const cluster = {
     answer: 'LinkList',
     dashboardAnswer: 'AllLinks',
   },
+  'GET /api/v1/cluster/map': {
+    summary: 'Returns the states and counters of all brokers, and of this dashboard.',
+    at: 'dashboard',
+    access: 'viewer',
+    answer: 'SystemMap',
+  },
   'GET /api/v1/cluster/ring': { summary: 'Says which brokers should hold each shard.', ...read, answer: 'Ring' },
   'GET /api/v1/cluster/metrics': { summary: 'Returns the figures of one broker.', ...read, answer: 'BrokerFigures' },
   'GET /api/v1/cluster/health': { summary: 'Says whether one broker is ready.', ...read, answer: 'BrokerHealth' },

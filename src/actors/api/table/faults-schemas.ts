@@ -1,7 +1,7 @@
 // The bodies and answers of faults.ts.
 import { z } from 'zod';
 import type { Millis } from '../../../core/ids.ts';
-import { count, text, texts } from './common-schemas.ts';
+import { count, text, texts, time } from './common-schemas.ts';
 
 const DURATION_MAX_MS: Millis = 60 * 60_000;
 
@@ -50,5 +50,11 @@ export const faultSchemas = {
   BegunFault: z.object({ name: text }),
   HealedFault: z.object({ name: text, touched: count.describe('The number of operations that the fault affected.') }),
   ProcessFault: z.object({ fault: z.enum(['crash', 'halt', 'freeze', 'heal']) }),
-  BreakableBrokers: z.object({ brokers: z.array(z.object({ id: text, state: text, pid: count.nullable() })) }),
+  BreakableBrokers: z.object({
+    brokers: z.array(z.object({ id: text, state: text, pid: count.nullable() })),
+    injected: z
+      .array(z.object({ atMs: time, id: text, fault: text }))
+      .exactOptional()
+      .describe('The latest faults that this dashboard has caused or healed, oldest first.'),
+  }),
 };

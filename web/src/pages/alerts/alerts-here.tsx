@@ -13,7 +13,7 @@ import { Severity } from './severity.tsx';
 const SHOWN = 3;
 
 /** @param props.path the `subjectPath` of the alerts. */
-export function AlertsHere(props: { path: string; firedBeforeMs?: number | undefined }) {
+export function AlertsHere(props: { path: string }) {
   const mark = query('mark');
   const isLinked = ({ id }: Alert) => linkMark(id) === mark;
   const causes = createMemo(() => new Set(activeAlerts().map(({ cause }) => cause?.alert)));
@@ -21,7 +21,6 @@ export function AlertsHere(props: { path: string; firedBeforeMs?: number | undef
   const alerts = createMemo(() =>
     activeAlerts()
       .filter((alert) => ['firing', 'recovering'].includes(alert.state) && subjectPath(alert) === props.path)
-      .filter(({ firedMs }) => firedMs < (props.firedBeforeMs ?? Number.POSITIVE_INFINITY))
       .sort((a, b) => rank(a) - rank(b)),
   );
   return (

@@ -168,6 +168,7 @@ export function Itself(props: { data: OverviewData; upkeep: Json<'Upkeep'> | und
       <ul class="rows">
         <Entry path="/upkeep" title="Upkeep" text={props.upkeep === undefined ? '' : backupText(props.upkeep)} />
         <Entry path="/cluster" title="Cluster" text={brokersText(props.data.isKnown('brokers'))} />
+        <Entry path="/map" title="Map" text="The whole system, live" />
         <Entry path="/inspector" title="Inspector" text="The statecharts, live" />
       </ul>
     </section>
@@ -187,7 +188,7 @@ export function FailureDemo() {
           <b>Try to break it.</b> {answer()?.brokers.length} brokers run on this machine. Crash their leader, and see
           the others take over without losing a sample.
         </p>
-        <a class="as-button" href={link('/cluster')}>
+        <a class="as-button" href={link('/map')}>
           Open the failure demo
         </a>
       </section>

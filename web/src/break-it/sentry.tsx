@@ -1,8 +1,13 @@
 // Draws a broker as a sentry that shows its Raft state: the leader has a crown, candidates raise a hand, followers look at the leader.
 import { createEffect, on } from 'solid-js';
-import type { Role } from './election.ts';
-import type { Condition } from './faults.ts';
-import { wantsMotion } from './motion.ts';
+import type { Member, Role } from './story.ts';
+
+type Condition = 'well' | 'unknown' | 'crashed' | 'frozen';
+
+export const conditionOf = ({ faults, isWell }: Member): Condition =>
+  faults.includes('crash') ? 'crashed' : faults.includes('pause') ? 'frozen' : isWell ? 'well' : 'unknown';
+
+const wantsMotion = (): boolean => !matchMedia('(prefers-reduced-motion: reduce)').matches;
 
 const MOUTHS = {
   smile: 'M-8 -44q8 7 16 0',

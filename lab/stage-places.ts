@@ -20,14 +20,13 @@ export function pointOn({ start, control, end }: Arc, share: number): Point {
   ];
 }
 
-/** @param left the part of the width that is kept free on the left. */
-export function stagePlaces(ids: readonly string[], isNarrow: boolean, left: number) {
+export function stagePlaces(ids: readonly string[], isNarrow: boolean) {
   const width = isNarrow ? 400 : 930;
   const height = isNarrow ? 206 : 276;
   const ground = height - 16;
-  const step = ((1 - left) * width) / ids.length;
+  const step = width / ids.length;
   const scale = Math.min(1.34, step / 125);
-  const x = (id: string) => left * width + step * (ids.indexOf(id) + 0.5);
+  const x = (id: string) => step * (ids.indexOf(id) + 0.5);
 
   /** An arc between two brokers. It is higher if there are others in between. */
   function arc(from: string, to: string): Arc {

@@ -1,10 +1,9 @@
 // Draws messages on their way between brokers.
-import { For, Match, onMount, Switch } from 'solid-js';
-import type { Mail } from './election.ts';
+import { For, Match, Switch } from 'solid-js';
 
 const HEART = 'M0 5.5C-8 -.5 -5.5 -6 -2.6 -6C-1 -6 0 -4.6 0 -3.6C0 -4.6 1 -6 2.6 -6C5.5 -6 8 -.5 0 5.5z';
 
-export type Parcel = Mail['kind'] | 'no' | 'row' | 'lost';
+type Parcel = 'beat' | 'ask' | 'yes' | 'no' | 'row' | 'lost';
 
 /** The symbol, centred at the origin. */
 export function ParcelMark(props: { kind: Parcel }) {
@@ -34,21 +33,6 @@ export function ParcelMark(props: { kind: Parcel }) {
         <rect x="-5" y="-5" width="10" height="10" rx="2" fill="var(--series-1)" />
       </Match>
     </Switch>
-  );
-}
-
-/** Moves the message to its target once, then calls `onArrival`. */
-export function Flight(props: { kind: Parcel; path: string; ms: number; onArrival: () => void }) {
-  let motion!: SVGAnimateMotionElement;
-  onMount(() => {
-    motion.addEventListener('endEvent', props.onArrival);
-    motion.beginElement();
-  });
-  return (
-    <g>
-      <ParcelMark kind={props.kind} />
-      <animateMotion ref={motion} begin="indefinite" dur={`${props.ms}ms`} path={props.path} fill="freeze" />
-    </g>
   );
 }
 

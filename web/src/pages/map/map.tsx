@@ -1,0 +1,96 @@
+// The page "Map": the whole system, live. Under `vedette up`, an admin can also break it.
+import { createEffect, createMemo, createSignal, on, onCleanup, Show } from 'solid-js';
+import { Headline, Story } from '../../break-it/controls.tsx';
+import { narrate, type StoryEvent } from '../../break-it/story.ts';
+import { query } from '../../frame/address.ts';
+import { shortDuration } from '../../parts/format.ts';
+import type { Host } from '../../store/host.ts';
+import { Diagram } from './diagram.tsx';
+import './map.css';
+import { Meanwhile, watchHost } from './meanwhile.tsx';
+import { PartPanel } from './part-panel.tsx';
+import { timeText } from './parts.ts';
+import { createSystem, type System } from './system.ts';
+
+const STEP_MS = 2_400;
+const STEPS_MAX = 6;
+
+const timeOf = ({ at, after }: StoryEvent): string => (after ? `+${shortDuration(at - after.at)}` : timeText(at));
+
+/** An election is over before the eye can follow, so its recorded events can be shown one by one. */
+function createReplay(system: System) {
+  const [steps, setSteps] = createSignal<readonly StoryEvent[]>([]);
+  const election = (): StoryEvent[] => {
+    const events = system.events().toReversed();
+    const won = events.findLastIndex(({ outcome }) => outcome === 'elected');
+    const began = events.findLastIndex(
+      (event, at) => at <= won && (event.isAct || events[at - 1]?.outcome === 'elected'),
+    );
+    return events.slice(Math.max(0, began), won + 1).slice(-STEPS_MAX);
+  };
+  createEffect(() => {
+    if (steps().length === 0) return;
+    const timer = setTimeout(() => setSteps(steps().slice(1)), STEP_MS);
+    onCleanup(() => clearTimeout(timer));
+  });
+  createEffect(
+    on(
+      createMemo(() => system.faults.acts().at(-1)?.at),
+      () => setSteps([]),
+    ),
+  );
+  return {
+    event: () => steps()[0],
+    isPossible: () => system.members().length > 1 && election().length > 0,
+    toggle: () => setSteps(steps().length > 0 ? [] : election()),
+  };
+}
+
+export function SystemMap() {
+  const system = createSystem();
+  const replay = createReplay(system);
+  const chosen = () => system.parts().get(query('part') ?? '');
+  /** The first host that is seen online. Without a majority it may not be listed, but the page keeps it. */
+  const watched = createMemo(
+    (before: Host | undefined) =>
+      before ?? system.hosts().find(({ kind, state }) => kind === 'host' && state === 'online'),
+  );
+  const rows = watchHost(() => watched()?.hostId);
+  function sentence(): string {
+    const event = replay.event();
+    if (event !== undefined) return `Replay, ${timeOf(event)}: ${event.text}`;
+    if (system.isSilent()) return 'The dashboard does not answer, so nothing is known of the system.';
+    return system.parts().size === 0 ? 'Loading …' : narrate(system.members());
+  }
+  return (
+    <>
+      <div class="break-it map-page" classList={{ open: chosen() !== undefined }}>
+        <section class="card stage">
+          <Headline cluster={system} title="Map" text={sentence()} />
+          <Show when={system.faults.problem()}>
+            <p class="notice" role="alert">
+              {system.faults.problem()}
+            </p>
+          </Show>
+          <Show when={system.parts().size > 0}>
+            <Diagram system={system} replayed={replay.event()} />
+          </Show>
+          <footer>Click a part to see its statechart. Flows are measured over the last few seconds.</footer>
+        </section>
+        <div class="map-side">
+          <Show when={chosen()}>{(part) => <PartPanel id={query('part') ?? ''} part={part()} />}</Show>
+          <Story cluster={system} file="map.yaml" timeOf={timeOf}>
+            <Show when={replay.isPossible()}>
+              <button type="button" title="Show the last election in slow motion" onClick={replay.toggle}>
+                {replay.event() ? 'Back to live' : 'Replay slowly'}
+              </button>
+            </Show>
+          </Story>
+        </div>
+      </div>
+      <Show when={watched()}>
+        {(host) => <Meanwhile host={rows} hostId={host().hostId} shard={host().shard} skewMs={host().clockSkewMs} />}
+      </Show>
+    </>
+  );
+}

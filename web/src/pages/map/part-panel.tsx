@@ -1,0 +1,101 @@
+// The figures and the statecharts of the part that the user has clicked. Only this panel asks all processes for their charts.
+import { createEffect, createMemo, For, Index, on, Show } from 'solid-js';
+import { link, query, setQuery } from '../../frame/address.ts';
+import { inOrder } from '../../parts/format.ts';
+import { ManualLink } from '../../parts/manual-link.tsx';
+import { createLiveSource } from '../inspector/live-source.ts';
+import { MachineCard } from '../inspector/machine-card.tsx';
+import { processOf, type Track } from '../inspector/track.ts';
+import type { Part } from './parts.ts';
+
+/** The inspector has a search for the rest. */
+const CHOICES_MAX = 50;
+
+/** The ids of a part's statecharts, the most telling first. */
+const CHARTS: Readonly<Record<string, readonly RegExp[]>> = {
+  agents: [/^agent\/[^/]+$/, /^[^/]+\/host\/(?!vedette\/)/],
+  broker: [/\/raft\/control$/, /^[^/]+\/(broker|memory|overload|pace|peer\/.*)$/, /^[^/]+\/raft\//],
+  redis: [/^[^/]+\/storage/, /^[^/]+\/writer\//],
+  dashboard: [/^dashboard\/stream\//, /^up\/dashboard$/],
+  subscribers: [/^dashboard\/subscription\//],
+};
+
+function chartsOf(part: string, tracks: readonly Track[]): string[] {
+  const [kind = '', broker] = part.split('/');
+  const own = tracks.filter(({ id, state }) => (broker === undefined ? state !== '' : processOf(id) === broker));
+  const ids = (CHARTS[kind] ?? []).flatMap((pattern) =>
+    own.flatMap(({ id }) => (pattern.test(id) ? id : [])).sort(inOrder),
+  );
+  return [...new Set(ids)].slice(0, CHOICES_MAX);
+}
+
+function Charts(props: { id: string }) {
+  const source = createLiveSource();
+  const ids = createMemo(() => chartsOf(props.id, [...source.tracks().values()]));
+  const track = () => source.tracks().get(query('machine') ?? '') ?? source.tracks().get(ids()[0] ?? '');
+  const reason = () => source.problem() ?? (source.tracks().size === 0 ? 'Loading …' : 'It runs no statechart now.');
+  return (
+    <Show when={track()} fallback={<p class="muted">{reason()}</p>}>
+      {(shown) => (
+        <>
+          <MachineCard source={source} track={shown()} />
+          <footer>
+            <select aria-label="Statechart" onChange={(event) => setQuery({ machine: event.currentTarget.value })}>
+              <For each={ids()}>{(id) => <option selected={id === shown().id}>{id}</option>}</For>
+            </select>
+            <a class="as-button" href={link(`/inspector?machine=${encodeURIComponent(shown().id)}`)}>
+              Open in the inspector
+            </a>
+          </footer>
+        </>
+      )}
+    </Show>
+  );
+}
+
+export function PartPanel(props: { id: string; part: Part }) {
+  let panel!: HTMLElement;
+  // On a narrow screen, the panel is below the map.
+  createEffect(
+    on(
+      createMemo(() => props.id),
+      () => panel.scrollIntoView({ block: 'nearest' }),
+    ),
+  );
+  return (
+    <section class="card map-panel" ref={panel}>
+      <header>
+        <h2>{props.part.name}</h2>
+        <button type="button" class="plain" onClick={() => setQuery({ part: null, machine: null })}>
+          Close
+        </button>
+      </header>
+      <dl>
+        <Index each={Object.entries(props.part.figures)}>
+          {(figure) => (
+            <div>
+              <dt>{figure()[0]}</dt>
+              <dd>{figure()[1]}</dd>
+            </div>
+          )}
+        </Index>
+      </dl>
+      <Show when={props.id === 'pool'}>
+        <p>
+          The pool has no statechart. Each broker starts threads for large rankings and aggregates, and computes small
+          ones at once.
+        </p>
+      </Show>
+      <Show when={props.part.tone === 'absent'}>
+        <p>
+          Brokers can copy every row to Redis, for other programs to read. Give each broker the flag{' '}
+          <code>--storage</code>. In a checkout, run <code>npm start -- --storage redis://127.0.0.1:6379</code>.{' '}
+          <ManualLink page="redis" />
+        </p>
+      </Show>
+      <Show when={props.id !== 'pool' && props.part.tone !== 'absent'}>
+        <Charts id={props.id} />
+      </Show>
+    </section>
+  );
+}

@@ -1,0 +1,155 @@
+// Turns the last answers of `GET /api/v1/cluster/map` into what the map shows. A flow is the growth of a counter between two answers.
+import { roleOf } from '../../break-it/story.ts';
+import type { Json } from '../../parts/api.ts';
+import { bytes, count, shortDuration, shortNumber, whenText, timeOfDay } from '../../parts/format.ts';
+
+export type Reading = Json<'SystemMap'>;
+type Figures = Json<'BrokerFigures'>;
+
+/** The amount per second; null if it is not known. */
+export type Rate = number | null;
+
+export interface Part {
+  readonly name: string;
+  readonly state: string;
+  readonly tone: 'ok' | 'warn' | 'lead' | 'stand' | 'plain' | 'unknown' | 'absent';
+  readonly line: string;
+  readonly figures: Readonly<Record<string, string | number>>;
+}
+
+const HOUR_MS = 3_600_000;
+
+export const timeText = (ms: number): string => (Date.now() - ms > HOUR_MS ? whenText(ms) : timeOfDay(ms));
+
+export function unknownPart(name: string, sinceMs: number | null): Part {
+  return {
+    name,
+    state: 'unknown',
+    tone: 'unknown',
+    line: sinceMs ? `since ${timeText(sinceMs)}` : 'no answer yet',
+    figures: {},
+  };
+}
+
+export const rateText = (rate: Rate, unit: string): string =>
+  rate === null ? 'unknown' : `${rate < 10 ? Number(rate.toFixed(1)) : shortNumber(Math.round(rate))} ${unit}/s`;
+
+export const total = (rates: readonly Rate[]): Rate =>
+  rates.reduce((sum, rate) => (rate === null ? sum : (sum ?? 0) + rate), null);
+
+/** Uses only the samples since the counter was last missing, or fell because its process restarted. */
+export function rateOf(samples: readonly (readonly [atMs: number, value: number | undefined])[]): Rate {
+  const broken = samples.findLastIndex(
+    ([, value], at) => value === undefined || value > (samples[at + 1]?.[1] ?? value),
+  );
+  const [fromMs = 0, first] = samples[broken + 1] ?? [];
+  const [toMs = 0, last] = samples.at(-1) ?? [];
+  return first === undefined || last === undefined || toMs <= fromMs ? null : (1000 * (last - first)) / (toMs - fromMs);
+}
+
+export function flowsOf(readings: readonly Reading[], id: string) {
+  const own = readings.map(({ brokers }) => brokers.find((broker) => broker.id === id)?.report);
+  const rate = (read: (figures: Figures) => number | undefined) =>
+    rateOf(own.map((report) => [report?.atMs ?? 0, report ? read(report.figures) : undefined]));
+  return {
+    taken: rate(({ ackedRows }) => ackedRows),
+    stored: rate(({ rowsApplied }) => rowsApplied),
+    copied: rate(({ redis }) => redis?.rowsWritten),
+    computed: rate(({ compute }) => compute.done),
+  };
+}
+
+export function rolePill(state: string): Pick<Part, 'state' | 'tone'> {
+  const role = roleOf(state);
+  return role === 'leader'
+    ? { state: role, tone: 'lead' }
+    : { state, tone: /candidate/i.test(role) ? 'stand' : 'plain' };
+}
+
+export function brokerPart({ id, report, answeredAtMs }: Json<'MapBroker'>): Part {
+  if (report === null) return unknownPart(id, answeredAtMs);
+  const { figures, health, state } = report;
+  const shardsLed = Math.max(0, figures.groupsLed - Number(roleOf(state) === 'leader'));
+  return {
+    name: id,
+    ...rolePill(state),
+    ...(!health.ready && { tone: 'warn' }),
+    line: health.ready ? `leads ${count(shardsLed, 'shard')}` : 'not ready',
+    figures: {
+      Term: report.term,
+      Agents: figures.sessions,
+      Subscriptions: figures.subscriptions,
+      'Rows in memory': bytes(figures.windowBytes),
+      ...(!health.ready && { 'Not ready': health.reasons.join('; ') }),
+    },
+  };
+}
+
+/** The parts of which only brokers know. They are unknown while no broker answers. */
+export function sharedParts({ brokers }: Reading, hosts: Json<'HostList'> | null) {
+  const reports = brokers.flatMap(({ report }) => report ?? []);
+  const sinceMs = Math.max(0, ...brokers.map(({ answeredAtMs }) => answeredAtMs ?? 0));
+  const known = (part: Part): Part => (reports.length === 0 ? unknownPart(part.name, sinceMs) : part);
+  const sum = (read: (figures: Figures) => number) => total(reports.map(({ figures }) => read(figures))) ?? 0;
+  const sessions = sum((figures) => figures.sessions);
+  const machines = hosts?.hosts.filter(({ kind, state }) => kind === 'host' && state !== 'retired') ?? [];
+  const online = machines.filter(({ state }) => state === 'online').length;
+  const running = sum(({ compute }) => compute.running);
+  const threads = sum(({ compute }) => compute.threads);
+  return {
+    agents: known({
+      name: 'Agents',
+      state: `${sessions} connected`,
+      tone: !hosts?.complete || online < machines.length ? 'warn' : sessions > 0 ? 'ok' : 'plain',
+      line: hosts?.complete ? `${online} of ${count(machines.length, 'host')} online` : 'states of hosts unknown',
+      figures: { Connected: sessions, 'Waiting for their turn': sum(({ sessionsWaiting }) => sessionsWaiting) },
+    }),
+    redis: known(redisPart(reports.filter(({ health }) => health.storage.kind === 'redis'))),
+    pool: known({
+      name: 'Top-K pool',
+      state: running > 0 ? 'working' : 'idle',
+      tone: running > 0 ? 'ok' : 'plain',
+      line: count(threads, 'thread'),
+      figures: {
+        Threads: threads,
+        'Jobs running': running,
+        Done: sum(({ compute }) => compute.done),
+        Failed: sum(({ compute }) => compute.failed),
+        Refused: sum(({ compute }) => compute.refused),
+      },
+    }),
+  };
+}
+
+function redisPart(reports: readonly Json<'BrokerReport'>[]): Part {
+  const name = 'Redis';
+  const storage = (reports.find(({ health }) => health.storage.state !== 'ready') ?? reports[0])?.health.storage;
+  if (storage === undefined) return { name, state: 'not used', tone: 'absent', line: '', figures: {} };
+  const figures = { Address: storage.url ?? '', ...(storage.reason !== '' && { Problem: storage.reason }) };
+  const losses = reports.flatMap(({ redisLostAtMs }) => redisLostAtMs ?? []);
+  if (losses.length === reports.length) return { ...unknownPart(name, Math.min(...losses)), figures };
+  const lags = reports.flatMap((report) => report.figures.redis?.lagMs ?? []);
+  const line = lags.length === 0 ? '' : `${shortDuration(Math.max(...lags))} behind`;
+  return { name, state: storage.state, tone: storage.state === 'ready' ? 'ok' : 'warn', line, figures };
+}
+
+export function dashboardParts({ brokers, dashboard }: Reading): Record<'dashboard' | 'subscribers', Part> {
+  const { browsers, subscriptions, streams, liveQueries } = dashboard;
+  const isServing = brokers.some(({ report }) => report?.health.ready);
+  return {
+    dashboard: {
+      name: 'Dashboard',
+      state: isServing ? 'serving' : 'waiting',
+      tone: isServing ? 'ok' : 'warn',
+      line: isServing ? count(streams + liveQueries, 'stream') : 'no broker is ready',
+      figures: { 'Shared streams of rows': streams, 'Shared live queries': liveQueries },
+    },
+    subscribers: {
+      name: 'Subscribers',
+      state: `${browsers} connected`,
+      tone: browsers > 0 ? 'ok' : 'plain',
+      line: count(subscriptions, 'subscription'),
+      figures: { 'Browsers and programs': browsers, Subscriptions: subscriptions },
+    },
+  };
+}

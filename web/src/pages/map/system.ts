@@ -1,0 +1,117 @@
+// The running system as the map knows it: its parts, their flows, and the story of its elections and faults.
+import { createMemo } from 'solid-js';
+import { type ActKind, eventsOf, type Fault, type Member, roleOf } from '../../break-it/story.ts';
+import { request } from '../../parts/api.ts';
+import { inOrder } from '../../parts/format.ts';
+import { browserNow } from '../../parts/now.ts';
+import { createPolled } from '../../parts/polled.ts';
+import { may } from '../../store/session.ts';
+import { createFaults } from './faults.ts';
+import {
+  brokerPart,
+  dashboardParts,
+  flowsOf,
+  type Part,
+  rateOf,
+  type Reading,
+  sharedParts,
+  unknownPart,
+} from './parts.ts';
+import { scenarioText } from './scenario-text.ts';
+
+const EVERY_MS = 1_000;
+/** Flows are averaged over this time. */
+const WINDOW_MS = 6_000;
+/** A frozen dashboard fails no request, so its last answer expires. */
+const SILENT_MS = 5_000;
+/** The list of a large fleet is large, so it is read less often. */
+const HOSTS_MS = 2_000;
+const MS_PER_HOST = 3;
+const LAYOUT_MS = 30_000;
+const OFFERED: readonly Fault[] = ['crash', 'pause'];
+
+export function createSystem() {
+  const faults = createFaults();
+  const map = createPolled(
+    () => request('GET /api/v1/cluster/map'),
+    () => EVERY_MS,
+  );
+  const ring = createPolled(
+    () => request('GET /api/v1/cluster/ring'),
+    () => LAYOUT_MS,
+  );
+  const hosts = createPolled(
+    () => request('GET /api/v1/hosts'),
+    (last) => HOSTS_MS + MS_PER_HOST * (last?.hosts.length ?? 0),
+  );
+  const isSilent = createMemo(() => map.error() !== null || browserNow() - (map.loadedMs() ?? Date.now()) > SILENT_MS);
+  /** The supervisor knows of a fault before a request to the broker has failed. */
+  const brokers = createMemo(() =>
+    (map.answer()?.brokers ?? [])
+      .map((broker) => (isSilent() || faults.of(broker.id).length > 0 ? { ...broker, report: null } : broker))
+      .sort((a, b) => inOrder(a.id, b.id)),
+  );
+  const readings = createMemo((before: readonly Reading[]) => {
+    const now = map.answer();
+    if (now === undefined || isSilent()) return [];
+    return [
+      ...before.filter(({ atMs }) => atMs < now.atMs && now.atMs - atMs < WINDOW_MS),
+      { ...now, brokers: brokers() },
+    ];
+  }, []);
+  const parts = createMemo((): ReadonlyMap<string, Part> => {
+    const now = map.answer();
+    if (now === undefined) return new Map();
+    const list = hosts.error() === null ? (hosts.answer() ?? null) : null;
+    const others = Object.entries({ ...sharedParts(now, list), ...dashboardParts(now) });
+    const checked = (part: Part) => (isSilent() && part.tone !== 'unknown' ? unknownPart(part.name, now.atMs) : part);
+    return new Map([
+      ...others.map(([key, part]) => [key, checked(part)] as const),
+      ...brokers().map((broker) => [`broker/${broker.id}`, brokerPart(broker)] as const),
+    ]);
+  });
+  const members = createMemo((): Member[] =>
+    brokers().map(({ id, report, transitions }) => ({
+      id,
+      role: roleOf(report?.state ?? transitions.at(-1)?.to ?? ''),
+      term: report?.term ?? 0,
+      faults: isSilent() ? [] : faults.of(id),
+      isWell: report !== null,
+    })),
+  );
+  const changes = createMemo(() =>
+    brokers()
+      .flatMap(({ id, transitions }) => transitions.map((transition) => ({ id, ...transition })))
+      .sort((a, b) => a.at - b.at),
+  );
+  const storage = createMemo(
+    (before: string) => brokers().find(({ report }) => report)?.report?.health.storage.kind ?? before,
+    'embedded',
+  );
+
+  return {
+    parts,
+    members,
+    changes,
+    isSilent,
+    faults,
+    hosts: () => hosts.answer()?.hosts ?? [],
+    flows: createMemo(() => brokers().map(({ id }) => flowsOf(readings(), id))),
+    messages: (key: 'received' | 'pushed') => rateOf(readings().map(({ atMs, dashboard }) => [atMs, dashboard[key]])),
+    events: createMemo(() => eventsOf(faults.acts(), changes())),
+    offered: () => (faults.areAllowed() && may('admin') ? OFFERED : []),
+    act: (kind: ActKind, id: string) => void faults.inject(kind, id).then(map.load),
+    save(): string {
+      const shards = ring.answer()?.shards ?? [];
+      const replicas = Math.max(1, ...shards.map((shard) => shard.replicas.length));
+      return scenarioText(faults.acts(), changes(), {
+        brokers: brokers().length,
+        shards: shards.length || 1,
+        replicas,
+        storage: storage(),
+      });
+    },
+  };
+}
+
+export type System = ReturnType<typeof createSystem>;
