@@ -67,7 +67,7 @@ async function shownLeader(page: Page, cluster: ClusterProcess, running: number)
     const { lanes } = (await cluster.json('/api/v1/lanes')) as Json<'LaneList'>;
     return (
       lanes.some(({ last }) => last.id === found.id && last.since === found.since) &&
-      (await laneOf(page, leader.broker)).at(-1)?.since === found.since &&
+      (await laneOf(page, leader.broker)).some(({ since }) => since === found.since) &&
       (await page.locator('.leadership').innerText()) === `Now: term ${leader.term}, ${leader.broker} leads.`
     );
   }

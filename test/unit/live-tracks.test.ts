@@ -47,6 +47,15 @@ test('a leader does not lead while it is frozen, also if no request has failed',
   assert.equal(lane(id, [freeze]), ['1 leader.serving', '12 unknown', '20 leader.serving']);
 });
 
+test('a state that began during the requests waits for its transitions', () => {
+  const { answer, track } = watching();
+  const follower = { ...leader, state: 'follower', since: 20 };
+  answer(20, [follower]);
+  assert.is(track().state, 'leader.serving');
+  answer(30, [follower]);
+  assert.is(track().state, 'follower');
+});
+
 test('a missing session has ended, a missing agent is unknown, and only a silent broker stays for long', () => {
   const { pasts, answer, track } = watching();
   const agent = { ...leader, id: 'agent/a', kind: 'agent', state: 'streaming' };

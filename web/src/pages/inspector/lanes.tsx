@@ -62,7 +62,7 @@ function thinned(messages: readonly Message[], every: number): Message[] {
 
 function labelsOf(track: Track, row: number, faults: readonly Fault[]) {
   const ofStates = piecesOf(track).flatMap(({ state, from, to }) => {
-    const unknown = from === null ? UNKNOWN : `unknown since ${timeOfDay(from)}`;
+    const unknown = from === null ? UNKNOWN : `unknown since\u00a0${timeOfDay(from)}`;
     const tone = toneOf(state);
     return tone === 'lead' || tone === UNKNOWN
       ? [{ row, text: tone === 'lead' ? 'leader' : unknown, tone, from, to }]

@@ -1,5 +1,12 @@
 // Builds the tracks of the running cluster from its answers, and from their absence.
-import { type Asked, changesWithGaps, type Past, withAnswer, withSilence } from '../../../../src/core/machine-past.ts';
+import {
+  type Asked,
+  changesWithGaps,
+  isSilent,
+  type Past,
+  withAnswer,
+  withSilence,
+} from '../../../../src/core/machine-past.ts';
 import type { Json } from '../../parts/api.ts';
 import type { Fault } from './source.ts';
 import { processOf, type Track, type Transition, withoutProcess } from './track.ts';
@@ -26,8 +33,13 @@ export function takeAnswers(
 ): void {
   const changes = new Map<string, Transition[]>(machines.map(({ id }) => [id, []]));
   for (const { id, ...transition } of transitions) changes.get(id)?.push(transition);
-  for (const machine of machines)
-    pasts.set(machine.id, withAnswer(pasts.get(machine.id), machine, changes.get(machine.id) ?? [], asked));
+  for (const machine of machines) {
+    const past = pasts.get(machine.id);
+    const own = changes.get(machine.id) ?? [];
+    // The list may be a moment newer than the transitions. That state waits for them, so that the chart skips no step.
+    const isAhead = past && !isSilent(past) && machine.since >= asked.from && own.every(({ at }) => at < machine.since);
+    pasts.set(machine.id, withAnswer(past, isAhead ? past.last : machine, own, asked));
+  }
   const answering = new Set(['dashboard', ...machines.map(({ id }) => processOf(id))]);
   for (const [id, past] of pasts) {
     if (changes.has(id)) continue;
