@@ -1,5 +1,6 @@
-// Tells whether a site has more of one harm than usual. It is a CUSUM test: each slot adds the logarithm of how much better an outage explains
+// Tells whether a site has more of one harm than usual. It is a CUSUM test: each slot adds the logarithm of how much better a rise explains
 // its requests than the usual share does. One slot can add only so much, so a burst proves nothing.
+// The usual share is only an estimate, and a poor one on a new site. So a second test must show that the share has changed at all.
 //
 // Invariants: trouble never changes what is usual, and only requests end it.
 import { sites } from '../limits/sites.ts';
@@ -25,6 +26,18 @@ const SUSPECT = 10;
 const SCORE_MAX = 18;
 /** By then the rule's `for` has nearly passed, so only a score of 0 ends the trouble. */
 const CERTAIN_SLOTS = 4;
+/** The evidence of a change that trouble needs. More would miss small outages on a new site. */
+const CHANGED = 5;
+/** Chance gets many tries on a site with steady errors. So a site needs this much more, unless it has served so many requests without any. */
+const NOISY_MARGIN = 4;
+const CLEAN_REQUESTS = 100;
+/** A suspicion that so many slots have not proven is learned. */
+const PENDING_SLOTS = 30;
+/** A run of good requests ends the trouble if it has this evidence against the trouble's share, and this length. */
+const REPAIRED = 11;
+const REPAIRED_REQUESTS = 30;
+/** A site of which less is known is taken to have served the rest of these well. */
+const SEEN_LEAST = 30;
 const LEARNING_SLOTS = 6;
 const USUAL_SLOTS = 2_000;
 const RECENT_SLOTS = 5;
@@ -38,7 +51,13 @@ export const NEW_JUDGMENT = {
   score: 0,
   /** The highest score since it was last 0. */
   peak: 0,
+  /** The best evidence of a change in that time. */
+  change: 0,
   troubleSlots: 0,
+  /** The requests of the trouble up to its last bad slot, as sums that fade, and the good ones since. */
+  troubleBad: 0,
+  troubleAll: 0,
+  clean: 0,
   /** The bad share of the last slots with trouble, and the requests since then. */
   share: 0,
   calm: 0,
@@ -52,7 +71,7 @@ export const NEW_JUDGMENT = {
 };
 export type Judgment = typeof NEW_JUDGMENT & {
   recent: Tally[];
-  readonly pending: Record<'bad' | 'all' | 'ms', number>[];
+  readonly pending: Record<'wholeBad' | 'bad' | 'all' | 'ms', number>[];
 };
 
 const sumOf = (slots: readonly Tally[], prefix: string): number =>
@@ -60,12 +79,51 @@ const sumOf = (slots: readonly Tally[], prefix: string): number =>
     .flatMap(Object.entries<number | undefined>)
     .reduce((sum, [key, count = 0]) => sum + (key.startsWith(prefix) ? count : 0), 0);
 
+export const isTrouble = ({ troubleSlots }: Judgment): boolean => troubleSlots > 0;
+
+/** The log-likelihood of requests under their own share. */
+const fitOf = (bad: number, all: number): number =>
+  bad > 0 && bad < all ? bad * Math.log(bad / all) + (all - bad) * Math.log(1 - bad / all) : 0;
+
+/** A G-test at the best point of change: the logarithm of how much better an outage explains all known requests than one steady share. */
+function changeOf(judgment: Judgment): number {
+  const { pending } = judgment;
+  let bad = judgment.bad;
+  let all = Math.max(judgment.all, SEEN_LEAST);
+  const totalBad = pending.reduce((sum, slot) => sum + slot.wholeBad, bad);
+  const total = pending.reduce((sum, slot) => sum + slot.all, all);
+  let best = 0;
+  for (const slot of pending) {
+    const evidence = fitOf(bad, all) + fitOf(totalBad - bad, total - all) - fitOf(totalBad, total);
+    const doubt = Math.min(1, bad + 2 * Math.max(0, 1 - all / CLEAN_REQUESTS));
+    if (bad / all < totalBad / total) best = Math.max(best, evidence - NOISY_MARGIN * doubt);
+    bad += slot.wholeBad;
+    all += slot.all;
+  }
+  return best;
+}
+
+function noteRun(judgment: Judgment, bad: number, all: number): void {
+  judgment.clean += all;
+  if (bad === 0) return;
+  const kept = isTrouble(judgment) ? 1 - 1 / PENDING_SLOTS : 0;
+  judgment.troubleBad = kept * judgment.troubleBad + bad;
+  judgment.troubleAll = kept * judgment.troubleAll + (isTrouble(judgment) ? judgment.clean : all);
+  judgment.clean = 0;
+}
+
+/** It takes a low estimate of the share, so that a lucky run in a small or shrinking outage is no repair. */
+function isRepaired({ troubleBad, troubleAll, share, clean }: Judgment): boolean {
+  const least = Math.min(share, (troubleBad - 1.5 * Math.sqrt(troubleBad)) / troubleAll);
+  return clean >= REPAIRED_REQUESTS && -clean * Math.log(1 - least) >= REPAIRED;
+}
+
 /** A suspicion rests as soon as chance cannot explain the calm, so a deploy ends within the rule's `for`. */
-export function isTrouble({ score, peak, share, calm, recent, troubleSlots }: Judgment): boolean {
+function showsTrouble({ score, peak, change, share, calm, recent, troubleSlots }: Judgment): boolean {
   // Two slots are enough if most requests fail, so that the message about a cause can name this symptom.
   const isPlain = share >= 0.4 && score >= 8 && sumOf(recent, 'judged') >= 12;
   const isSuspect = (peak >= SUSPECT || isPlain) && score >= SUSPECT / 2 && (1 - share) ** calm > 0.02;
-  return (troubleSlots >= CERTAIN_SLOTS && score > 0) || isSuspect;
+  return troubleSlots >= CERTAIN_SLOTS ? score > 0 : isSuspect && change >= CHANGED;
 }
 
 function describe(judgment: Judgment, harm: Harm): void {
@@ -95,7 +153,7 @@ export function judgeSlot(judgment: Judgment, harm: Harm, slot: Tally, slotMs: n
   const bad = sumOf([slot], isBlind ? `any ${judgment.mark}` : `${harm} `);
   const all = Math.max(bad, slot[of] ?? 0);
   if (all === 0) return;
-  const seen = Math.max(judgment.all, 30);
+  const seen = Math.max(judgment.all, SEEN_LEAST);
   const polled = isPolled ? (judgment.bad * slotMs) / (judgment.ms || 1) / all : 0;
   // The margins are for uneven traffic, and for a site of which little is known.
   const expected = 1.3 * Math.max(judgment.bad / seen, polled) + Math.max(0.001, 0.15 / seen);
@@ -111,15 +169,17 @@ export function judgeSlot(judgment: Judgment, harm: Harm, slot: Tally, slotMs: n
   judgment.calm = evidence > 0 ? 0 : judgment.calm + all;
   const most = isCertain ? SCORE_MAX / 2 : step;
   const score = judgment.score + Math.max(-most, Math.min(most, evidence));
-  judgment.score = isLearning ? 0 : Math.max(0, Math.min(SCORE_MAX, score));
+  noteRun(judgment, bad, all);
+  judgment.score = isLearning || (isCertain && isRepaired(judgment)) ? 0 : Math.max(0, Math.min(SCORE_MAX, score));
   judgment.peak = judgment.score === 0 ? 0 : Math.max(judgment.peak, judgment.score);
-  judgment.troubleSlots = isTrouble(judgment) ? judgment.troubleSlots + 1 : 0;
   judgment.blindMs = judgment.score === 0 ? 0 : Math.max(0, judgment.blindMs - slotMs);
   // A slot is learned only when its suspicion has come to nothing. A burst counts as a small share.
   const { pending } = judgment;
-  pending.push({ bad: isLearning ? bad : Math.min(bad, Math.ceil(smallest * all)), all, ms: slotMs });
-  if (judgment.peak >= SUSPECT || pending.length > USUAL_SLOTS) pending.length = 0;
-  for (const learned of judgment.score === 0 ? pending.splice(0) : []) {
+  pending.push({ wholeBad: bad, bad: isLearning ? bad : Math.min(bad, Math.ceil(smallest * all)), all, ms: slotMs });
+  judgment.change = judgment.score === 0 ? 0 : Math.max(judgment.change, changeOf(judgment));
+  judgment.troubleSlots = showsTrouble(judgment) ? judgment.troubleSlots + 1 : 0;
+  if (judgment.peak >= SUSPECT && judgment.change >= CHANGED) pending.length = 0;
+  for (const learned of pending.splice(0, pending.length - (judgment.score === 0 ? 0 : PENDING_SLOTS))) {
     judgment.slots++;
     for (const key of ['bad', 'all', 'ms'] as const) judgment[key] += learned[key] - judgment[key] / USUAL_SLOTS;
   }
