@@ -113,6 +113,7 @@ test('--watch all adds a service without a network that reads the logs, and give
     );
   assert.match(unitOf('logs'), /count-logs --to=\S+\nDynamicUser=yes\n.*\nPrivateNetwork=yes\n/s);
   assert.match(unitOf('logs', ['journal', 'true'], ['containers', 'off']), ' --journal --containers=off\n');
+  assert.match(unitOf('logs'), /^SystemCallFilter=~@debug @ipc @privileged .*userfaultfd$/m);
   assert.not.match(unitOf('logs', ['logs', '*']), '--journal');
   assert.is(unitOf('logs', ['count-logs', 'off']), '');
   assert.is(unitOf('logs', ['watch', 'basic']), '');

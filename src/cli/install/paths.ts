@@ -13,6 +13,7 @@ export const ACME_DIRECTORY = `${STATE_DIRECTORY}/dashboard/acme`;
 export const DISKS_DIRECTORY = `${STATE_DIRECTORY}/disks`;
 export const DISKS_FILE = `${DISKS_DIRECTORY}/disks.prom`;
 export const LOG_COUNTS_FILE = '/run/vedette-logs/counts.json';
+export const LOGS_UNIT = 'vedette-logs.service';
 
 export const configFile = (part: Part): string => `${CONFIG_DIRECTORY}/${part}.yaml`;
 export const tokenFileOf = (role: Role): string => `${CONFIG_DIRECTORY}/${role}.token`;

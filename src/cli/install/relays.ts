@@ -5,11 +5,10 @@ import { ENGINE_SOCKETS } from '../../actors/transports/containers/find-engine.t
 import { isSystemdRunning } from '../../actors/transports/systemd.ts';
 import { type Runtime, RUNTIMES } from '../../core/containers/container.ts';
 import { run } from './system.ts';
-import { CONFIG_DIRECTORY, LOG_COUNTS_FILE, STATE_DIRECTORY } from './paths.ts';
+import { CONFIG_DIRECTORY, LOG_COUNTS_FILE, LOGS_UNIT, STATE_DIRECTORY } from './paths.ts';
 import { commandLine, ISOLATION, JOURNAL_GROUP, SANDBOX, serviceUser } from './unit.ts';
 
 const UNIT_DIRECTORY = '/etc/systemd/system';
-const LOGS_UNIT = 'vedette-logs.service';
 const UNITS = [LOGS_UNIT, ...RUNTIMES.flatMap((runtime) => [`vedette-${runtime}.path`, `vedette-${runtime}.service`])];
 const GROUP_MAY_WRITE = 0o020;
 
@@ -88,11 +87,17 @@ SupplementaryGroups=${JOURNAL_GROUP}
 Restart=always
 RestartSec=3
 
-# The first opens logs of any mode. The second shows which files a process has open; the calls that control a process are forbidden.
+# The first opens logs of any mode. The second shows which files a process has open.
 CapabilityBoundingSet=CAP_DAC_READ_SEARCH CAP_SYS_PTRACE
 AmbientCapabilities=CAP_DAC_READ_SEARCH CAP_SYS_PTRACE
 SystemCallFilter=@system-service
-SystemCallFilter=~@debug process_vm_readv process_vm_writev open_by_handle_at
+# These are the other uses of the two capabilities.
+SystemCallFilter=~@debug @ipc @privileged @resources get_robust_list kcmp link linkat userfaultfd
+# It serves nobody. io_uring, which is in @aio, would get around these filters.
+SystemCallFilter=~@aio @keyring accept accept4 bind listen mknod mknodat symlink symlinkat
+SystemCallFilter=pipe pipe2
+# Its memory has lines of logs.
+LimitCORE=0
 RuntimeDirectory=vedette-logs
 RuntimeDirectoryMode=0750
 InaccessiblePaths=-${CONFIG_DIRECTORY} -${STATE_DIRECTORY}
