@@ -1,4 +1,4 @@
-// The cost of --count-logs and --certificates for an installed agent beside nginx. The broker has another copy of Node.js, and shares no memory.
+// The cost of --count-logs, --certificates and --connections for an installed agent beside nginx. The broker has another copy of Node.js, and shares no memory.
 //
 //   sudo vedette bench log-counts [--seconds=60] [--json]
 import { benchFlags } from './flags.ts';
@@ -12,6 +12,7 @@ const SITE = `server { listen 80;
 const visits = (path: string) => `curl -s --rate 100/s 'http://127.0.0.1/${path}/[1-9999999]'`;
 const FLOOD = 'while sleep 0.1; do yes "$(head -1 /var/log/nginx/access.log)" | head -1000; done';
 const CASES = [
+  { name: 'off, and without --connections', signs: 'off', connections: 'off', load: visits('file') },
   { name: 'off', signs: 'off', load: visits('file') },
   { name: '100 requests a second, in a file', signs: 'on', load: visits('file') },
   { name: '100 requests a second, in the journal', signs: 'on', load: visits('journal') },
@@ -43,8 +44,9 @@ await host.run(
   `systemd-run ${vedette} broker --id b1 --peers b1=127.0.0.1:7411 --shards 1 --replicas 1 --data /srv/b1`,
 );
 report.heading('', 'PSS of both, MB   % of a core: both, the service');
-for (const { name, signs, load } of CASES) {
-  await host.run(`${vedette} install agent --brokers 127.0.0.1:7411 --count-logs ${signs} --certificates ${signs}`);
+for (const { name, signs, connections = 'on', load } of CASES) {
+  const watched = `--count-logs ${signs} --certificates ${signs} --connections ${connections}`;
+  await host.run(`${vedette} install agent --brokers 127.0.0.1:7411 ${watched}`);
   await host.write('/srv/load.sh', load);
   await host.run('systemd-run --unit=load --property=IgnoreSIGPIPE=no sh /srv/load.sh');
   await sleep(500 * flags.seconds);

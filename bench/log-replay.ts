@@ -50,7 +50,11 @@ for (const folder of process.argv.slice(2)) {
   let failedAt = now;
   let alarms = 0;
   const file = { load: () => '', save() {} };
-  const watcher = watchLogFailures({ totals: () => ({ run: '', counts }), file, clock: { now: () => now } });
+  const watcher = watchLogFailures({
+    totals: () => ({ run: '', round: now, counts }),
+    file,
+    clock: { now: () => now },
+  });
   const breachedMs = new Map<string, number>();
   const add = (_: string, { 'systemd.unit.name': unit = '' }: Record<string, string>, value: number) => {
     breachedMs.set(unit, value * ((breachedMs.get(unit) ?? 0) + STEP_MS));

@@ -168,6 +168,8 @@ export const hostMetrics = {
   'log.patterns.ok': flag,
   /** With `--count-logs`: 0 while a log cannot be read, or the process that reads them has stopped. */
   'log.counts.ok': flag,
+  /** With `--count-logs`: 1 while that process has stopped, hangs or keeps crashing. Label, if it is installed: `systemd.unit.name`. */
+  'log.counts.stopped': flag,
   /** With `--count-logs`: the lines that were read. */
   'log.lines.read': counter('{line}'),
   /** With `--count-logs`: an estimate of the lines that were left out, because a flood was sampled. */

@@ -26,6 +26,8 @@ export interface LineCounter<Counts> {
 export interface Totals<Counts> {
   /** Changes when the counters begin anew. */
   readonly run: string;
+  /** Stays the same until the logs are read again. */
+  readonly round: number;
   readonly counts: Counts;
 }
 

@@ -116,7 +116,11 @@ test('a new kind of failure explains an alert of its host at once, and later has
   const text = 'job 7 failed: connection refused';
   const counter = createFailureCounter({ withText: true });
   const file = { load: () => '', save() {} };
-  const watcher = watchLogFailures({ totals: () => ({ run: '', counts: counter.counts() }), file, clock });
+  const watcher = watchLogFailures({
+    totals: () => ({ run: '', round: clock.now(), counts: counter.counts() }),
+    file,
+    clock,
+  });
   const series = [own('system.cpu.load_average.1m'), own('log.failing', { 'container.name': 'worker' })];
   let isBroken = false;
   function collect(timestamp: number) {

@@ -32,8 +32,10 @@ export function createSiteTraffic(seed: number) {
   const file = { load: () => saved, save: (_: string, text: string) => void (saved = text) };
   let counter = createRequestCounter();
   let run = 0;
-  const totals = () => ({ run: `${run}`, counts: counter.counts() });
-  let watcher = watchSites({ totals, file });
+  const totals = () => ({ run: `${run}`, round: second, counts: counter.counts() });
+  let isBlind = false;
+  const ports = { totals: () => (isBlind ? null : totals()), file };
+  let watcher = watchSites(ports);
   let second = 0;
   let wave = 1;
   let series: { metric: string; labels: Readonly<Record<string, string>>; value: number }[] = [];
@@ -85,13 +87,14 @@ export function createSiteTraffic(seed: number) {
     saved = damaged ?? saved;
     counter = createRequestCounter();
     run++;
-    watcher = watchSites({ totals, file });
+    watcher = watchSites(ports);
   }
   return {
     play,
     write,
     log,
     restart,
+    stopCounter: () => void (isBlind = true),
     totals,
     series: () => series,
     trouble: () => reasonOf('failing') ?? reasonOf('slow'),

@@ -230,4 +230,22 @@ test('a request that names its error goes to both counters', async () => {
   );
 });
 
+test('a service has stopped if it hangs or keeps crashing, but not if it restarts', () => {
+  /** Returns the values that a new agent reports. @param roundAt gives null while there is no report. */
+  function stopped(roundAt: (step: number) => number | null): number[] {
+    const values = new Set<number>();
+    let step = 0;
+    const readReport = () => (roundAt(step) === null ? '' : JSON.stringify({ round: roundAt(step), problems: [] }));
+    const agent = watchCounts({ clock: { monotonic: () => 0 }, warn: () => {}, readReport });
+    for (; step < 60; step++)
+      agent.addTo({ add: (name, _, value) => void (name === 'log.counts.stopped' && values.add(value)) }, step * 2_000);
+    return [...values];
+  }
+  const restarts = (step: number) => (step % 30 < 3 ? null : (step % 30) - 3);
+  const dies = (step: number) => (step < 30 ? step : null);
+  const hangsAlready = () => 500;
+  const keepsCrashing = (step: number) => step % 3;
+  assert.equal([restarts, dies, hangsAlready, keepsCrashing].map(stopped), [[0], [0, 1], [1], [1]]);
+});
+
 test.run();

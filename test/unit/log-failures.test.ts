@@ -18,13 +18,13 @@ const lineOf = (text: string, unit = 'user-api.service') => ({
 
 function startHost(saved = '') {
   const counter = createFailureCounter({ withText: true });
-  const host = { saved, isBlind: false, logsJobs: false };
+  const host = { saved, isBlind: false, hangs: false, logsJobs: false };
   const good = lineOf('job done');
   let second = 0;
   let breachedS = 0;
   const start = () =>
     watchLogFailures({
-      totals: () => (host.isBlind ? null : { run: '', counts: counter.counts() }),
+      totals: () => (host.isBlind ? null : { run: '', round: host.hangs ? 0 : second, counts: counter.counts() }),
       file: { load: () => host.saved, save: (_, text) => void (host.saved = text) },
       clock: { now: () => second * 1000 },
     });
@@ -180,6 +180,16 @@ test('a new agent reports the end of a failure that has just stopped', () => {
   host.run(80);
   host.restart();
   assert.equal(host.values(), [0]);
+});
+
+test('a counter that hangs ends no alert', () => {
+  const host = startHost();
+  host.run(60);
+  assert.is(host.run(120, 1).length, 1);
+  host.hangs = true;
+  assert.equal(host.run(600), []);
+  host.hangs = false;
+  assert.equal(host.run(600), ['ends']);
 });
 
 test.run();

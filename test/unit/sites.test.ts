@@ -160,4 +160,30 @@ test('a new agent reports the end of an outage that was just repaired', () => {
   assert.equal(site.series().find(({ metric }) => metric === 'site.problem')?.value, 0);
 });
 
+test('an outage does not end because nobody has read the log for a day', () => {
+  const site = installedTwoMinutesAgo();
+  site.play(120, DOWN);
+  site.stopCounter();
+  site.play(90_000, { rate: 0 });
+  assert.equal(site.trouble(), 'fail with 502');
+});
+
+test('steady errors raise no alert on a new site whose first minute was lucky', () => {
+  const site = createSiteTraffic(1);
+  const oneIn15 = (at: number) => [{ status: at > 70 && at % 15 === 0 ? 500 : 200 }];
+  assert.deepEqual(site.play(900, { rate: 0, extra: oneIn15 }), []);
+  assert.equal(site.play(90, DOWN).length, 1);
+});
+
+test('one failure in six is told within 70 s on a new site, and ends within 100 s of its repair', () => {
+  const site = createSiteTraffic(1);
+  const healthy = { rate: 0, extra: () => [{}] };
+  const broken = { rate: 0, extra: (at: number) => [{ status: at % 6 === 0 ? 503 : 200 }] };
+  site.play(120, healthy);
+  assert.equal(site.play(70, broken).length, 1);
+  assert.deepEqual(site.play(300, broken), []);
+  site.play(100, healthy);
+  assert.equal(site.trouble(), undefined);
+});
+
 test.run();

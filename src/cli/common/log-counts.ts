@@ -8,7 +8,7 @@ import { watchLogFailures } from '../../actors/agent/log-failures/watch-log-fail
 import { watchSites } from '../../actors/agent/sites/watch-sites.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
-import { isInstalledAs, LOG_COUNTS_FILE } from '../install/paths.ts';
+import { isInstalledAs, LOG_COUNTS_FILE, LOGS_UNIT } from '../install/paths.ts';
 import type { Values } from './flags.ts';
 
 interface Ports {
@@ -38,8 +38,10 @@ function startChild(values: Values, clock: Clock): () => string {
 }
 
 export function startLogCounts(values: Values, { clock, warn }: Ports, fileOf: (name: string) => CounterFile) {
-  const readReport = isInstalledAs('agent', values) ? () => readText(LOG_COUNTS_FILE) : startChild(values, clock);
-  const counts = watchCounts({ clock, warn, readReport });
+  const source = isInstalledAs('agent', values)
+    ? { readReport: () => readText(LOG_COUNTS_FILE), unit: LOGS_UNIT }
+    : { readReport: startChild(values, clock) };
+  const counts = watchCounts({ clock, warn, ...source });
   const sites = watchSites({ file: fileOf('sites'), totals: () => counts.totals('requests') });
   const failures = watchLogFailures({ clock, file: fileOf('log-failures'), totals: () => counts.totals('failures') });
   return { watchers: [counts, sites, failures], unwatched: counts.unwatched };

@@ -27,7 +27,7 @@ const AGENTS = [
 const OF_CONTAINERS = /^container\.(?:(?:memory|pids)\.utilization|info|restarts|exit_code|problem|engine\.ok)$/;
 const OF_PROCESSES =
   /^(?:(?:container|process)\.(?:cpu\.usage|memory\.usage|disk\.io)|process\.(?:limit\.utilization|stuck))$/;
-const OF_LOGS = /^log\.(?:matches|patterns\.ok|failing|counts\.ok|lines\.(?:read|skipped))$/;
+const OF_LOGS = /^log\.(?:matches|patterns\.ok|failing|counts\.(?:ok|stopped)|lines\.(?:read|skipped))$/;
 const OF_SITES = /^(?:site\.(?:requests|errors|duration|sampled|problem(?:\.reason)?)|tls\.certificate\.expiry)$/;
 
 export const isAgents = (metric: string): boolean =>

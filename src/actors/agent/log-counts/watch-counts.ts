@@ -1,4 +1,5 @@
 // The agent's side of `vedette count-logs`: has its newest report, and says what is not counted.
+import type { Millis } from '../../../core/ids.ts';
 import { logCounts } from '../../../core/limits/log-counts.ts';
 import type { Totals } from '../../../core/log-counts.ts';
 import type { HostService } from '../../../core/services/host-service.ts';
@@ -13,6 +14,8 @@ interface Ports {
   readonly warn: (message: string) => void;
   /** Returns the newest report as JSON, or ''. */
   readonly readReport: () => string;
+  /** The unit that writes the reports. Its other alerts share a message with `logs-not-read`. */
+  readonly unit?: string;
 }
 
 interface CountsWatcher extends Watcher {
@@ -20,6 +23,9 @@ interface CountsWatcher extends Watcher {
   /** An entry for the list of services, while logs cannot be read. */
   unwatched(): HostService[];
 }
+
+/** A process that crashes soon after each start writes a few reports, too. */
+const STEADY_ROUNDS = 5;
 
 export const sampledText = (log: string): string => `${log} has too many lines, so a sample is counted`;
 
@@ -36,25 +42,32 @@ export function watchCounts(ports: Ports): CountsWatcher {
   const sayProblem = createProblemLog('reading logs', ports);
   const saySample = createProblemLog('counting every log line', ports);
   let last = { text: '', at: ports.clock.monotonic() };
+  const labels = ports.unit === undefined ? NO_LABELS : { 'systemd.unit.name': ports.unit };
+  const startedAt = last.at;
+  let workedAt: Millis | null = null;
   let report: Report | null = null;
   let problem = '';
   return {
     addTo(builder, now) {
       const text = ports.readReport();
       const next = text === last.text || text === '' ? null : parseReport(text);
+      // The first report may be that of a process that hangs.
+      if (next !== null && last.text !== '' && next.round >= STEADY_ROUNDS) workedAt = now;
+      const hasStopped = now - (workedAt ?? startedAt) > logCounts.staleMs;
+      if (hasStopped || workedAt !== null) builder.add('log.counts.stopped', labels, Number(hasStopped));
       if (next !== null) last = { text, at: now };
       const isSilent = now - last.at > logCounts.staleMs;
       report = isSilent ? null : (next ?? report);
-      problem = isSilent ? '"vedette count-logs" has stopped, or hangs' : (report?.problems.join('; ') ?? '');
+      problem = hasStopped ? '"vedette count-logs" has stopped, or hangs' : (report?.problems.join('; ') ?? '');
       sayProblem(problem);
-      if (report !== null || isSilent) builder.add('log.counts.ok', NO_LABELS, Number(problem === ''));
+      if (report !== null || hasStopped) builder.add('log.counts.ok', NO_LABELS, Number(problem === ''));
       if (report === null) return;
       saySample(report.sampled && sampledText(report.sampled));
       builder.add('log.lines.read', NO_LABELS, report.linesRead);
       builder.add('log.lines.skipped', NO_LABELS, report.linesSkipped);
     },
     totals: <Counts>(counter: 'requests' | 'failures') =>
-      report && { run: report.run, counts: report[counter] as Counts },
+      report && { run: report.run, round: report.round, counts: report[counter] as Counts },
     unwatched() {
       const reason = `Failing requests and new failures may go untold: ${problem}.`;
       return problem === ''

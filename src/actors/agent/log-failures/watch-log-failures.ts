@@ -81,13 +81,20 @@ export function watchLogFailures({ totals, file, clock }: LogFailurePorts): Requ
     }
   }
 
+  function look(now: Millis): void {
+    const current = totals();
+    if (current !== null && current.run === before?.run) {
+      // Logs that nobody reads are not silent.
+      if (current.round === before.round) return;
+      observe(current.counts, before.counts, Math.min(now - lookedAt, gapMs));
+    }
+    before = current;
+    lookedAt = now;
+  }
+
   return {
     addTo(builder, now) {
-      const current = totals();
-      if (current !== null && current.run === before?.run)
-        observe(current.counts, before.counts, Math.min(now - lookedAt, gapMs));
-      before = current;
-      lookedAt = now;
+      look(now);
       const breached = [...kinds.values()].filter(({ spell }) => spell?.breachedMs);
       failing.update(
         now,

@@ -100,6 +100,8 @@ export function watchSites({ totals, file }: SitesPorts): Watcher {
     const newestFirst = [...sites].sort(([, a], [, b]) => b.slotAt - a.slotAt);
     for (const [key] of newestFirst.slice(2 * max)) sites.delete(key);
     for (const [key, site] of sites) {
+      // A site is not idle while nobody reads its log.
+      if (read === null) site.slotAt = Math.min(now, site.slotAt + (now - judgedAt));
       if (now - site.slotAt <= keptMs) continue;
       if (read?.counts[key] === undefined) sites.delete(key);
       else sites.set(key, { ...createSite(key, site.slotAt), counts: site.counts });

@@ -1,4 +1,4 @@
-// The built-in rule about the logs of units and containers. The agent judges them (core/log-failures).
+// The built-in rules about the logs of units and containers. The agent judges them (core/log-failures).
 import { limits } from '../../limits.ts';
 import { type Entries, IS_SET } from './entry.ts';
 
@@ -17,5 +17,15 @@ export const OF_LOGS: Entries = {
     message: `The log of ${SOURCE} repeats a new error`,
     resolved: `The log of ${SOURCE} no longer repeats the error`,
     why: 'Some of its work fails again and again. Its log shows which.',
+  },
+  'logs-not-read': {
+    ...IS_SET,
+    metric: 'log.counts.stopped',
+    for: '1m',
+    since: 'release-0.5',
+    words: 'The process that counts requests and failures in logs has stopped, or hangs',
+    message: 'vedette has stopped reading the logs of {host}, so failing requests go untold',
+    resolved: 'vedette reads the logs of {host} again',
+    why: 'Alerts from these logs neither begin nor end. See `journalctl -u vedette-logs`, and restart that service. `--count-logs off` ends the readings.',
   },
 };
