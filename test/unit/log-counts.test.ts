@@ -235,7 +235,8 @@ test('a service has stopped if it hangs or keeps crashing, but not if it restart
   function stopped(roundAt: (step: number) => number | null): number[] {
     const values = new Set<number>();
     let step = 0;
-    const readReport = () => (roundAt(step) === null ? '' : JSON.stringify({ round: roundAt(step), problems: [] }));
+    const readReport = () =>
+      roundAt(step) === null ? '' : JSON.stringify({ round: roundAt(step), sampled: '', problems: [] });
     const agent = watchCounts({ clock: { monotonic: () => 0 }, warn: () => {}, readReport });
     for (; step < 60; step++)
       agent.addTo({ add: (name, _, value) => void (name === 'log.counts.stopped' && values.add(value)) }, step * 2_000);

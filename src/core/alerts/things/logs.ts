@@ -22,6 +22,8 @@ export const OF_LOGS: Entries = {
     ...IS_SET,
     metric: 'log.counts.stopped',
     for: '1m',
+    // A new agent reports no value until it knows.
+    needsWatching: false,
     since: 'release-0.5',
     words: 'The process that counts requests and failures in logs has stopped, or hangs',
     message: 'vedette has stopped reading the logs of {host}, so failing requests go untold',
