@@ -16,6 +16,7 @@ steps:
   - { at: 1s, fault: metric, target: "agent:host-1", metric: log.counts.stopped, value: 1, for: 30s }
   - { at: 30s, fault: service, check: shop, kind: slow }
   - { at: 30s, fault: service, check: blog, kind: slow, for: 45s }
+  - { at: 32s, fault: metric, target: "agent:host-1", metric: log.counts.stopped, value: 0 }
 expect:
   - { alert-once: requests-failing }
   - { alert-once: requests-slow }
