@@ -13,6 +13,14 @@ export interface Sink<T> {
   close(error?: VedetteError): void;
 }
 
+/** Returns a sink that passes each message through `change`. */
+export const mapSink = <T>(sink: Sink<T>, change: (message: T) => T): Sink<T> => ({
+  send: (message) => sink.send(change(message)),
+  drained: sink.drained,
+  closed: sink.closed,
+  close: (error) => sink.close(error),
+});
+
 /** The consumer's end. */
 export interface Source<T> {
   /** A hot stream for one subscriber. Errors with a VedetteError; completes when the producer has closed. */

@@ -118,6 +118,34 @@ test('viewers with equal requests share one stream, and each gets every row', as
   assert.equal(streams(), 0);
 });
 
+test('a WebSocket and a gRPC stream are warned once of unknown names, but only if they ask', async () => {
+  const { cluster, browser } = await setUp();
+  await commit(cluster, hostRows('web-1', [CPU], [cluster.clock.now()], [1]));
+  await cluster.advance(ARRIVAL_MS);
+  function warningsOf(hosts: string[], metrics: string[], warnings = true) {
+    const { say, messages } = browser();
+    say({ ...ALL, hosts, metrics, warnings });
+    const byGrpc: string[] = [];
+    const { inbox } = cluster.client(cluster.addresses[0] ?? '').subscribe({ hostIds: hosts, metrics, warnings });
+    inbox.subscribe((response) => byGrpc.push(...response.warnings));
+    return () => {
+      assert.deepEqual(
+        messages.flatMap((message) => message['warnings'] ?? []),
+        byGrpc,
+      );
+      return byGrpc;
+    };
+  }
+  const typo = warningsOf([], [CPU.metric, 'system.cpu.utilisation']);
+  const host = warningsOf(['web1'], []);
+  const right = warningsOf(['web-*'], ['system_cpu_utilization_ratio']);
+  const unasked = warningsOf([], ['nonsense'], false);
+  await cluster.advance(2 * limits.subscriptions.keepAliveMs + ARRIVAL_MS);
+  assert.deepEqual(typo(), ['no host reports "system.cpu.utilisation"; did you mean system.cpu.utilization?']);
+  assert.deepEqual(host(), ['there is no host "web1"; did you mean web-1?']);
+  assert.deepEqual([...right(), ...unasked()], []);
+});
+
 test('a later viewer starts with the next row, and gets the schemas, too', async () => {
   const { cluster, browser, report, streams } = await setUp();
   browser().say(ALL);

@@ -7,6 +7,7 @@ import type { Stops } from '../../streams/stops.ts';
 import { CALLS, CONTROL_CALLS, LEADER_CALLS } from '../api/grpc-methods.ts';
 import { createLeader } from '../api/leader.ts';
 import { type Handlers, handlersOf, type MonitorService } from '../api/monitor-service.ts';
+import { createLocalPool } from '../api/query-client.ts';
 import { createAggregates } from '../queries/aggregates.ts';
 import { createReader } from '../reader/create-reader.ts';
 import type { ClusterConfig } from '../control/cluster-config.ts';
@@ -130,10 +131,10 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
     schemas,
     clusterEvents,
     config,
+    queries: () => createLocalPool(service),
     random: random.fork('subscriptions'),
   });
   stops.add(subscriptions);
-
   const { raft, state } = ports.control;
   const leader = createLeader({
     isLeading: () => raft.status.serving && state.cluster !== null,

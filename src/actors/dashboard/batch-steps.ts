@@ -1,5 +1,5 @@
 // Gathers the steps of a followed host's rows from all brokers, and adds the dashboard's own.
-import { tap } from 'rxjs';
+import { map } from 'rxjs';
 import { parseHostName } from '../../core/ids.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { dashboardRoute } from '../api/route.ts';
@@ -28,7 +28,7 @@ export function createBatchSteps(pool: BrokerPool, fetchJson: FetchJson, clock: 
     subscribe(request) {
       const source = pool.subscribe(request);
       const note = log.forSubscription(request, 'passed');
-      return note === null ? source : { ...source, inbox: source.inbox.pipe(tap((response) => note(response))) };
+      return note === null ? source : { ...source, inbox: source.inbox.pipe(map(note)) };
     },
   };
   const route = dashboardRoute('GET /api/v1/batch-steps', async ({ query }) => {

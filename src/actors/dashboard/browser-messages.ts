@@ -33,6 +33,7 @@ const subscribe = z.object({
   delivery: z.enum(['every', 'latest']).default('latest'),
   maxRateHz: z.number().min(0).max(1000).default(0),
   events: z.boolean().default(false),
+  warnings: z.boolean().optional(),
   /** The number of data messages that may be sent before the browser acknowledges one. Without it, no acks are needed. */
   window: z.number().int().min(1).max(limits.dashboard.windowMax).optional(),
 });

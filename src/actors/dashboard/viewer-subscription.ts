@@ -3,13 +3,14 @@ import type { VedetteError } from '../../core/errors.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
+import { streamWarnings } from '../subscriptions/stream-warnings.ts';
 import type { BrowserConnection } from './browser-connection.ts';
 import type { BrokerPool } from './broker-pool.ts';
 import { errorMessage, type SubscribeMessage, type UpdateMessage } from './browser-messages.ts';
 import { DatagramRows } from './datagram-rows.ts';
 import { openReconnectingStream } from './reconnecting-stream.ts';
 import { type Format, headOf, type Push } from './push.ts';
-import type { SharedStreams } from './shared-streams.ts';
+import { type SharedStreams, subscribeRequestOf } from './shared-streams.ts';
 
 export interface ViewerSubscription {
   /** Call this when the browser's socket has room again. */
@@ -25,7 +26,7 @@ export interface ViewerPorts {
   readonly request: SubscribeMessage;
   readonly format: Format;
   readonly streams: SharedStreams;
-  readonly pool: Pick<BrokerPool, 'brokers'>;
+  readonly pool: Pick<BrokerPool, 'brokers' | 'call'>;
   readonly clock: Clock;
   readonly random: Random;
   readonly inspector: Inspector;
@@ -46,6 +47,7 @@ export function openViewerSubscription(ports: ViewerPorts): ViewerSubscription {
   /** Cursors of data messages that wait for the browser's ack, oldest first; only if the request limits their number with `window`. */
   const unacknowledged: string[] = [];
   let isConfirmed = false;
+  const closed = new AbortController();
 
   const stream = openReconnectingStream<Push>({
     machineId,
@@ -92,6 +94,12 @@ export function openViewerSubscription(ports: ViewerPorts): ViewerSubscription {
   function confirm(first: Push): void {
     const isEmpty = first.gap === null && first.body(format) === null;
     send(JSON.stringify({ op: 'subscribed', id, ...(isEmpty && { cursor: first.cursor }) }));
+    if (params.warnings) void warn();
+  }
+
+  async function warn(): Promise<void> {
+    const warnings = await streamWarnings(pool, clock, subscribeRequestOf(params), closed.signal);
+    if (warnings.length > 0 && !closed.signal.aborted) send(JSON.stringify({ op: 'warnings', id, warnings }));
   }
 
   const isFull = () => isSocketFull || unacknowledged.length >= window;
@@ -118,6 +126,7 @@ export function openViewerSubscription(ports: ViewerPorts): ViewerSubscription {
       stream.reopen();
     },
     close() {
+      closed.abort();
       datagramRows?.stop();
       stream.close();
     },

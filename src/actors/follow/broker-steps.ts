@@ -6,6 +6,7 @@ import { type LogView, termAt } from '../../machines/raft/log-view.ts';
 import { consume } from '../../streams/channel.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
+import { mapSink } from '../../streams/sink.ts';
 import type { MonitorService } from '../api/monitor-service.ts';
 import type { Json } from '../api/table/json.ts';
 import type { Gatherer } from '../ingest/gatherer.ts';
@@ -83,12 +84,7 @@ export function createBrokerSteps({ directory, storage, inspector, clock }: Brok
     }),
     aroundSink(...[request, sink, { forwarded }]: Parameters<MonitorService['subscribe']>): typeof sink {
       const note = log.forSubscription(request, forwarded ? 'relayed' : 'published');
-      if (note === null) return sink;
-      const send: typeof sink.send = (response) => {
-        note(response);
-        return sink.send(response);
-      };
-      return { send, drained: sink.drained, closed: sink.closed, close: (error) => sink.close(error) };
+      return note === null ? sink : mapSink(sink, note);
     },
     stop: (): void => log.stop(),
   };

@@ -53,9 +53,10 @@ export class StepLog {
   forSubscription(request: vedette.v1.ISubscribeRequest, step: string) {
     const mark = request.metrics?.find((name) => name.startsWith(FOLLOW_MARK));
     if (mark === undefined) return null;
-    return ({ frames }: vedette.v1.ISubscribeResponse): void => {
-      for (const { hostId, timestampsMs, partial } of frames ?? [])
+    return <Response extends vedette.v1.ISubscribeResponse>(response: Response): Response => {
+      for (const { hostId, timestampsMs, partial } of response.frames ?? [])
         if (!partial) this.note(hostId ?? '', { step, mark, rows: timestampsMs ?? [] });
+      return response;
     };
   }
 

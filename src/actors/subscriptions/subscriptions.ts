@@ -7,9 +7,11 @@ import type { ClusterConfig } from '../control/cluster-config.ts';
 import type { ClusterEvents } from '../control/cluster-events.ts';
 import type { Directory } from '../shard/directory.ts';
 import type { MonitorService } from '../api/monitor-service.ts';
+import type { QueryPool } from '../api/query-client.ts';
 import type { SchemaCache } from '../shard/schemas.ts';
 import type { ShardReaders } from '../shard/shard-readers.ts';
 import { createSelections } from './selection.ts';
+import { withWarnings } from './stream-warnings.ts';
 import { openSubscription } from './subscription.ts';
 
 export interface Subscriptions extends Pick<MonitorService, 'subscribe'> {
@@ -27,6 +29,7 @@ export interface SubscriptionsPorts {
   readonly random: Random;
   readonly inspector: Inspector;
   readonly config: () => ClusterConfig;
+  readonly queries: () => QueryPool;
 }
 
 export function createSubscriptions(ports: SubscriptionsPorts): Subscriptions {
@@ -51,7 +54,7 @@ export function createSubscriptions(ports: SubscriptionsPorts): Subscriptions {
     const subscription = openSubscription({
       machineId: `${directory.self}/subscription/${id}`,
       request,
-      sink,
+      sink: request.warnings ? withWarnings(ports.queries(), clock, request, sink) : sink,
       forwarded,
       directory,
       cluster,
