@@ -221,9 +221,14 @@ test('nothing is noted while nobody asks, few hosts at a time, and a silent host
   assert.equal(await count(), 0);
 
   agent.stop();
-  const silent = page(FOLLOW_MARK);
+  const silent = assert.rejects(page(FOLLOW_MARK), /No batch was seen for a minute: no agent has sent one/);
   await world.advance(70_000);
-  assert.equal(await silent, null);
+  await silent;
+
+  world.ids.forEach(world.crash);
+  const unknown = assert.rejects(page(FOLLOW_MARK), /for a minute: broker-1 does not answer/);
+  await world.advance(70_000);
+  await unknown;
 });
 
 test.run();

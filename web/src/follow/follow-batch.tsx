@@ -54,8 +54,6 @@ export function FollowBatch() {
         if (subscription.closed) return;
         setSequence(next);
       }
-      if (sequence() === null)
-        setProblem(`No batch of an agent on ${hostName(id)} was seen for a minute. The host is ${state()}.`);
     } catch (error) {
       if (!subscription.closed) setProblem(messageOf(error));
     }

@@ -18,7 +18,10 @@ const SESSION_MS = 4_000;
 const BATCH_MS = 65_000;
 const STEPS_MS = 10_000;
 
-/** Yields null until a batch comes, and then its growing sequence. Ends when that is complete, or the time is up. */
+/**
+ * Yields null until a batch comes, and then its growing sequence. Ends when that is complete, or the time is up.
+ * @throws Error if no batch is seen.
+ */
 export async function* followBatch(ports: FollowPorts): AsyncGenerator<Sequence | null> {
   const { mark, arrivals, ask, sleep, monotonic } = ports;
   const steps = new Map<string, Seen>();
@@ -27,10 +30,10 @@ export async function* followBatch(ports: FollowPorts): AsyncGenerator<Sequence 
   /** Rows that may have passed a broker before it took notes. */
   let early: ReadonlySet<number> | undefined;
   let row: number | undefined;
-  await ask();
+  let { processes } = await ask();
   while (monotonic() < endAt) {
     await sleep(EVERY_MS);
-    const { processes } = await ask();
+    ({ processes } = await ask());
     for (const { name, steps: noted } of processes)
       for (const step of noted)
         if ((step.mark ?? mark) === mark) steps.set(name + JSON.stringify(step), { process: name, ...step });
@@ -46,4 +49,7 @@ export async function* followBatch(ports: FollowPorts): AsyncGenerator<Sequence 
     yield sequence;
     if (sequence?.lines.every(({ ms, why }) => ms !== null || why === NO_REDIS)) return;
   }
+  const problems = processes.flatMap(({ problem }) => problem ?? []);
+  if (row === undefined)
+    throw new Error(`No batch was seen for a minute: ${problems.join('; ') || 'no agent has sent one for this host'}.`);
 }
