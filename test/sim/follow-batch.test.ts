@@ -16,7 +16,7 @@ import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { sleep } from '../../src/streams/sleep.ts';
 import { followBatch } from '../../web/src/follow/follow.ts';
-import type { Seen, Sequence } from '../../web/src/follow/sequence.ts';
+import { type Seen, type Sequence, sequenceOf } from '../../web/src/follow/sequence.ts';
 import { allReady, answerOf, startAgent } from '../support/scenes.ts';
 
 async function setUp(options: Partial<WorldOptions> = {}) {
@@ -185,6 +185,20 @@ test('the leader dies before it commits the batch; the next one does that', asyn
   assert.equal(sequence.leader, leader);
   assert.ok(unseen(sequence).includes(`${leader} applies it: ${leader} does not answer`));
   for (const part of ['commits', 'Redis', 'This page']) assert.equal(linesWith(sequence, part).length, 1, part);
+});
+
+test('a dead broker is not blamed for the steps of others, nor a clock for a batch that was sent again', () => {
+  const entry = { index: 7, term: 2 };
+  const steps = [
+    ...['proposed', 'committed', 'applied'].map((step) => ({ step, process: 'b2', at: 10, entry, rows: [0] })),
+    { step: 'received', process: 'b2', at: 500, rows: [0] },
+  ];
+  const sequence = sequenceOf(0, steps, [
+    { name: 'b1', steps: [], problem: 'b1 does not answer' },
+    { name: 'b2', steps: [], redisProblem: '' },
+  ]);
+  assert.equal(sequence.clocksDiffer, false);
+  assert.doesNotMatch(unseen(sequence).join('\n'), /(Redis|subscription).*b1/);
 });
 
 test('a clock that is behind is named, and the steps keep the order of their causes', async () => {

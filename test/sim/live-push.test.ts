@@ -136,7 +136,7 @@ test('a WebSocket and a gRPC stream are warned once of unknown names, but only i
       return byGrpc;
     };
   }
-  const typo = warningsOf([], [CPU.metric, 'system.cpu.utilisation']);
+  const typo = warningsOf(['*'], [CPU.metric, 'system.cpu.utilisation']);
   const host = warningsOf(['web1'], []);
   const right = warningsOf(['web-*'], ['system_cpu_utilization_ratio']);
   const unasked = warningsOf([], ['nonsense'], false);

@@ -12,9 +12,10 @@ type Responses = Sink<vedette.v1.ISubscribeResponse>;
 
 /** Never rejects: if the check fails, there are no warnings. */
 export async function streamWarnings(pool: QueryPool, clock: Clock, request: Request, signal: AbortSignal) {
-  const given = { metrics: request.metrics?.length ? request.metrics : ['*'], hosts: request.hostIds ?? [] };
+  const hosts = request.hostIds?.join() === '*' ? [] : (request.hostIds ?? []);
+  const given = { metrics: request.metrics?.length ? request.metrics : ['*'], hosts };
   const metrics = (await respelled(pool, clock, given, signal).catch(() => null)) ?? given.metrics;
-  const names = { metrics, hosts: given.hosts, labels: request.labelFilters ?? {}, signal };
+  const names = { metrics, hosts, labels: request.labelFilters ?? {}, signal };
   return [...((await warningsJson(pool, clock, names, true, [])).warnings ?? [])];
 }
 

@@ -16,6 +16,7 @@ const EVERY_MS = 400;
 /** After this, a row is taken although no session has noted it. Its broker may be unable to. */
 const SESSION_MS = 4_000;
 const BATCH_MS = 65_000;
+/** The time to wait for one more step. */
 const STEPS_MS = 10_000;
 
 /**
@@ -30,6 +31,7 @@ export async function* followBatch(ports: FollowPorts): AsyncGenerator<Sequence 
   /** Rows that may have passed a broker before it took notes. */
   let early: ReadonlySet<number> | undefined;
   let row: number | undefined;
+  let seenBefore = 0;
   let { processes } = await ask();
   while (monotonic() < endAt) {
     await sleep(EVERY_MS);
@@ -43,9 +45,11 @@ export async function* followBatch(ports: FollowPorts): AsyncGenerator<Sequence 
       const fresh = all.filter(({ rows }) => rows?.length && !early?.has(rows.at(-1) ?? 0));
       const other = monotonic() - began > SESSION_MS ? fresh.findLast(({ step }) => step === 'passed') : undefined;
       row = (fresh.find(({ step }) => step === 'received') ?? other)?.rows?.at(-1);
-      if (row !== undefined) endAt = monotonic() + STEPS_MS;
     }
     const sequence = row === undefined ? null : sequenceOf(row, all, processes);
+    const seen = sequence?.lines.filter(({ ms }) => ms !== null).length ?? 0;
+    if (seen > seenBefore) endAt = Math.min(monotonic() + STEPS_MS, began + 2 * BATCH_MS);
+    seenBefore = seen;
     yield sequence;
     if (sequence?.lines.every(({ ms, why }) => ms !== null || why === NO_REDIS)) return;
   }

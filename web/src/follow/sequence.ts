@@ -43,6 +43,8 @@ const STEPS: Readonly<Record<string, { lane?: string; after?: string; text: stri
 };
 /** Every batch takes these once, and `synced` and `applied` at each replica. */
 const EXPECTED = ['received', 'proposed', 'committed', 'stored', 'written', 'published', 'passed', 'arrived'];
+/** Only one process can have caused these steps. */
+const SURE_CAUSES = ['received', 'appended', 'confirmed', 'arrived'];
 const ORDER = Object.keys(STEPS);
 export const NO_REDIS = 'the brokers have no Redis';
 
@@ -55,23 +57,29 @@ const textOf = ({ step, process, peer = '' }: Place): string =>
     .replace(/^%/, process || 'A broker')
     .replace('%', process || 'a broker');
 
-/** Undefined if it was not seen, or if there are several, as when the agent has sent the batch to two brokers. */
+/** Undefined if it was not seen, or if several lanes have one. The first one counts if a lane has several, as after a retry. */
 function causeOf({ step, process, peer }: Seen, seen: readonly Seen[]): Seen | undefined {
   const isLocal = STEPS[step]?.after === 'applied';
   const where = isLocal ? process : peer;
   const relays = seen.filter((each) => step === 'published' && each.step === 'relayed');
   const causes = seen.filter((each) => each.step === STEPS[step]?.after && each.process === (where ?? each.process));
-  return relays.length + causes.length === 1 ? (relays[0] ?? causes[0]) : undefined;
+  causes.push(...relays);
+  return new Set(causes.map(laneOf)).size === 1 ? causes.sort((a, b) => a.at - b.at)[0] : undefined;
 }
 
-function whyUnseen({ step, process }: Place, processes: readonly Json<'ProcessSteps'>[], leader?: string): string {
-  if (step === 'passed' || step === 'arrived') return '';
+function whyUnseen(
+  { step, process }: Place,
+  processes: readonly Json<'ProcessSteps'>[],
+  seen: readonly Seen[],
+): string {
+  const by = (wanted: string) => seen.findLast((each) => each.step === wanted)?.process;
+  if (step === 'passed' || step === 'arrived' || (step === 'published' && by('passed') === undefined)) return '';
   const brokers = processes.filter(({ name }) => name !== '' && name === (process || name));
   const answering = brokers.filter(({ problem }) => problem === undefined);
   if (step === 'written' && answering.length > 0 && answering.every(({ redisProblem }) => redisProblem === undefined))
     return NO_REDIS;
-  const redisProblem = step === 'written' && answering.find(({ name }) => name === leader)?.redisProblem;
-  return redisProblem || brokers.flatMap(({ problem }) => problem ?? []).join('; ');
+  const writer = answering.find(({ name }) => step === 'written' && name === by('committed'));
+  return writer?.redisProblem ?? brokers.flatMap(({ problem }) => problem ?? []).join('; ');
 }
 
 export function sequenceOf(row: number, all: readonly Seen[], processes: readonly Json<'ProcessSteps'>[]): Sequence {
@@ -82,7 +90,10 @@ export function sequenceOf(row: number, all: readonly Seen[], processes: readonl
     { step: 'sampled', process: '', at: row },
     ...all.filter((each) => each.step in STEPS && isOwn(each)),
   ];
-  const clocksDiffer = seen.some((each) => each.at < (causeOf(each, seen)?.at ?? 0));
+  // A broker without notes may have taken a step before another one repeated it. That says nothing about clocks.
+  const isSure = ({ step }: Seen) => SURE_CAUSES.includes(step) || processes.every(({ problem }) => !problem);
+  const isEarly = (each: Seen) => each.at < (causeOf(each, seen)?.at ?? 0);
+  const clocksDiffer = seen.filter(isSure).some(isEarly);
   seen.sort((a, b) => (clocksDiffer ? byCause(a, b) : a.at - b.at || byCause(a, b)));
 
   const leader =
@@ -100,11 +111,11 @@ export function sequenceOf(row: number, all: readonly Seen[], processes: readonl
   );
 
   const lines = seen.map((each): Line => {
-    const cause = causeOf(each, seen);
+    const cause = clocksDiffer || !isEarly(each) ? causeOf(each, seen) : undefined;
     return { lane: laneOf(each), from: each.peer ?? (cause && laneOf(cause)), text: textOf(each), ms: each.at - row };
   });
   for (const place of missing.sort(byCause))
-    lines.push({ lane: laneOf(place), text: textOf(place), ms: null, why: whyUnseen(place, processes, leader) });
+    lines.push({ lane: laneOf(place), text: textOf(place), ms: null, why: whyUnseen(place, processes, seen) });
   const lanes = ['Agent', 'Session', ...replicas, 'Redis', 'Subscription', 'Dashboard', 'Browser'];
   return { row, entry, leader, lanes, lines, clocksDiffer };
 }
