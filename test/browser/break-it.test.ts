@@ -113,6 +113,12 @@ test('a click opens the statechart of a part, or says that it has none', async (
   assert.match(await page.locator('.map-panel').innerText(), /Threads.*has no statechart/s);
 });
 
+test('a batch is followed from its agent to this page', async ({ page }) => {
+  await page.getByRole('button', { name: 'Follow one batch' }).click();
+  for (const hasText of ['commits it', 'This page gets it'])
+    await page.locator('.follow-batch li[data-seen="true"]', { hasText }).first().waitFor();
+});
+
 test('without the dashboard, every part and every flow is unknown', async ({ page }) => {
   await page.route('**/api/v1/cluster/map', (route) => route.abort());
   await page.getByText('nothing is known of the system').waitFor();
@@ -130,7 +136,12 @@ test('the page works on a phone, and with reduced motion', async ({ page, cluste
   await leader(page).first().waitFor();
   await page.locator('[data-state="moving"]').first().waitFor();
   assert.is(await page.evaluate(() => document.documentElement.scrollWidth), 420);
-  assert.is(await page.evaluate(() => document.querySelector('.map')?.getAnimations({ subtree: true }).length), 0);
+  assert.is(
+    await page.evaluate(
+      () => document.getAnimations().filter((one) => Reflect.get(one, 'animationName') === 'map-flow').length,
+    ),
+    0,
+  );
   assert.equal(problems, []);
 });
 

@@ -10,7 +10,7 @@ import type { BrokerPool, KnownBroker } from './broker-pool.ts';
 import type { FetchJson } from './cluster-routes.ts';
 import type { Lanes } from './lanes.ts';
 
-/** A frozen broker delays the answer by no more than this. It is also the least time between two requests to a broker. */
+/** The wait for a broker that has a fresh report or has failed, and the least time between two of its reports. */
 const WAIT_MS = 400;
 const FRESH_MS = 3_000;
 const TRANSITIONS_MAX = 40;
@@ -18,7 +18,8 @@ const TRANSITIONS_MAX = 40;
 type Report = Json<'BrokerReport'>;
 
 interface Known {
-  report: Report | null;
+  /** Null if the last request failed, and missing before the first has ended. */
+  report?: Report | null;
   answeredAtMs: number;
   transitions: readonly Json<'Transition'>[];
   request: Promise<void> | null;
@@ -57,14 +58,16 @@ export function mapRoute({ pool, lanes, fetchJson, clock, viewers }: MapPorts): 
   }
 
   async function describe(broker: KnownBroker): Promise<Json<'MapBroker'>> {
-    const known = byId.get(broker.id) ?? { report: null, answeredAtMs: 0, transitions: [], request: null };
+    const known: Known = byId.get(broker.id) ?? { answeredAtMs: 0, transitions: [], request: null };
     byId.set(broker.id, known);
     const ageMs = () => Math.abs(clock.now() - known.answeredAtMs);
     if (broker.httpAddress !== '' && ageMs() >= WAIT_MS)
       known.request ??= refresh(broker, known)
         .catch(() => void (known.report = null))
         .finally(() => (known.request = null));
-    await Promise.race([known.request, sleep(clock, WAIT_MS)]);
+    // An old report says nothing of the present, and a broker that is only slow must not be called unknown.
+    const isOutdated = known.report !== null && ageMs() >= FRESH_MS;
+    await (isOutdated ? known.request : Promise.race([known.request, sleep(clock, WAIT_MS)]));
     // The lane has what happened while nobody looked, and before the broker restarted.
     const lane = lanes?.list().find(({ last }) => last.id === `${broker.id}/raft/control`);
     const recorded = lane?.transitions ?? [];
@@ -73,7 +76,7 @@ export function mapRoute({ pool, lanes, fetchJson, clock, viewers }: MapPorts): 
       id: broker.id,
       answeredAtMs: Math.max(lane?.seenAt ?? 0, known.answeredAtMs) || null,
       transitions: [...recorded, ...newer].slice(-TRANSITIONS_MAX),
-      report: ageMs() < FRESH_MS ? known.report : null,
+      report: known.report ?? null,
     };
   }
 

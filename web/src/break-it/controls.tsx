@@ -63,10 +63,8 @@ export function Headline(props: { cluster: Breakable; title: string; text: strin
   }
   return (
     <header>
-      <div>
-        <h1>{props.title}</h1>
-        <p aria-live="polite">{props.text}</p>
-      </div>
+      <h1>{props.title}</h1>
+      <p aria-live="polite">{props.text}</p>
       <Show when={cluster.offered().length > 0}>
         <div class="offers">
           <button

@@ -4,7 +4,8 @@ import { FaultButtons, WORDS } from '../../break-it/controls.tsx';
 import { conditionOf, Sentry } from '../../break-it/sentry.tsx';
 import { leaderOf, type Member, roleOf, type StoryEvent } from '../../break-it/story.ts';
 import { query, setQuery } from '../../frame/address.ts';
-import { type Part, type Rate, rateText, rolePill, total } from './parts.ts';
+import { type Part, rolePill } from './parts.ts';
+import { type Rate, rateText, total } from './rates.ts';
 import type { System } from './system.ts';
 
 /** More brokers than this share their links, and each shows its own flows as figures. */
@@ -121,9 +122,9 @@ function Broker(props: { system: System; member: Member; at: number; replayed: S
         <Index each={shown().member.faults}>{(fault) => <em>{WORDS[fault()].state}</em>}</Index>
         <Show when={system.members().length > IN_ONE_ROW && props.member.isWell}>
           <br />
-          takes {rateText(flows()?.taken ?? null, 'rows')}
+          takes {rateText(flows()?.taken ?? null)}
           <br />
-          stores {rateText(flows()?.stored ?? null, 'rows')}
+          stores {rateText(flows()?.stored ?? null)}
         </Show>
       </Node>
       <FaultButtons cluster={system} member={props.member} />
@@ -138,14 +139,14 @@ export function Diagram(props: { system: System; replayed: StoryEvent | undefine
   const sum = (key: keyof ReturnType<System['flows']>[number]) => total(system.flows().map((flows) => flows[key]));
   const ofBrokers = (key: 'taken' | 'stored'): Flow[] =>
     isMany()
-      ? [{ name: `${key} by all brokers`, rate: sum(key), unit: 'rows' }]
+      ? [{ name: `${key} by all brokers`, rate: sum(key), unit: 'row' }]
       : system
           .members()
-          .map(({ id }, at) => ({ name: `${key} by ${id}`, rate: system.flows()[at]?.[key], unit: 'rows' }));
+          .map(({ id }, at) => ({ name: `${key} by ${id}`, rate: system.flows()[at]?.[key], unit: 'row' }));
   const leader = () => leaderOf(system.members());
   const node = (id: string) => <Node id={id} part={system.parts().get(id)} />;
   return (
-    <div class="map" classList={{ many: isMany(), replaying: props.replayed !== undefined }}>
+    <div class="map" classList={{ crowded: isMany(), replaying: props.replayed !== undefined }}>
       {node('agents')}
       <Links isFan flows={ofBrokers('taken')} />
       <div class="map-row brokers">
@@ -159,9 +160,9 @@ export function Diagram(props: { system: System; replayed: StoryEvent | undefine
       </p>
       <Links
         flows={[
-          { name: 'written to Redis', rate: lacksRedis() ? undefined : sum('copied'), unit: 'rows' },
-          { name: 'sent to the dashboard', rate: system.messages('received'), unit: 'messages' },
-          { name: 'computed by the pool', rate: sum('computed'), unit: 'jobs' },
+          { name: 'written to Redis', rate: lacksRedis() ? undefined : sum('copied'), unit: 'row' },
+          { name: 'sent to the dashboard', rate: system.messages('received'), unit: 'message' },
+          { name: 'computed by the pool', rate: sum('computed'), unit: 'job' },
         ]}
       />
       <div class="map-row">
@@ -173,7 +174,7 @@ export function Diagram(props: { system: System; replayed: StoryEvent | undefine
         {node('dashboard')}
         {node('pool')}
       </div>
-      <Links flows={[{ name: 'pushed to subscribers', rate: system.messages('pushed'), unit: 'messages' }]} />
+      <Links flows={[{ name: 'pushed to subscribers', rate: system.messages('pushed'), unit: 'message' }]} />
       {node('subscribers')}
     </div>
   );

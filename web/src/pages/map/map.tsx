@@ -2,6 +2,7 @@
 import { createEffect, createMemo, createSignal, on, onCleanup, Show } from 'solid-js';
 import { Headline, Story } from '../../break-it/controls.tsx';
 import { narrate, type StoryEvent } from '../../break-it/story.ts';
+import { FollowBatch } from '../../follow/follow-batch.tsx';
 import { query } from '../../frame/address.ts';
 import { shortDuration } from '../../parts/format.ts';
 import type { Host } from '../../store/host.ts';
@@ -75,7 +76,7 @@ export function SystemMap() {
           <Show when={system.parts().size > 0}>
             <Diagram system={system} replayed={replay.event()} />
           </Show>
-          <footer>Click a part to see its statechart. Flows are measured over the last few seconds.</footer>
+          <footer>Click a part to see its statechart. All flows are measured.</footer>
         </section>
         <div class="map-side">
           <Show when={chosen()}>{(part) => <PartPanel id={query('part') ?? ''} part={part()} />}</Show>
@@ -91,6 +92,10 @@ export function SystemMap() {
       <Show when={watched()}>
         {(host) => <Meanwhile host={rows} hostId={host().hostId} shard={host().shard} skewMs={host().clockSkewMs} />}
       </Show>
+      <section class="card map-follow">
+        <h2>The way of one batch</h2>
+        <FollowBatch />
+      </section>
     </>
   );
 }

@@ -67,7 +67,7 @@ export function watchHost(chosen: Accessor<string | undefined>) {
   return { hostId, rows, version, missing, waiting };
 }
 
-export type WatchedHost = ReturnType<typeof watchHost>;
+type WatchedHost = ReturnType<typeof watchHost>;
 
 export function Meanwhile(props: { host: WatchedHost; hostId: string; shard: number | null; skewMs: number }) {
   const { host } = props;
@@ -88,7 +88,8 @@ export function Meanwhile(props: { host: WatchedHost; hostId: string; shard: num
     return host.rows.between(...view.range());
   });
   const proof = () => {
-    if (host.waiting() > 0) return `${count(host.waiting(), 'row')} wait at the host`;
+    if (host.version() === 0) return 'no row yet';
+    if (host.waiting() > 0) return `${count(host.waiting(), 'row')} not here yet`;
     return `${count(host.missing(), 'row')} missing`;
   };
   return (
@@ -98,10 +99,12 @@ export function Meanwhile(props: { host: WatchedHost; hostId: string; shard: num
           Meanwhile, <a href={link(hostPath(props.hostId))}>{props.hostId}</a>
         </h2>
         <span class="muted small">
-          CPU <b>{percent(newest(table().columns.get(METRIC)?.values ?? []))}</b>, one row a second
+          CPU <b>{percent(newest(table().columns.get(METRIC)?.values ?? []))}</b>
         </span>
         <ExploreLink spec={metricLines(metricOf(METRIC), [props.hostId], { fn: '' })} when={whenOf(view)} about="CPU" />
-        <output data-tone={host.waiting() + host.missing() > 0 ? 'warn' : 'ok'}>{proof()}</output>
+        <output data-tone={host.version() === 0 || host.waiting() + host.missing() > 0 ? 'warn' : 'ok'}>
+          {proof()}
+        </output>
       </header>
       <LineChart
         title="CPU"

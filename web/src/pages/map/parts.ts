@@ -1,13 +1,11 @@
-// Turns the last answers of `GET /api/v1/cluster/map` into what the map shows. A flow is the growth of a counter between two answers.
+// Turns the last answers of `GET /api/v1/cluster/map` into what the map shows.
 import { roleOf } from '../../break-it/story.ts';
 import type { Json } from '../../parts/api.ts';
-import { bytes, count, shortDuration, shortNumber, whenText, timeOfDay } from '../../parts/format.ts';
+import { bytes, count, shortDuration, whenText, timeOfDay } from '../../parts/format.ts';
+import { rateOf, total } from './rates.ts';
 
 export type Reading = Json<'SystemMap'>;
 type Figures = Json<'BrokerFigures'>;
-
-/** The amount per second; null if it is not known. */
-export type Rate = number | null;
 
 export interface Part {
   readonly name: string;
@@ -29,22 +27,6 @@ export function unknownPart(name: string, sinceMs: number | null): Part {
     line: sinceMs ? `since ${timeText(sinceMs)}` : 'no answer yet',
     figures: {},
   };
-}
-
-export const rateText = (rate: Rate, unit: string): string =>
-  rate === null ? 'unknown' : `${rate < 10 ? Number(rate.toFixed(1)) : shortNumber(Math.round(rate))} ${unit}/s`;
-
-export const total = (rates: readonly Rate[]): Rate =>
-  rates.reduce((sum, rate) => (rate === null ? sum : (sum ?? 0) + rate), null);
-
-/** Uses only the samples since the counter was last missing, or fell because its process restarted. */
-export function rateOf(samples: readonly (readonly [atMs: number, value: number | undefined])[]): Rate {
-  const broken = samples.findLastIndex(
-    ([, value], at) => value === undefined || value > (samples[at + 1]?.[1] ?? value),
-  );
-  const [fromMs = 0, first] = samples[broken + 1] ?? [];
-  const [toMs = 0, last] = samples.at(-1) ?? [];
-  return first === undefined || last === undefined || toMs <= fromMs ? null : (1000 * (last - first)) / (toMs - fromMs);
 }
 
 export function flowsOf(readings: readonly Reading[], id: string) {
@@ -77,7 +59,7 @@ export function brokerPart({ id, report, answeredAtMs }: Json<'MapBroker'>): Par
     line: health.ready ? `leads ${count(shardsLed, 'shard')}` : 'not ready',
     figures: {
       Term: report.term,
-      Agents: figures.sessions,
+      Sessions: figures.sessions,
       Subscriptions: figures.subscriptions,
       'Rows in memory': bytes(figures.windowBytes),
       ...(!health.ready && { 'Not ready': health.reasons.join('; ') }),
@@ -91,7 +73,6 @@ export function sharedParts({ brokers }: Reading, hosts: Json<'HostList'> | null
   const sinceMs = Math.max(0, ...brokers.map(({ answeredAtMs }) => answeredAtMs ?? 0));
   const known = (part: Part): Part => (reports.length === 0 ? unknownPart(part.name, sinceMs) : part);
   const sum = (read: (figures: Figures) => number) => total(reports.map(({ figures }) => read(figures))) ?? 0;
-  const sessions = sum((figures) => figures.sessions);
   const machines = hosts?.hosts.filter(({ kind, state }) => kind === 'host' && state !== 'retired') ?? [];
   const online = machines.filter(({ state }) => state === 'online').length;
   const running = sum(({ compute }) => compute.running);
@@ -99,17 +80,20 @@ export function sharedParts({ brokers }: Reading, hosts: Json<'HostList'> | null
   return {
     agents: known({
       name: 'Agents',
-      state: `${sessions} connected`,
-      tone: !hosts?.complete || online < machines.length ? 'warn' : sessions > 0 ? 'ok' : 'plain',
-      line: hosts?.complete ? `${online} of ${count(machines.length, 'host')} online` : 'states of hosts unknown',
-      figures: { Connected: sessions, 'Waiting for their turn': sum(({ sessionsWaiting }) => sessionsWaiting) },
+      state: hosts?.complete ? `${online} online` : 'unknown',
+      tone: !hosts?.complete ? 'unknown' : online < machines.length ? 'warn' : online > 0 ? 'ok' : 'plain',
+      line: hosts?.complete ? `of ${count(machines.length, 'host')}` : 'the list of hosts is incomplete',
+      figures: {
+        'Sessions, with the brokers’ own': sum(({ sessions }) => sessions),
+        'Waiting for their turn': sum(({ sessionsWaiting }) => sessionsWaiting),
+      },
     }),
     redis: known(redisPart(reports.filter(({ health }) => health.storage.kind === 'redis'))),
     pool: known({
       name: 'Top-K pool',
-      state: running > 0 ? 'working' : 'idle',
-      tone: running > 0 ? 'ok' : 'plain',
-      line: count(threads, 'thread'),
+      state: running > 0 ? 'working' : 'ready',
+      tone: 'ok',
+      line: threads === 0 ? 'no thread needed' : count(threads, 'thread'),
       figures: {
         Threads: threads,
         'Jobs running': running,

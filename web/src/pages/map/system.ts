@@ -7,16 +7,8 @@ import { browserNow } from '../../parts/now.ts';
 import { createPolled } from '../../parts/polled.ts';
 import { may } from '../../store/session.ts';
 import { createFaults } from './faults.ts';
-import {
-  brokerPart,
-  dashboardParts,
-  flowsOf,
-  type Part,
-  rateOf,
-  type Reading,
-  sharedParts,
-  unknownPart,
-} from './parts.ts';
+import { brokerPart, dashboardParts, flowsOf, type Part, type Reading, sharedParts, unknownPart } from './parts.ts';
+import { rateOf } from './rates.ts';
 import { scenarioText } from './scenario-text.ts';
 
 const EVERY_MS = 1_000;
