@@ -60,6 +60,7 @@ async function started(receivers: Readonly<Record<string, object>> = { ops: {} }
 
   /** The URLs that do not answer. */
   const down = new Set<string>();
+  const hanging = new Set<string>();
   const statuses = new Map<string, number>();
   const portUnits: Record<string, string> = {};
   let agents = 0;
@@ -68,6 +69,7 @@ async function started(receivers: Readonly<Record<string, object>> = { ops: {} }
     put,
     down,
     /** By URL, if it is not 200. */
+    hanging,
     statuses,
     /** Of every host. */
     portUnits,
@@ -105,7 +107,7 @@ async function started(receivers: Readonly<Record<string, object>> = { ops: {} }
         broker: () => cluster.addresses[0] ?? null,
         queue: openQueue({ disk: createMemoryDisk(clock), directory: '/q', clock, crc32c, warn, limits: limits.agent }),
         probe: createMemoryProbe(clock, ({ url }) => ({
-          answers: down.has(url) ? 'refusal' : 'yes',
+          answers: down.has(url) ? 'refusal' : hanging.has(url) ? 'never' : 'yes',
           status: statuses.get(url) ?? 200,
           body: '',
           certificateEndMs: clock.now() + 1e10,
@@ -633,6 +635,18 @@ for (const [selector, cause] of [
       values[upstreamDown('shop', 3000)] = 1;
       assert.equal(causes([...first, ...(await news(150))]), [cause]);
     });
+
+test('an application that hangs behind nginx is one message with its check', async () => {
+  const { values, hanging, news } = await behindNginx(stopped('shop'), queue(3000));
+  values[stopped('shop')] = 1;
+  hanging.add('https://web/shop');
+  const first = await news(20);
+  values[queue(3000)] = 20;
+  assert.match(
+    [...first, ...(await news(130))].join('|'),
+    /^ops: port-not-accepting\/web \[[^|]*check-down\/shop[^|]*$/,
+  );
+});
 
 test('a dead application hides no other one behind the same nginx', async () => {
   const { values, statuses, news } = await behindNginx(unitFailed('shop'), unitFailed('blog'));
