@@ -1,7 +1,7 @@
 // Whether vedette tells of outages on real servers with no rule from its user, and stays quiet about harmless events. All cases run at the
 // same time, in namespaces. outages/cases has them. With --cases=chain: whether its messages name the right cause.
 //
-//   sudo vedette bench outages [--group=NAME] [--cases=PATTERN] [--prove] [--seconds=300] [--json]
+//   sudo vedette bench outages [--group=NAME] [--cases=PATTERN] [--prove] [--priority] [--seconds=300] [--json]
 import { spawnSync } from 'node:child_process';
 import { benchFlags } from './flags.ts';
 import type { Host } from './outages/case.ts';
@@ -45,7 +45,13 @@ function checkNeeds(hosts: readonly Host[]): void {
 }
 
 try {
-  const flags = benchFlags('outages', { seconds: WATCHED_SECONDS, cases: '', group: '', prove: false });
+  const flags = benchFlags('outages', {
+    seconds: WATCHED_SECONDS,
+    cases: '',
+    group: '',
+    prove: false,
+    priority: false,
+  });
   if (flags.seconds < SECONDS_MIN && !flags.prove)
     throw new Error(`--seconds must be at least ${SECONDS_MIN}, not ${flags.seconds}`);
   const hosts = chooseHosts(flags.group, flags.cases);

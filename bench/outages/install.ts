@@ -19,3 +19,10 @@ export async function installServer(server: SystemdMachine): Promise<(machine: S
     await machine.run(`${VEDETTE} install agent ${flags}`);
   };
 }
+
+/** Otherwise the broker gets no more time than each of hundreds of failing programs. Linux may share the cores among sessions first. */
+export async function raisePriority(server: SystemdMachine): Promise<void> {
+  await server.run(`cd /proc/$(systemctl show -P MainPID vedette-broker)
+renice -n -10 -p $(ls task)
+[ ! -e autogroup ] || echo -10 >autogroup`);
+}

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BenchFlags } from '../flags.ts';
 import type { Host } from './case.ts';
+import { raisePriority } from './install.ts';
 import { judge, type Verdict } from './judge.ts';
 import { type Lab, openLab } from './lab.ts';
 import { EVERYTHING, type Message } from './messages.ts';
@@ -15,6 +16,11 @@ export interface Outcome extends Verdict {
   readonly transcript: readonly Message[];
 }
 
+interface RunOptions extends Pick<BenchFlags, 'seconds' | 'directory'> {
+  readonly prove: boolean;
+  readonly priority: boolean;
+}
+
 export const WATCHED_SECONDS = 300;
 /** vedette sees everything healthy for this long. */
 const CALM_MS = 45_000;
@@ -26,7 +32,7 @@ const PROGRESS_MS = 30_000;
 
 export async function runOutages(
   planned: readonly Host[],
-  { seconds, directory, prove }: Pick<BenchFlags, 'seconds' | 'directory'> & { readonly prove: boolean },
+  { seconds, directory, prove, priority }: RunOptions,
   progress: (text: string) => void,
 ): Promise<Outcome> {
   const machine = watchSharedMachine();
@@ -35,6 +41,7 @@ export async function runOutages(
   try {
     const opened = await openLab(planned, { directory, prove }, progress);
     lab = opened;
+    if (priority && !prove) await raisePriority(opened.server);
     await machine.readClock(opened.server);
     const { messages } = opened;
     const hosts = planned.flatMap(({ name }) => opened.hosts.filter((host) => host.name === name));

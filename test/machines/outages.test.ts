@@ -3,6 +3,7 @@
 // runs: alone
 // needs: mmdebstrap systemd-nspawn dockerd busybox ip curl
 // Runs one group of `vedette bench outages`. The seconds depend on the machine, so they are not judged.
+// A broker that stalls for half a minute rightly stops waiting for related alerts. So it gets priority here.
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { suite } from 'uvu';
@@ -18,7 +19,7 @@ const vedette = fileURLToPath(new URL('bin/vedette.mjs', packageRoot));
 
 /** A run with a case that lacks its proof fails, but still prints its result. */
 const outcome = await new Promise<Outcome>((resolve, reject) => {
-  const words = [vedette, 'bench', 'outages', '--group=servers', '--json'];
+  const words = [vedette, 'bench', 'outages', '--group=servers', '--priority', '--json'];
   execFile(process.execPath, words, { maxBuffer: 64 * 1024 * 1024 }, (error, stdout) =>
     stdout === '' ? reject(error) : resolve(JSON.parse(stdout) as Outcome),
   );

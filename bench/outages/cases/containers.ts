@@ -6,7 +6,8 @@ import { get } from '../scripts.ts';
 
 const HEALTH = `--health-cmd 'wget -q -O /dev/null 127.0.0.1' --health-timeout 4s --health-interval 5s --health-retries 3`;
 const MANY_RESTARTS = /restarts=(?:[3-9]|\d\d)/;
-const inspect = (name: string, format: string) => `docker inspect --format ${quoted(format)} ${name}`;
+/** Under load, Docker may never answer. */
+const inspect = (name: string, format: string) => `timeout 20 docker inspect --format ${quoted(format)} ${name}`;
 const STATE =
   '{{.State.Status}} code={{.State.ExitCode}} restarts={{.RestartCount}} {{with .State.Health}}{{.Status}}{{end}}';
 
