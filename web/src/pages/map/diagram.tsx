@@ -143,6 +143,7 @@ export function Diagram(props: { system: System; replayed: StoryEvent | undefine
       : system
           .members()
           .map(({ id }, at) => ({ name: `${key} by ${id}`, rate: system.flows()[at]?.[key], unit: 'row' }));
+  const copied = () => (system.parts().get('redis')?.tone === 'unknown' ? null : sum('copied'));
   const leader = () => leaderOf(system.members());
   const node = (id: string) => <Node id={id} part={system.parts().get(id)} />;
   return (
@@ -160,7 +161,7 @@ export function Diagram(props: { system: System; replayed: StoryEvent | undefine
       </p>
       <Links
         flows={[
-          { name: 'written to Redis', rate: lacksRedis() ? undefined : sum('copied'), unit: 'row' },
+          { name: 'written to Redis', rate: lacksRedis() ? undefined : copied(), unit: 'row' },
           { name: 'sent to the dashboard', rate: system.messages('received'), unit: 'message' },
           { name: 'computed by the pool', rate: sum('computed'), unit: 'job' },
         ]}
