@@ -161,10 +161,7 @@ export function createSession(story: Story) {
     parcels: () => mail.parcels(lab.epoch + now()),
     heard: (id: string) => mail.heard(id),
     act(kind: ActKind, id: string): void {
-      lab.act(
-        kind,
-        lab.names.findIndex((name) => name === id),
-      );
+      lab.act(kind, (lab.names as readonly string[]).indexOf(id));
       if (speed() === 'pause') setSpeed('slow');
       show();
     },
