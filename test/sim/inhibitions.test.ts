@@ -703,6 +703,7 @@ test('errors in a log wait for the pending alert that says why', async () => {
 
 const SITE = 'site=shop,systemd.unit.name=nginx.service';
 const SITE_FAILS = `site.problem{${SITE},site.problem=failing}`;
+const MAILER_LOGS = 'log.failing{systemd.unit.name=mailer.service}';
 const SHOP_LOGS = 'log.failing{systemd.unit.name=shop.service}';
 const REDIS_UP = 'redis_up{job=redis,port=6379}';
 const REDIS: HostService = { name: 'redis', port: 6379, state: 'read' };
@@ -722,6 +723,7 @@ async function visitedShop() {
     [REDIS_UP]: 1,
     [SITE_FAILS]: 0,
     [SHOP_LOGS]: 0,
+    [MAILER_LOGS]: 0,
     [unitFailed('php-fpm')]: 0,
   };
   addresses.set('web', ['10.0.0.1']).set('db', ['10.0.0.2']);
@@ -764,6 +766,14 @@ test('an urgent symptom leads the warning that began with it, and a later failur
   assert.match(await suffer(), /^ops: requests-failing\/web \[check[^|]*shop, [^|]*unit-failed\/web[^|]*$/);
   values[REDIS_UP] = 0;
   assert.equal(causes(await news(70)), ['redis-down/web']);
+});
+
+test('errors of a worker that begin well after a site has failed are news', async () => {
+  const { values, news } = await visitedShop();
+  values[SITE_FAILS] = 1;
+  assert.equal(causes(await news(100)), ['requests-failing/web']);
+  values[MAILER_LOGS] = 1;
+  assert.equal(causes(await news(100)), ['logs-failures/web']);
 });
 
 const stopped = (unit: string) => `process.stuck{process.state=stopped,systemd.unit.name=${unit}.service}`;

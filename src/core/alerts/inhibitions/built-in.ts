@@ -151,6 +151,14 @@ function distanceOf(rule: Rule | undefined): number {
 /** A unit that listens nowhere. Two of them cannot be clients of each other. */
 const servesNobody = ({ ties }: Timed): boolean => has(ties?.things, /^unit /) && !has(ties?.things, /^port /);
 
+/** Symptoms show at about the same pace. So a worker whose trouble begins well after one probably has an outage of its own. */
+function beganTogether(source: Timed, target: Timed, ruleOf: RuleOf): boolean {
+  const { togetherMs } = inhibitions.symptoms;
+  const laterMs = target.beganMs - source.beganMs;
+  const isLateWorker = ruleOf(source)?.isSymptom && servesNobody(target) && laterMs > togetherMs / 2;
+  return Math.abs(laterMs) < togetherMs && !isLateWorker;
+}
+
 /** A symptom meets the failures and the other symptoms of its host. Failures do not meet each other: they may be separate outages. */
 function onSameHost(side: 'source' | 'target'): Side {
   return (alert, rule) => {
@@ -309,12 +317,12 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
       'a failure or a symptom',
       'the symptoms that began with it, and a symptom also less urgent failures and checks',
       ['host'],
-      'They began within two minutes. That is enough for one message, but names no cause.',
+      'They began within two minutes; a unit without a port within one minute after a symptom. That is enough for one message, but names no cause.',
     ),
     source: onSameHost('source'),
     target: onSameHost('target'),
     fits: (source, target, ruleOf) =>
-      Math.abs(source.beganMs - target.beganMs) < inhibitions.symptoms.togetherMs &&
+      beganTogether(source, target, ruleOf) &&
       !(servesNobody(source) && servesNobody(target)) &&
       goesFirst(source, target, ruleOf),
   },
