@@ -129,7 +129,9 @@ workload: { hosts: 1 }
 steps: [{ at: 100ms, fault: pause, target: leader }]
 `,
   );
-  const child = spawn(process.execPath, ['bin/vedette.mjs', 'scenario', 'run', '--mode', 'live', file]);
+  // The cluster would not start if it took the user's Redis or remote write from the environment.
+  const env = { ...process.env, VEDETTE_STORAGE: 'no URL', VEDETTE_REMOTE_WRITE_FILE: `${file}.missing` };
+  const child = spawn(process.execPath, ['bin/vedette.mjs', 'scenario', 'run', '--mode', 'live', file], { env });
   process.on('exit', () => child.kill('SIGTERM'));
   let error = '';
   child.stderr.on('data', (chunk) => (error += String(chunk)));

@@ -31,6 +31,8 @@ const DASHBOARD_OFFSET = 29;
 const VIEWED_OFFSET = 30;
 const BROKERS_MAX = HTTP_OFFSET - 1;
 const OUTPUT_KEPT = 4_000;
+/** With these variables, brokers would send the rows of a scenario to the user's real systems. */
+const OTHER_SYSTEMS = /^VEDETTE_(?:STORAGE|REMOTE_WRITE)(?:_|$)/;
 
 /**
  * @param storage a Redis that the brokers also write to; '' without one.
@@ -42,6 +44,8 @@ export async function startOwnCluster(
   storage: string,
   interrupted: Promise<void> = new Promise(() => {}),
 ): Promise<OwnCluster> {
+  // Brokers that join later inherit the environment, too.
+  for (const name of Object.keys(process.env)) if (OTHER_SYSTEMS.test(name)) delete process.env[name];
   const directory = mkdtempSync(join(tmpdir(), 'vedette-scenario-'));
   const base = await freePortBase(VIEWED_OFFSET);
   const dashboard = `127.0.0.1:${base + DASHBOARD_OFFSET}`;
