@@ -327,6 +327,8 @@ export const limits = {
     answerValuesMax: 2_000_000,
     /** Subscriptions of one browser connection. More are refused with RESOURCE_EXHAUSTED. */
     subscriptionsPerConnectionMax: 64,
+    /** With this many different live queries, a dashboard refuses further ones in PromQL. Each keeps its last result. */
+    liveQueriesMax: 1_000,
     /** The shortest and longest interval between results of a live query. */
     liveEveryMinMs: 250,
     liveEveryMaxMs: 60 * 60 * 1000,

@@ -533,6 +533,40 @@ test('viewers of the same top k share one query, and each gets every result', as
   board.stop();
 });
 
+test('a live query that times out at the brokers pauses like any other slow one', async () => {
+  const body = Buffer.from('{"status":"error","errorType":"timeout","error":"query timed out"}');
+  const timedOut = vedette.v1.PrometheusResponse.create({ status: 503, body });
+  const { browser, clock, asked } = dashboard({
+    prometheus: () => new Promise((resolve): void => void clock.after(5_000, () => resolve(timedOut))),
+  });
+  browser().say({ op: 'subscribe', id: 's', kind: 'promql', query: 'heavy' });
+  for (let second = 0; second < 30; second++) {
+    await settled();
+    clock.advance(1_000);
+  }
+  assert.is(asked.length, 2);
+});
+
+test('a dashboard that is full of live queries refuses new PromQL, but still shares what runs', async () => {
+  const { board, browser, clock } = dashboard();
+  const request = { op: 'subscribe', id: 's', kind: 'promql', query: 'one_more' };
+  function watch(query: string) {
+    const { say, messages } = browser();
+    say({ ...request, query });
+    return messages;
+  }
+  for (let n = 0; n < limits.dashboard.liveQueriesMax; n++) watch(`${n}`);
+  const shared = watch('0');
+  const refused = watch(request.query);
+  const pull = board.routes.find(({ path }) => path === '/api/v1/pull');
+  const pulled = pull?.handle({ params: {}, query: new URLSearchParams(), headers: {}, body: request });
+  clock.advance(1);
+  assert.equal(shared, []);
+  assert.match(JSON.stringify(refused), /"op":"error".*RESOURCE_EXHAUSTED/);
+  assert.equal(await pulled, { messages: refused, more: false });
+  board.stop();
+});
+
 test('viewers of one PromQL query share its evaluation, also those that pull one after another', async () => {
   const body = Buffer.from('{"status":"success"}');
   const { board, browser, clock, asked } = dashboard({

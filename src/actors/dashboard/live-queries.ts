@@ -11,7 +11,7 @@ import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { poll } from '../../streams/poll.ts';
 import { errorMessage, type LiveMessage } from './browser-messages.ts';
-import { questionOf, type QuestionPorts } from './live-questions.ts';
+import { isTooSlow, questionOf, type QuestionPorts } from './live-questions.ts';
 import type { ViewerSubscription } from './viewer-subscription.ts';
 
 export interface LiveResult {
@@ -43,7 +43,7 @@ interface LiveQuery {
 }
 
 const REFUSED: ReadonlySet<string> = new Set(['INVALID_ARGUMENT', 'PERMISSION_DENIED', 'UNIMPLEMENTED']);
-const { alertsRepeatMs, livePauseFactor } = limits.dashboard;
+const { alertsRepeatMs, livePauseFactor, liveQueriesMax } = limits.dashboard;
 /** A timer may fire a little early, and the query would then end a whole step too soon. */
 const PAST_STEP_MS = 50;
 
@@ -74,6 +74,8 @@ export function createLiveQueries(ports: QuestionPorts): LiveQueries {
           end(key, query);
           for (const viewer of [...query.viewers]) viewer.refused(error);
         } else if (!isAggregate) publish('problem', JSON.stringify({ error: errorJson(error) }));
+        // The wait for a dead broker says nothing about the cost of the query.
+        if (!isAggregate && !isTooSlow(error)) return 0;
       }
       return clock.monotonic() - began;
     }
@@ -82,7 +84,7 @@ export function createLiveQueries(ports: QuestionPorts): LiveQueries {
       if (isAggregate) return Math.max(0, everyMs - tookMs);
       // A query is heavy if it is slow twice. One slow answer may come from an election.
       const least = livePauseFactor * Math.min(tookMs, lastTookMs);
-      lastTookMs = query.newest?.op === 'problem' ? 0 : tookMs;
+      lastTookMs = tookMs;
       // At whole multiples of `everyMs`, the queries of a panel run together, and soon after a step has ended.
       return least + everyMs - ((clock.now() + least) % everyMs) + PAST_STEP_MS;
     }
@@ -99,6 +101,11 @@ export function createLiveQueries(ports: QuestionPorts): LiveQueries {
   return {
     watch(request, viewer) {
       const key = JSON.stringify({ ...request, id: '' });
+      if (request.kind === 'promql' && !queries.has(key) && queries.size >= liveQueriesMax) {
+        const message = `this dashboard runs ${liveQueriesMax} different live queries, which is the limit; try again later`;
+        const refusal = clock.after(0, () => viewer.refused(new VedetteError('RESOURCE_EXHAUSTED', message)));
+        return () => refusal.cancel();
+      }
       const watched = queries.get(key) ?? start(key, request);
       queries.set(key, watched);
       watched.viewers.add(viewer);

@@ -73,6 +73,10 @@ function promqlQuestion(request: PromqlMessage, { pool, clock }: QuestionPorts):
   };
 }
 
+/** True if a broker has worked on a PromQL query until its time was up. Only a broker's answer names the field. */
+export const isTooSlow = (error: unknown): boolean =>
+  error instanceof VedetteError && error.code === 'DEADLINE_EXCEEDED' && error.field === 'query';
+
 function aggregateQuestion(request: AggregateMessage, { pool, clock }: QuestionPorts): Question {
   const { kind, fn, hosts, labels, windowMs, stepMs, by, k, order, other } = request;
   const given = splitSelectors(request.metric);

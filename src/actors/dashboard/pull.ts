@@ -6,7 +6,7 @@
 // Invariants
 //   1. A pull needs nothing from an earlier one, so each may go to another dashboard.
 //   2. Each data message has a cursor that covers it and nothing later. So an answer may end after any of them, and nothing is lost.
-import { invalidArgument } from '../../core/errors.ts';
+import { errorJson, invalidArgument } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
 import type { Clock } from '../../streams/clock.ts';
@@ -140,6 +140,9 @@ function pullResult(
         if (!isOver) end([JSON.parse(messageOf(request.id, result)) as object], Math.max(0, freshMs));
       },
       refused(error) {
+        // A client repeats a pull after HTTP 429, and tells its subscriber nothing.
+        if (error.code === 'RESOURCE_EXHAUSTED')
+          return end([{ op: 'error', id: request.id, error: errorJson(error) }], 0);
         reject(error);
         end([], 0);
       },
