@@ -79,7 +79,7 @@ export interface Inspector {
   register(id: string, kind: string, machine: AnyStateMachine, chart: InspectedChart): void;
 }
 
-const TRANSITIONS_KEPT = 32;
+export const TRANSITIONS_KEPT = 32;
 
 interface Live {
   readonly id: string;

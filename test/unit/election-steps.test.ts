@@ -46,4 +46,12 @@ test('only voters count for the majority', () => {
   assert.match(narrate(without(1, 2)), 'Only 1 of 3 voters can be reached');
 });
 
+test('brokers that are silent only to the dashboard are not called a lost majority', () => {
+  const leader: Member = { id: 'b1', role: 'leader', term: 8, faults: [], isWell: true };
+  const others = (faults: Member['faults']) =>
+    ['b2', 'b3'].map((id): Member => ({ id, role: 'follower', term: 0, faults, isWell: false }));
+  assert.is(narrate([leader, ...others([])]), 'Only 1 of 3 can be reached from here. b1 says that it still leads.');
+  assert.match(narrate([leader, ...others(['crash'])]), 'nothing is decided');
+});
+
 test.run();

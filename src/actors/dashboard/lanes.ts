@@ -2,6 +2,7 @@
 // a change costs more.
 import { limits } from '../../core/limits.ts';
 import { type Past, UNKNOWN, withAnswer, withSilence } from '../../core/machine-past.ts';
+import { TRANSITIONS_KEPT } from '../../streams/inspector.ts';
 import { poll, type Polling } from '../../streams/poll.ts';
 import type { Json } from '../api/table/json.ts';
 import type { AskMachines, MachineList, OtherProcess } from '../inspector/machine-questions.ts';
@@ -16,7 +17,8 @@ const { laneMs, singleLaneMs, keptForMs } = limits.inspector;
 
 async function changesOf({ ask }: OtherProcess, id: string): Promise<Past['transitions']> {
   const { startedAt, state, transitions } = (await ask({ about: 'machine', id })) as Json<'MachineDetail'>;
-  if (startedAt === undefined) return transitions;
+  // A full list may have lost its oldest transitions, so it does not tell in which state the member started.
+  if (startedAt === undefined || transitions.length >= TRANSITIONS_KEPT) return transitions;
   return [{ at: startedAt, event: 'started', from: '', to: transitions[0]?.from ?? state }, ...transitions];
 }
 
@@ -34,7 +36,7 @@ export function keepLanes({ pool, fetchJson, clock }: MachinePorts, askAll: AskM
     try {
       const [last] = ((await broker.ask({ about: 'machines', filter: { kind: 'raft', q: id } })) as MachineList)
         .machines;
-      if (last === undefined) return false;
+      if (last === undefined) throw new Error(`${id} does not run`);
       const isChanged = last.since !== past?.last.since || last.term !== past.last.term;
       const changes = isChanged ? await changesOf(broker, id) : [];
       lanes.set(broker.name, withAnswer(past, last, changes, { from, to: clock.now() }));

@@ -123,6 +123,10 @@ export function narrate(members: readonly Member[]): string {
 
   if (members.every(({ isWell }) => !isWell))
     return 'No broker answers. Hosts keep their rows until brokers take them.';
+  // A broker whose HTTP port the dashboard cannot reach may still vote.
+  const mayVote = voters.filter(({ faults }) => faults.every((fault) => fault === 'slow'));
+  if (reachable.length < majority && mayVote.length >= majority && leader !== undefined)
+    return `Only ${share} can be reached from here. ${leader.id} says that it still leads.`;
   if (reachable.length < majority)
     return `Only ${share} can be reached. Without a majority, nothing is decided, and new rows wait.`;
   if (candidate !== undefined)

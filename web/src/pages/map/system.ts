@@ -55,7 +55,8 @@ export function createSystem() {
     const now = map.answer();
     if (now === undefined) return new Map();
     const list = hosts.error() === null ? (hosts.answer() ?? null) : null;
-    const others = Object.entries({ ...sharedParts(now, list), ...dashboardParts(now) });
+    const reading = { ...now, brokers: brokers() };
+    const others = Object.entries({ ...sharedParts(reading, list), ...dashboardParts(reading) });
     const checked = (part: Part) => (isSilent() && part.tone !== 'unknown' ? unknownPart(part.name, now.atMs) : part);
     return new Map([
       ...others.map(([key, part]) => [key, checked(part)] as const),
