@@ -35,6 +35,9 @@ function summary({ rule, host, state, occasion, holds }: SentAlert): string {
 const addresses = new Map<string, string[]>();
 test.after.each(() => addresses.clear());
 
+/** In the place of a status. */
+const HANGS = 0;
+
 async function started(receivers: Readonly<Record<string, object>> = { ops: {} }, readsFormats = [...FEATURES]) {
   let told: string[] = [];
   const sendMessage: SendMessage = async ({ url }, { body }) => {
@@ -60,7 +63,6 @@ async function started(receivers: Readonly<Record<string, object>> = { ops: {} }
 
   /** The URLs that do not answer. */
   const down = new Set<string>();
-  const hanging = new Set<string>();
   const statuses = new Map<string, number>();
   const portUnits: Record<string, string> = {};
   let agents = 0;
@@ -69,7 +71,6 @@ async function started(receivers: Readonly<Record<string, object>> = { ops: {} }
     put,
     down,
     /** By URL, if it is not 200. */
-    hanging,
     statuses,
     /** Of every host. */
     portUnits,
@@ -107,7 +108,7 @@ async function started(receivers: Readonly<Record<string, object>> = { ops: {} }
         broker: () => cluster.addresses[0] ?? null,
         queue: openQueue({ disk: createMemoryDisk(clock), directory: '/q', clock, crc32c, warn, limits: limits.agent }),
         probe: createMemoryProbe(clock, ({ url }) => ({
-          answers: down.has(url) ? 'refusal' : hanging.has(url) ? 'never' : 'yes',
+          answers: down.has(url) ? 'refusal' : statuses.get(url) === HANGS ? 'never' : 'yes',
           status: statuses.get(url) ?? 200,
           body: '',
           certificateEndMs: clock.now() + 1e10,
@@ -637,9 +638,9 @@ for (const [selector, cause] of [
     });
 
 test('an application that hangs behind nginx is one message with its check', async () => {
-  const { values, hanging, news } = await behindNginx(stopped('shop'), queue(3000));
+  const { values, statuses, news } = await behindNginx(stopped('shop'), queue(3000));
   values[stopped('shop')] = 1;
-  hanging.add('https://web/shop');
+  statuses.set('https://web/shop', HANGS);
   const first = await news(20);
   values[queue(3000)] = 20;
   assert.match(
