@@ -125,7 +125,8 @@ function runsOf(entry: Loaded, { seed, seeds }: RunFilesOptions): Loaded[] {
 /** A scenario with a syntax error must not be skipped, and another module must not run. So for those, the text decides. */
 function isScenario(file: string): boolean {
   const text = readUserFile(file);
-  const hasField = /\b(?:steps|expect|apply|workload)["']?\s*[:,]/;
+  // The configurations of test tools have `expect`, too, but as an object.
+  const hasField = /\b(?:steps|expect(?!["']?\s*:\s*\{)|apply|workload)["']?\s*[:,]/;
   if (isModule(file)) return hasField.test(text) && /^export default |^module\.exports /m.test(text);
   const documents = readDocuments(text);
   return hasField.test(Array.isArray(documents) ? `${Object.keys(documents[0]?.content ?? {}).join()},` : text);
