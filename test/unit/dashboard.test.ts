@@ -547,6 +547,25 @@ test('a live query that times out at the brokers pauses like any other slow one'
   assert.is(asked.length, 2);
 });
 
+test('a live query outlasts an error that comes from the data, and asks again soon', async () => {
+  const good = { status: 200, body: Buffer.from('{"status":"success"}') };
+  const clash = { status: 422, body: Buffer.from('{"status":"error","errorType":"execution","error":"many-to-many"}') };
+  const answers = [good, clash];
+  const { browser, clock } = dashboard({
+    prometheus: async () => vedette.v1.PrometheusResponse.create(answers.shift() ?? good),
+  });
+  const { say, messages } = browser();
+  say({ op: 'subscribe', id: 's', kind: 'promql', query: 'a / b', everyMs: 60_000 });
+  for (let second = 0; second < 8; second += Number(answers.length === 0)) {
+    await settled();
+    clock.advance(1_000);
+  }
+  assert.equal(
+    messages.map(({ op }) => op),
+    ['subscribed', 'promql', 'problem', 'promql'],
+  );
+});
+
 test('a dashboard that is full of live queries refuses new PromQL, but still shares what runs', async () => {
   const { board, browser, clock } = dashboard();
   const request = { op: 'subscribe', id: 's', kind: 'promql', query: 'one_more' };

@@ -11,7 +11,7 @@ import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { poll } from '../../streams/poll.ts';
 import { errorMessage, type LiveMessage } from './browser-messages.ts';
-import { isTooSlow, questionOf, type QuestionPorts } from './live-questions.ts';
+import { questionOf, type QuestionPorts, wasEvaluated } from './live-questions.ts';
 import type { ViewerSubscription } from './viewer-subscription.ts';
 
 export interface LiveResult {
@@ -46,6 +46,7 @@ const REFUSED: ReadonlySet<string> = new Set(['INVALID_ARGUMENT', 'PERMISSION_DE
 const { alertsRepeatMs, livePauseFactor, liveQueriesMax } = limits.dashboard;
 /** A timer may fire a little early, and the query would then end a whole step too soon. */
 const PAST_STEP_MS = 50;
+const RETRY_MS = 5_000;
 
 export function createLiveQueries(ports: QuestionPorts): LiveQueries {
   const { clock } = ports;
@@ -75,7 +76,7 @@ export function createLiveQueries(ports: QuestionPorts): LiveQueries {
           for (const viewer of [...query.viewers]) viewer.refused(error);
         } else if (!isAggregate) publish('problem', JSON.stringify({ error: errorJson(error) }));
         // The wait for a dead broker says nothing about the cost of the query.
-        if (!isAggregate && !isTooSlow(error)) return 0;
+        if (!isAggregate && !wasEvaluated(error)) return 0;
       }
       return clock.monotonic() - began;
     }
@@ -85,6 +86,7 @@ export function createLiveQueries(ports: QuestionPorts): LiveQueries {
       // A query is heavy if it is slow twice. One slow answer may come from an election.
       const least = livePauseFactor * Math.min(tookMs, lastTookMs);
       lastTookMs = tookMs;
+      if (query.newest?.op === 'problem' && everyMs > RETRY_MS) return least + RETRY_MS;
       // At whole multiples of `everyMs`, the queries of a panel run together, and soon after a step has ended.
       return least + everyMs - ((clock.now() + least) % everyMs) + PAST_STEP_MS;
     }

@@ -52,6 +52,7 @@ async function askAlerts({ askBrokers }: QuestionPorts): Promise<string> {
 function promqlQuestion(request: PromqlMessage, { pool, clock }: QuestionPorts): Question {
   // Brokers reuse the steps of the last answer only if they stay at the same times.
   const { query, largest, windowMs = 0, stepMs, alignMs = stepMs ?? 1 } = request;
+  let hasWorked = false;
   return async (now, signal) => {
     const end = now - (now % alignMs);
     const parameters = new URLSearchParams({ query, largest: `${largest}` });
@@ -65,17 +66,18 @@ function promqlQuestion(request: PromqlMessage, { pool, clock }: QuestionPorts):
         `the result has ${body.length} bytes; the limit of a stream is ${liveResultBytesMax}. Ask for fewer series or steps`,
       );
     const text = new TextDecoder().decode(body);
+    hasWorked ||= status === 200;
     if (status === 200) return text;
     const { errorType, error, field } = JSON.parse(text) as Json<'PrometheusFailure'>;
-    throw new VedetteError(PROMETHEUS_CODES[errorType] ?? 'UNAVAILABLE', error, {
-      field: field === 'step' ? 'stepMs' : 'query',
-    });
+    // Then the data is the reason, such as two series that overlap during a deploy.
+    const code = hasWorked && errorType === 'execution' ? 'FAILED_PRECONDITION' : PROMETHEUS_CODES[errorType];
+    throw new VedetteError(code ?? 'UNAVAILABLE', error, { field: field === 'step' ? 'stepMs' : 'query' });
   };
 }
 
-/** True if a broker has worked on a PromQL query until its time was up. Only a broker's answer names the field. */
-export const isTooSlow = (error: unknown): boolean =>
-  error instanceof VedetteError && error.code === 'DEADLINE_EXCEEDED' && error.field === 'query';
+/** True if a broker has worked on a PromQL query until it failed or its time was up. Only a broker's answer names the field. */
+export const wasEvaluated = (error: unknown): boolean =>
+  error instanceof VedetteError && error.code !== 'UNAVAILABLE' && error.field === 'query';
 
 function aggregateQuestion(request: AggregateMessage, { pool, clock }: QuestionPorts): Question {
   const { kind, fn, hosts, labels, windowMs, stepMs, by, k, order, other } = request;
