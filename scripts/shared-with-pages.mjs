@@ -43,6 +43,7 @@ export const SHARED_WITH_PAGES = [
   'src/core/programs/program.ts',
   'src/core/prometheus/across.ts',
   'src/core/prometheus/names.ts',
+  'src/core/promql/warnings.ts',
   'src/core/regex-size.ts',
   'src/core/rounding.ts',
   'src/core/secrets.ts',

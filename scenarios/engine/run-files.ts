@@ -126,7 +126,7 @@ function runsOf(entry: Loaded, { seed, seeds }: RunFilesOptions): Loaded[] {
 function isScenario(file: string): boolean {
   const text = readUserFile(file);
   // The configurations of test tools have `expect`, too, but as an object.
-  const hasField = /\b(?:steps|expect(?!["']?\s*:\s*\{)|apply|workload)["']?\s*[:,]/;
+  const hasField = /\b(?:steps?|expects?(?!["']?\s*:\s*\{)|apply|workload)["']?\s*[:,]/;
   if (isModule(file)) return hasField.test(text) && /^export default |^module\.exports /m.test(text);
   const documents = readDocuments(text);
   return hasField.test(Array.isArray(documents) ? `${Object.keys(documents[0]?.content ?? {}).join()},` : text);

@@ -111,6 +111,7 @@ interface Subscription {
   cursor: string;
   /** The time of the last data message; null if there was none. */
   heardAt: number | null;
+  resultAtMs?: unknown;
 }
 
 const IDLE: Status = { state: 'idle', transport: 'websocket', problem: null, fallbackReason: '', reconnects: 0 };
@@ -228,8 +229,12 @@ export function createSubscriptions(queries: Queries, ports: Pick<LinkPorts, 'tr
     const subscription = subscriptions.get(id);
     if (subscription === undefined) return;
     const { request } = subscription;
-    if (op === request.kind) subscription.subscriber.next(fields);
-    else if (op === 'problem') request.onProblem?.(errorOf(request, fields['error']));
+    if (op === request.kind) {
+      // A pull gets the last result again while a slow query pauses.
+      const isRepeat = op === 'promql' && fields['atMs'] === subscription.resultAtMs;
+      subscription.resultAtMs = fields['atMs'];
+      if (!isRepeat) subscription.subscriber.next(fields);
+    } else if (op === 'problem') request.onProblem?.(errorOf(request, fields['error']));
     else if (op === 'data') deliver(subscription, decodeJson(fields as unknown as JsonData));
     else if (op === 'gap') reportGap(subscription, fields as unknown as Gap);
     else if (op === 'error') refuse(subscription, errorOf(request, fields['error']));

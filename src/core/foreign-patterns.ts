@@ -5,6 +5,7 @@ const FORMS: readonly (readonly [form: RegExp, what: string])[] = [
   [/^(?:~|\/.+\/i?$)/s, 'a regular expression'],
   [/^(?:!|not\s|-[a-z])/i, 'a negation'],
   [/^(["'`]).*\1$/s, 'a value in quotes'],
+  [/^[a-z_]+(?: (?:by|without) ?)?\([^|]*\)$/, 'PromQL'],
   [/[,;]|\sor\s/i, 'a list'],
   [/[|^$+\\()[\]{}]|\.[*?]/, 'a regular expression'],
   [/^=|=~|!=|!~|="/, 'a matcher'],

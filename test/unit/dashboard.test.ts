@@ -566,6 +566,20 @@ test('a live query outlasts an error that comes from the data, and asks again so
   );
 });
 
+test('a live query that has only waited for a leader does not pause', async () => {
+  const body = Buffer.from('{"status":"success","warnings":["shard 1 has no leader"]}');
+  const late = vedette.v1.PrometheusResponse.create({ status: 200, body });
+  const { browser, clock, asked } = dashboard({
+    prometheus: () => new Promise((resolve): void => void clock.after(5_000, () => resolve(late))),
+  });
+  browser().say({ op: 'subscribe', id: 's', kind: 'promql', query: 'up', everyMs: 1_000 });
+  for (let second = 0; second < 30; second++) {
+    await settled();
+    clock.advance(1_000);
+  }
+  assert.ok(asked.length >= 4);
+});
+
 test('a dashboard that is full of live queries refuses new PromQL, but still shares what runs', async () => {
   const { board, browser, clock } = dashboard();
   const request = { op: 'subscribe', id: 's', kind: 'promql', query: 'one_more' };

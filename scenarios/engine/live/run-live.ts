@@ -2,6 +2,7 @@
 import type { NodeStatus } from '../../../src/actors/api/admin-service.ts';
 import type { Recording } from '../../../src/actors/inspector/recording.ts';
 import { describeError, invalidArgument, VedetteError } from '../../../src/core/errors.ts';
+import { countText } from '../../../src/core/units.ts';
 import { createRealClock } from '../../../src/streams/real-clock.ts';
 import { machinesOf, type Scenario } from '../format/scenario.ts';
 import { type Step, targetsOf } from '../format/steps.ts';
@@ -115,7 +116,7 @@ export async function startServers(
     tell('starting Redis …');
     redis = await startOwnRedis(scenario);
   }
-  tell(`starting ${scenario.cluster.brokers} brokers …`);
+  tell(`starting ${countText(scenario.cluster.brokers, 'broker')} …`);
   try {
     const cluster = await startOwnCluster(scenario, redis?.url ?? '', interrupted);
     tell(`the dashboard is at http://${cluster.dashboard}/, the data in ${cluster.directory}`);

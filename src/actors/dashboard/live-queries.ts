@@ -9,6 +9,7 @@
 import { errorJson, invalidArgument, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { lacksData } from '../../core/promql/warnings.ts';
 import { poll } from '../../streams/poll.ts';
 import { errorMessage, type LiveMessage } from './browser-messages.ts';
 import { questionOf, type QuestionPorts, wasEvaluated } from './live-questions.ts';
@@ -59,6 +60,7 @@ export function createLiveQueries(ports: QuestionPorts): LiveQueries {
     let sent = { json: '', began: 0 };
     let lastTookMs = 0;
 
+    /** Resolves to the time that it took. The wait for a dead broker or a missing leader says nothing about the cost, and counts as 0. */
     async function run(signal: AbortSignal): Promise<Millis> {
       const began = clock.monotonic();
       const atMs = clock.now();
@@ -69,13 +71,14 @@ export function createLiveQueries(ports: QuestionPorts): LiveQueries {
         for (const viewer of query.viewers) viewer.push(query.newest);
       }
       try {
-        publish(kind, await ask(atMs, signal));
+        const json = await ask(atMs, signal);
+        publish(kind, json);
+        if (kind === 'promql' && lacksData(json)) return 0;
       } catch (error) {
         if (error instanceof VedetteError && REFUSED.has(error.code)) {
           end(key, query);
           for (const viewer of [...query.viewers]) viewer.refused(error);
         } else if (!isAggregate) publish('problem', JSON.stringify({ error: errorJson(error) }));
-        // The wait for a dead broker says nothing about the cost of the query.
         if (!isAggregate && !wasEvaluated(error)) return 0;
       }
       return clock.monotonic() - began;

@@ -21,6 +21,7 @@ import { respelled } from '../queries/name-warnings.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
 import type { AggregateMessage, LiveMessage, PromqlMessage } from './browser-messages.ts';
 import type { AskBrokers } from './cluster-routes.ts';
+import { createNameCheck } from './unknown-metrics.ts';
 
 export interface QuestionPorts {
   readonly pool: QueryPool;
@@ -49,7 +50,9 @@ async function askAlerts({ askBrokers }: QuestionPorts): Promise<string> {
   throw unavailable((body as Partial<Json<'Failure'>> | null)?.error?.message ?? `a broker answers HTTP ${status}`);
 }
 
-function promqlQuestion(request: PromqlMessage, { pool, clock }: QuestionPorts): Question {
+function promqlQuestion(request: PromqlMessage, ports: QuestionPorts): Question {
+  const { pool, clock } = ports;
+  const withUnknownNames = createNameCheck(request.query, ports);
   // Brokers reuse the steps of the last answer only if they stay at the same times.
   const { query, largest, windowMs = 0, stepMs, alignMs = stepMs ?? 1 } = request;
   let hasWorked = false;
@@ -67,7 +70,7 @@ function promqlQuestion(request: PromqlMessage, { pool, clock }: QuestionPorts):
       );
     const text = new TextDecoder().decode(body);
     hasWorked ||= status === 200;
-    if (status === 200) return text;
+    if (status === 200) return withUnknownNames(text);
     const { errorType, error, field } = JSON.parse(text) as Json<'PrometheusFailure'>;
     // Then the data is the reason, such as two series that overlap during a deploy.
     const code = hasWorked && errorType === 'execution' ? 'FAILED_PRECONDITION' : PROMETHEUS_CODES[errorType];

@@ -1,5 +1,6 @@
 // The syntax tree of a PromQL query. parse.ts creates it, and check.ts guarantees that the types of its parts fit.
 import type { Millis } from '../ids.ts';
+import { isObject } from '../is-object.ts';
 
 /** The position of an expression in the text of the query. */
 export interface SourceRange {
@@ -120,4 +121,14 @@ export function withoutParens(expr: Expr): Exclude<Expr, Paren> {
   let inner = expr;
   while (inner.type === 'paren') inner = inner.expr;
   return inner;
+}
+
+export function selectorsIn(expr: unknown): Selector[] {
+  const found: Selector[] = [];
+  // This loop also visits the nodes that it adds.
+  const nodes = [expr];
+  for (const node of nodes)
+    if (isObject(node) && node['type'] === 'selector') found.push(node as unknown as Selector);
+    else if (typeof node === 'object' && node !== null) for (const part of Object.values(node)) nodes.push(part);
+  return found;
 }

@@ -12,6 +12,12 @@ export interface Warning {
   readonly message: string;
 }
 
+/** The start of a stream's warning about an unknown metric. */
+export const NOT_REPORTED = 'PromQL warning: no host reports';
+
+/** True if an answer of the HTTP API begins its warnings with one of the kind `missing`. */
+export const lacksData = (json: string): boolean => /"warnings":\["(?!PromQL )/.test(json);
+
 export const isMissingData = ({ kind }: Warning): boolean => kind === 'missing';
 
 /** The messages that say that a result is an estimate, each once. */

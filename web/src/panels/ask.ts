@@ -1,4 +1,5 @@
 // Sends the queries of a panel to the brokers.
+import { NOT_REPORTED } from '../../../src/core/promql/warnings.ts';
 import { ApiError, isTransient, type Json, messageOf, request } from '../parts/api.ts';
 import { unitOfMetric } from './metadata.ts';
 import type { PanelQuery } from './panel-spec.ts';
@@ -37,7 +38,8 @@ function seriesIn({ data }: Json<'PrometheusResult'>): ResultSeries[] {
 export const contentOf = (answer: Json<'PrometheusResult'>, isBare = false) => ({
   series: seriesIn(answer),
   omitted: answer.omitted ?? 0,
-  warnings: [...(answer.warnings ?? []), ...((!isBare && answer.infos) || [])],
+  // A panel says by itself that it has no series, unless it expects gaps.
+  warnings: [...(answer.warnings ?? []).filter((text) => !text.startsWith(NOT_REPORTED)), ...((!isBare && answer.infos) || [])],
 });
 
 async function askOne(query: PanelQuery, grid: Grid, { largest, isBare }: Asking): Promise<Result> {

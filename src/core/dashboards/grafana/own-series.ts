@@ -1,9 +1,8 @@
 // Finds the selectors that also match series which vedette has and a Prometheus has not. A sum of them is higher than in Grafana.
 import { cached } from '../../cached.ts';
 import { VedetteError } from '../../errors.ts';
-import { isObject } from '../../is-object.ts';
 import { parseQuery } from '../../promql/parse.ts';
-import type { Matcher, Selector } from '../../promql/syntax.ts';
+import { type Matcher, selectorsIn } from '../../promql/syntax.ts';
 import { HOUR_MS, MINUTE_MS } from '../../units.ts';
 import type { Work } from '../../work.ts';
 import type { Dashboard, Variable } from '../model.ts';
@@ -30,16 +29,6 @@ function mayMatch({ label, op, value }: Matcher, labels: readonly string[]): boo
   const choices = op.endsWith('~') ? value.replace(/[()]/g, '').split('|') : [value];
   const matches = choices.includes('.*') || choices.includes(labels.includes(label) ? '.+' : '');
   return matches !== op.startsWith('!');
-}
-
-function selectorsIn(expr: unknown): Selector[] {
-  const found: Selector[] = [];
-  // This loop also visits the nodes that it adds.
-  const nodes = [expr];
-  for (const node of nodes)
-    if (isObject(node) && node['type'] === 'selector') found.push(node as unknown as Selector);
-    else if (typeof node === 'object' && node !== null) for (const part of Object.values(node)) nodes.push(part);
-  return found;
 }
 
 function widestValues(variables: readonly Variable[]): Values {
