@@ -114,6 +114,13 @@ interface Subscription {
   resultAtMs?: unknown;
 }
 
+/** A pull gets the last result of PromQL again while a slow query pauses. */
+function emitResult(subscription: Subscription, result: Readonly<Record<string, unknown>>): void {
+  if (subscription.request.kind === 'promql' && result['atMs'] === subscription.resultAtMs) return;
+  subscription.resultAtMs = result['atMs'];
+  subscription.subscriber.next(result);
+}
+
 const IDLE: Status = { state: 'idle', transport: 'websocket', problem: null, fallbackReason: '', reconnects: 0 };
 
 const SINCE_0_5: Readonly<Record<string, string>> = {
@@ -229,12 +236,8 @@ export function createSubscriptions(queries: Queries, ports: Pick<LinkPorts, 'tr
     const subscription = subscriptions.get(id);
     if (subscription === undefined) return;
     const { request } = subscription;
-    if (op === request.kind) {
-      // A pull gets the last result again while a slow query pauses.
-      const isRepeat = op === 'promql' && fields['atMs'] === subscription.resultAtMs;
-      subscription.resultAtMs = fields['atMs'];
-      if (!isRepeat) subscription.subscriber.next(fields);
-    } else if (op === 'problem') request.onProblem?.(errorOf(request, fields['error']));
+    if (op === request.kind) emitResult(subscription, fields);
+    else if (op === 'problem') request.onProblem?.(errorOf(request, fields['error']));
     else if (op === 'data') deliver(subscription, decodeJson(fields as unknown as JsonData));
     else if (op === 'gap') reportGap(subscription, fields as unknown as Gap);
     else if (op === 'error') refuse(subscription, errorOf(request, fields['error']));

@@ -190,7 +190,10 @@ test('PromQL and alerts are streamed, and continue after the network was cut', a
 
 test('a stream of PromQL names a metric that nobody reports, but not one that is only filtered', async () => {
   const warningsOf = async (query: string) => (await firstValueFrom(vedette.watchPromql(query))).warnings;
-  assert.match(`${await warningsOf('sum(process_cpu_secnds_total)')}`, /no host reports .* process_cpu_seconds_total\?/);
+  assert.match(
+    `${await warningsOf('sum(process_cpu_secnds_total)')}`,
+    /no host reports .* process_cpu_seconds_total\?/,
+  );
   assert.is(await warningsOf('process_cpu_seconds_total < 0'), undefined);
 });
 

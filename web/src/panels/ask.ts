@@ -39,7 +39,10 @@ export const contentOf = (answer: Json<'PrometheusResult'>, isBare = false) => (
   series: seriesIn(answer),
   omitted: answer.omitted ?? 0,
   // A panel says by itself that it has no series, unless it expects gaps.
-  warnings: [...(answer.warnings ?? []).filter((text) => !text.startsWith(NOT_REPORTED)), ...((!isBare && answer.infos) || [])],
+  warnings: [
+    ...(answer.warnings ?? []).filter((text) => !text.startsWith(NOT_REPORTED)),
+    ...((!isBare && answer.infos) || []),
+  ],
 });
 
 async function askOne(query: PanelQuery, grid: Grid, { largest, isBare }: Asking): Promise<Result> {
