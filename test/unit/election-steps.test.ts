@@ -1,7 +1,7 @@
 // How the map and the lab tell of an election.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type Act, type Change, eventsOf, type Member, narrate } from '../../web/src/break-it/story.ts';
+import { type Act, type Change, eventsOf, type Member, narrate, silencesOf } from '../../web/src/break-it/story.ts';
 
 const test = suite('election steps');
 
@@ -21,8 +21,8 @@ test('an election is shown as pre-vote, candidacy and victory, each with its rea
     eventsOf([crash], victory).map(({ at, text }) => [at, text]),
     [
       [1087, 'b3 has the votes of a majority: it leads. That took 87 ms.'],
-      [1060, 'Nobody does. b3 stands for election: term 8.'],
-      [1040, 'b3 runs out of patience. Does anyone still hear a leader?'],
+      [1060, 'A majority hears no leader, so b3 stands for election: term 8.'],
+      [1040, 'b3 runs out of patience, and asks who still hears a leader.'],
       [1000, 'You crash b2, the leader.'],
     ],
   );
@@ -36,6 +36,20 @@ test('an election is not timed from an act that did not cause it', () => {
 test('a broker that asks again and again is shown once', () => {
   const tries = [1100, 1400, 1700].map((at) => change('b1', at, 'follower', 'preCandidate'));
   assert.is(eventsOf([], tries).length, 1);
+});
+
+test('a silent broker is told of, unless a button stopped it or it had not started', () => {
+  const transitions = [{ at: 100, event: 'started', from: '', to: 'follower' }];
+  const gaps = [
+    { from: 0, to: 200 },
+    { from: 900, to: 3000 },
+    { from: 5000, to: 6000 },
+    { from: 7000, to: null },
+  ];
+  assert.equal(
+    eventsOf([crash], [], silencesOf('b2', { transitions, gaps }, [crash])).map(({ at, text }) => `${at} ${text}`),
+    ['7000 b2 stops answering.', '6000 b2 answers again.', '5000 b2 stops answering.', '1000 You crash b2.'],
+  );
 });
 
 test('only voters count for the majority', () => {

@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert';
 import type { Json } from '../../src/actors/api/table/json.ts';
 import type { Past } from '../../src/core/machine-past.ts';
 import { KEPT_MS, takeAnswers, trackOf } from '../../web/src/pages/inspector/live-tracks.ts';
+import { victoriesIn } from '../../web/src/pages/inspector/replaced.ts';
 import type { Fault } from '../../web/src/pages/inspector/source.ts';
 import { momentsOf } from '../../web/src/pages/inspector/steps.ts';
 
@@ -15,7 +16,8 @@ function watching() {
   const pasts = new Map<string, Past>();
   const answer = (at: number, machines: Json<'MachineSummary'>[], changes: Json<'RecordedTransition'>[] = []) =>
     takeAnswers(pasts, { machines, complete: false }, changes, { from: at, to: at + 1 });
-  const track = (of = id, faults: Fault[] = []) => trackOf(pasts.get(of) as Past, faults);
+  const won = () => victoriesIn([...pasts.values()].map(({ last, transitions }) => ({ ...last, transitions })));
+  const track = (of = id, faults: Fault[] = []) => trackOf(pasts.get(of) as Past, faults, won()(of));
   const lane = (of = id, faults: Fault[] = []) => track(of, faults).transitions.map(({ at, to }) => `${at} ${to}`);
   answer(10, [leader]);
   return { pasts, answer, track, lane };
@@ -45,6 +47,22 @@ test('a leader does not lead while it is frozen, also if no request has failed',
   answer(30, [leader]);
   const freeze = { kind: 'frozen', on: ['b1'], from: 12, to: 20 };
   assert.equal(lane(id, [freeze]), ['1 leader.serving', '12 unknown', '20 leader.serving']);
+});
+
+test('a leader is replaced once a later term of its group has a leader, also if nobody saw it freeze', () => {
+  const { answer, lane } = watching();
+  const successor = { ...leader, id: 'b2/raft/control', since: 15, term: 2 };
+  const ofShard = { ...leader, id: 'b3/raft/shard-0', since: 5, term: 9 };
+  answer(
+    30,
+    [{ ...leader, state: 'follower', since: 25, term: 2 }, successor, ofShard],
+    [{ id, at: 1, event: 'applied', from: 'leader.settling', to: 'leader.serving', term: 1 }],
+  );
+  assert.equal(lane(), ['1 leader.serving', '15 replaced', '25 follower']);
+  assert.equal(lane(successor.id), ['15 leader.serving']);
+  assert.equal(lane(ofShard.id), ['5 leader.serving']);
+  const freeze = { kind: 'frozen', on: ['b1'], from: 12, to: 20 };
+  assert.equal(lane(id, [freeze]), ['1 leader.serving', '12 unknown', '20 replaced', '25 follower']);
 });
 
 test('a state that began during the requests waits for its transitions', () => {

@@ -1,4 +1,5 @@
 // Describes what happens to the control group, in the lab and on the map: a list of events, and a sentence about the present.
+import type { Past } from '../../../src/core/machine-past.ts';
 import { isElection, isLeading, type Transition } from '../parts/elections.ts';
 import { shortDuration } from '../parts/format.ts';
 
@@ -33,6 +34,8 @@ export interface StoryEvent {
   readonly id: string;
   readonly text: string;
   readonly isAct: boolean;
+  /** True if the broker stops answering. */
+  readonly isSilence?: boolean;
   /** The user's last act, if that was shortly before. */
   readonly after?: Act | undefined;
   /** Set if the broker began or ceased to lead. */
@@ -69,9 +72,28 @@ const ACTS: Readonly<Record<ActKind, (id: string) => string>> = {
 
 const EVENTS_MAX = 40;
 const SHORTLY_MS = 30_000;
+/** A broker may still answer for this time after the act that stops it. */
+const STOPPING_MS = 1_000;
 
-/** Returns the latest events, newest first. Both arguments are oldest first. */
-export function eventsOf(acts: readonly Act[], changes: readonly Change[]): StoryEvent[] {
+/** Tells when a broker stopped answering and came back, unless an act explains it, or the broker had not started yet. */
+export function silencesOf(id: string, past: Pick<Past, 'gaps' | 'transitions'>, acts: readonly Act[]): StoryEvent[] {
+  const blows = acts.filter((act) => act.id === id && act.kind in endings);
+  return past.gaps.flatMap(({ from, to }) => {
+    const isExplained = blows.some(
+      ({ at }) => at > from - STOPPING_MS && at < Math.min(to ?? Infinity, from + SHORTLY_MS),
+    );
+    if (isExplained || past.transitions.every(({ at }) => at > from)) return [];
+    const stop = { at: from, id, text: `${id} stops answering.`, isAct: false, isSilence: true };
+    return to === null ? [stop] : [stop, { at: to, id, text: `${id} answers again.`, isAct: false }];
+  });
+}
+
+/** Returns the latest events, newest first, so each text must stand by itself. `acts` and `changes` are oldest first. */
+export function eventsOf(
+  acts: readonly Act[],
+  changes: readonly Change[],
+  silences: readonly StoryEvent[] = [],
+): StoryEvent[] {
   const isBlow = (act: Act) => act.kind in endings && hitLeader(act, changes);
   const events: StoryEvent[] = [];
   let ledAt = 0;
@@ -93,7 +115,7 @@ export function eventsOf(acts: readonly Act[], changes: readonly Change[]): Stor
     text: `${ACTS[act.kind](act.id)}${isBlow(act) ? ', the leader' : ''}.`,
     isAct: true,
   }));
-  return [...done, ...events]
+  return [...done, ...silences, ...events]
     .sort((a, b) => a.at - b.at)
     .slice(-EVENTS_MAX)
     .reverse();
@@ -102,9 +124,9 @@ export function eventsOf(acts: readonly Act[], changes: readonly Change[]): Stor
 function textOf(change: Change, after: Act | undefined): string | null {
   const { id, from, to, term } = change;
   if (to === 'preCandidate' && from === 'follower')
-    return `${id} runs out of patience. Does anyone still hear a leader?`;
+    return `${id} runs out of patience, and asks who still hears a leader.`;
   if (to === 'candidate')
-    return `${from === 'preCandidate' ? 'Nobody does. ' : ''}${id} stands for election${term ? `: term ${term}` : ''}.`;
+    return `${from === 'preCandidate' ? 'A majority hears no leader, so ' : ''}${id} stands for election${term ? `: term ${term}` : ''}.`;
   if (isElection(change)) return `${id} has the votes of a majority: it leads.`;
   if (!isLeading(from) || to !== 'follower') return null;
   return after?.kind === 'resume' && after.id === id

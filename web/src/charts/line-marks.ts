@@ -1,6 +1,5 @@
 // Draws the marks of a line chart: the ranges of its lines, times without rows or without a leader, and alerts.
 import uPlot from 'uplot';
-import { shortDuration } from '../parts/format.ts';
 import type { Gap } from '../store/gaps.ts';
 import type { Points } from '../store/points.ts';
 import { colour, hatch } from './canvas.ts';
@@ -61,9 +60,8 @@ export function drawLeaderless(plot: uPlot, leaderless: readonly Gap[], hasLabel
   const bands = leaderless.flatMap(([from, to]) => {
     const [x, end] = [plot.valToPos(from, 'x', true), plot.valToPos(to, 'x', true)];
     const start = Math.max(left, x);
-    const text = `no leader for ${shortDuration((to - from) * 1000)}`;
     if (end < left || x > right) return [];
-    return [{ start, end: Math.max(start + 1.5 * uPlot.pxRatio, Math.min(right, end)), text }];
+    return [{ start, end: Math.max(start + 1.5 * uPlot.pxRatio, Math.min(right, end)) }];
   });
   for (const { start, end } of bands) {
     ctx.fillStyle = colour('--lead');
@@ -73,13 +71,15 @@ export function drawLeaderless(plot: uPlot, leaderless: readonly Gap[], hasLabel
     ctx.fillRect(start, top, end - start, 3 * uPlot.pxRatio);
   }
   if (!hasLabels) return;
+  // The label has no duration, because that depends on which members still remember the election.
+  const text = 'shard without leader';
   ctx.font = `${11 * uPlot.pxRatio}px system-ui, sans-serif`;
   ctx.textBaseline = 'top';
   ctx.textAlign = 'left';
   ctx.fillStyle = colour('--lead-text');
   // Draw a label inside its band if it fits, and otherwise in free space beside it. Newer labels are placed first.
   const taken = bands.map(({ start, end }) => [start, end] as const);
-  for (const { start, end, text } of bands.toReversed()) {
+  for (const { start, end } of bands.toReversed()) {
     const labelWidth = ctx.measureText(text).width + 10 * uPlot.pxRatio;
     const isFree = (labelX: number) =>
       labelX >= left &&

@@ -67,7 +67,8 @@ function healthOf({ leader, brokers, shards, overloaded = [], storage }: Json<'C
     brokersUp,
     shards: shards.length,
     shardsLed,
-    overloaded,
+    // The last report of a broker outlasts its crash.
+    overloaded: overloaded.filter((id) => brokers.some((broker) => broker.id === id && broker.state !== 'down')),
     storage,
     missing: '',
   };

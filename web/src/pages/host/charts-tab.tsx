@@ -3,7 +3,7 @@ import { createMemo, createSignal, For, type JSX, Show } from 'solid-js';
 import { HeatChart } from '../../charts/heat-chart.tsx';
 import { LineChart } from '../../charts/line-chart.tsx';
 import { query } from '../../frame/address.ts';
-import { shortDuration, timeOfDay } from '../../parts/format.ts';
+import { timeOfDay } from '../../parts/format.ts';
 import type { Gap } from '../../store/gaps.ts';
 import { columnsOf, gauge, withValues } from '../../store/points.ts';
 import { marksOf } from './alert-marks.ts';
@@ -124,8 +124,7 @@ export function ChartsTab(props: { host: ShownHost }) {
       <Show when={leaderless().at(-1)}>
         {(last) => (
           <p class="muted small leaderless">
-            <i /> {timeOfDay(last()[0] * 1000)}: shard {source.host()?.shard} had no leader for{' '}
-            {shortDuration((last()[1] - last()[0]) * 1000)}.
+            <i /> {timeOfDay(last()[0] * 1000)}: shard {source.host()?.shard} had no leader.
             {(broker !== '' || host.hasAgent()) && ' The host kept its rows and sent them afterwards.'}
           </p>
         )}

@@ -59,13 +59,15 @@ export function RecentTransitions(props: {
 }) {
   const recent = () =>
     props.track.transitions
-      .filter(({ event }) => event !== '')
+      .filter(({ event, at }) => event !== '' && at <= (props.instant ?? Infinity))
       .slice(-RECENT)
       .reverse();
   const before = (at: number) => props.track.transitions.findLast((transition) => transition.at < at);
   return (
     <section class="card recent">
-      <h2>Recent transitions</h2>
+      <h2>
+        {props.instant === null ? 'Recent transitions' : `Transitions until ${clockText(props.source, props.instant)}`}
+      </h2>
       <ol>
         <For each={recent()} fallback={<li class="muted">None in this time.</li>}>
           {(transition) => {

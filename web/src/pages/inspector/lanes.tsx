@@ -62,7 +62,7 @@ function thinned(messages: readonly Message[], every: number): Message[] {
 
 function labelsOf(track: Track, row: number, faults: readonly Fault[]) {
   const ofStates = piecesOf(track).flatMap(({ state, from, to }) => {
-    const unknown = from === null ? UNKNOWN : `unknown since\u00a0${timeOfDay(from)}`;
+    const unknown = from === null || state !== UNKNOWN ? state : `unknown since\u00a0${timeOfDay(from)}`;
     const tone = toneOf(state);
     return tone === 'lead' || tone === UNKNOWN
       ? [{ row, text: tone === 'lead' ? 'leader' : unknown, tone, from, to }]
@@ -92,7 +92,7 @@ export function Lanes(props: {
   const share = (at: number) => (at - props.range[0]) / length();
   const rowOf = createMemo(() => new Map(props.tracks.map(({ id }, at) => [processOf(id), at] as const).reverse()));
   const yOf = (row: number) => TOP + row * ROW;
-  const height = () => TOP + props.tracks.length * ROW;
+  const height = () => TOP + props.tracks.length * ROW + (props.source.noMajority?.length ? BAR : 0);
   const newest = () => props.source.span()[1];
 
   /** The period, in milliseconds, from which one message is drawn. It changes only with the zoom, so the same messages stay as time passes. */

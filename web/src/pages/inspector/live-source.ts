@@ -5,6 +5,7 @@ import { messageOf, request } from '../../parts/api.ts';
 import { browserNow } from '../../parts/now.ts';
 import { poll } from '../../parts/poll.ts';
 import { faultsOf, KEPT_MS, takeAnswers, trackOf } from './live-tracks.ts';
+import { victoriesIn } from './replaced.ts';
 import { type Chart, type Fault, isVote, type Message, type Source } from './source.ts';
 import type { Track } from './track.ts';
 
@@ -79,7 +80,10 @@ export function createLiveSource(): Source {
       batch(() => {
         setProblem(found);
         const all = setFaults([...pasts.values()].flatMap(faultsOf));
-        setTracks((before) => new Map([...pasts].map(([id, past]) => [id, trackOf(past, all, before.get(id))])));
+        const won = victoriesIn([...pasts].map(([id, { transitions }]) => ({ id, transitions })));
+        setTracks(
+          (before) => new Map([...pasts].map(([id, past]) => [id, trackOf(past, all, won(id), before.get(id))])),
+        );
       });
     },
   );

@@ -8,6 +8,7 @@ import {
   withSilence,
 } from '../../../../src/core/machine-past.ts';
 import type { Json } from '../../parts/api.ts';
+import { withReplacements } from './replaced.ts';
 import type { Fault } from './source.ts';
 import { processOf, type Track, type Transition, withoutProcess } from './track.ts';
 
@@ -56,10 +57,15 @@ export function takeAnswers(
 }
 
 /** Returns `before` if nothing has changed, so that nothing is drawn again. */
-export function trackOf({ last, transitions, gaps }: Past, faults: readonly Fault[], before?: Track): Track {
+export function trackOf(
+  { last, transitions, gaps }: Past,
+  faults: readonly Fault[],
+  victories: readonly Transition[],
+  before?: Track,
+): Track {
   // A short freeze only delays an answer, but `vedette up` knows of it.
   const freezes = faults.filter(({ kind, on }) => kind === 'frozen' && on.includes(processOf(last.id)));
-  const all = changesWithGaps(transitions, [...gaps, ...freezes]);
+  const all = withReplacements(changesWithGaps(transitions, [...gaps, ...freezes]), victories);
   const track = { ...last, state: all.at(-1)?.to ?? last.state, since: all.at(-1)?.at ?? last.since, transitions: all };
   const versionOf = (one: Track): string =>
     [one.state, one.since, one.term, one.transitions.length, one.transitions.at(-1)?.event].join();

@@ -5,7 +5,7 @@ import { duration, timeOfDay } from '../../parts/format.ts';
 import { MachineChart } from './machine-chart.tsx';
 import { createPaced, type Shown } from './paced.ts';
 import type { Source } from './source.ts';
-import { lastTransition, stateAt, toneOf, type Track, UNKNOWN } from './track.ts';
+import { lastTransition, REPLACED, stateAt, toneOf, type Track, UNKNOWN } from './track.ts';
 
 /** @param props.children are added to the header. */
 export function MachineCard(props: { source: Source; track: Track; instant?: number | null; children?: JSX.Element }) {
@@ -31,7 +31,11 @@ export function MachineCard(props: { source: Source; track: Track; instant?: num
         </Show>
         {props.children}
       </header>
-      <MachineChart source={props.source} machine={props.track.machine} shown={isKnown() ? shown() : null} />
+      <MachineChart
+        source={props.source}
+        machine={props.track.machine}
+        shown={isKnown() && shown().state !== REPLACED ? shown() : null}
+      />
     </section>
   );
 }

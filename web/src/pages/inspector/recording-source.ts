@@ -1,4 +1,5 @@
 // A recording, from `GET /api/v1/recording` or from the lab.
+import { victoriesIn, withReplacements } from './replaced.ts';
 import type { Chart, Source } from './source.ts';
 import type { Track, Transition } from './track.ts';
 import type { Json } from '../../parts/api.ts';
@@ -8,9 +9,10 @@ export type Recording = Json<'Recording'>;
 export function tracksOf({ machines, transitions }: Pick<Recording, 'machines' | 'transitions'>): Map<string, Track> {
   const byId = new Map<string, Transition[]>(machines.map(({ id }) => [id, []]));
   for (const { id, ...transition } of transitions) byId.get(id)?.push(transition);
+  const won = victoriesIn([...byId].map(([id, own]) => ({ id, transitions: own })));
   return new Map(
     machines.map((machine) => {
-      const own = byId.get(machine.id) ?? [];
+      const own = withReplacements(byId.get(machine.id) ?? [], won(machine.id));
       const last = own.at(-1);
       return [machine.id, { ...machine, state: last?.to ?? '', since: last?.at ?? 0, transitions: own }];
     }),

@@ -3,6 +3,8 @@ import { UNKNOWN } from '../../../../src/core/machine-past.ts';
 import type { Json } from '../../parts/api.ts';
 
 export { UNKNOWN };
+/** The state of a leader that has not yet heard of its successor. */
+export const REPLACED = 'replaced';
 export type Transition = Json<'Transition'>;
 
 export interface Track extends Json<'MachineSummary'> {
@@ -44,7 +46,7 @@ export const withoutProcess = (id: string): string => id.slice(processOf(id).len
 /** The colour of a state. `stand`: a Raft member stands for election. */
 export type Tone = 'lead' | 'stand' | 'ok' | 'warn' | 'bad' | 'unknown' | 'plain';
 const TONES: readonly (readonly [tone: Tone, states: RegExp])[] = [
-  ['unknown', /^unknown$/],
+  ['unknown', /^(unknown|replaced)$/],
   ['lead', /^leader/],
   ['stand', /^(preCandidate|candidate)/],
   ['ok', /^(online|up$|live|serving|ready|streaming|following|writing)/],

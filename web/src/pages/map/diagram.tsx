@@ -95,7 +95,10 @@ function Broker(props: { system: System; member: Member; at: number; replayed: S
     const faults = kind === 'crash' || kind === 'pause' ? [kind] : [];
     // A leader that was killed from outside has recorded nothing.
     const isWell =
-      faults.length === 0 && state !== 'unknown' && (roleOf(state) !== 'leader' || replayed.id === member.id);
+      faults.length === 0 &&
+      state !== 'unknown' &&
+      (roleOf(state) !== 'leader' || replayed.id === member.id) &&
+      !(replayed.isSilence && replayed.id === member.id);
     return {
       member: { ...member, role: roleOf(state), faults, isWell },
       part: { name: member.id, ...rolePill(isWell ? state : 'unknown'), line: 'in the replay', figures: {} },

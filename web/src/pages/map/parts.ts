@@ -42,6 +42,7 @@ export function flowsOf(readings: readonly Reading[], id: string) {
 }
 
 export function rolePill(state: string): Pick<Part, 'state' | 'tone'> {
+  if (state === 'unknown') return { state, tone: state };
   const role = roleOf(state);
   return role === 'leader'
     ? { state: role, tone: 'lead' }

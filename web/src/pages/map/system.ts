@@ -1,11 +1,12 @@
 // The running system as the map knows it: its parts, their flows, and the story of its elections and faults.
-import { createMemo } from 'solid-js';
-import { type ActKind, eventsOf, type Fault, type Member, roleOf } from '../../break-it/story.ts';
+import { createMemo, createSignal, onCleanup } from 'solid-js';
+import { type ActKind, eventsOf, type Fault, type Member, roleOf, silencesOf } from '../../break-it/story.ts';
 import { request } from '../../parts/api.ts';
 import { inOrder } from '../../parts/format.ts';
 import { browserNow } from '../../parts/now.ts';
 import { createPolled } from '../../parts/polled.ts';
 import { may } from '../../store/session.ts';
+import { processOf } from '../inspector/track.ts';
 import { createFaults } from './faults.ts';
 import { brokerPart, dashboardParts, flowsOf, type Part, type Reading, sharedParts, unknownPart } from './parts.ts';
 import { rateOf } from './rates.ts';
@@ -14,19 +15,35 @@ import { scenarioText } from './scenario-text.ts';
 const EVERY_MS = 1_000;
 /** Flows are averaged over this time. */
 const WINDOW_MS = 6_000;
-/** A frozen dashboard fails no request, so its last answer expires. */
-const SILENT_MS = 5_000;
+/** A frozen dashboard fails no request, so a request that waits for this time counts as failed. */
+const SILENT_MS = 4_000;
+const LANES_MS = 3_000;
 /** The list of a large fleet is large, so it is read less often. */
 const HOSTS_MS = 2_000;
 const MS_PER_HOST = 3;
 const LAYOUT_MS = 30_000;
 const OFFERED: readonly Fault[] = ['crash', 'pause'];
 
+/** A hidden tab asks nothing, so the age of the last answer does not show that the dashboard is silent. */
+function pollMap() {
+  const [askedAt, setAskedAt] = createSignal(Infinity);
+  function ask(): Promise<Reading> {
+    setAskedAt((before) => Math.min(before, Date.now()));
+    return request('GET /api/v1/cluster/map').finally(() => setAskedAt(Infinity));
+  }
+  const map = createPolled(ask, () => EVERY_MS);
+  const refresh = (): void => void (document.hidden || map.load());
+  document.addEventListener('visibilitychange', refresh);
+  onCleanup(() => document.removeEventListener('visibilitychange', refresh));
+  return { map, isSilent: createMemo(() => map.error() !== null || browserNow() - askedAt() > SILENT_MS) };
+}
+
 export function createSystem() {
   const faults = createFaults();
-  const map = createPolled(
-    () => request('GET /api/v1/cluster/map'),
-    () => EVERY_MS,
+  const { map, isSilent } = pollMap();
+  const pasts = createPolled(
+    () => request('GET /api/v1/lanes'),
+    () => LANES_MS,
   );
   const ring = createPolled(
     () => request('GET /api/v1/cluster/ring'),
@@ -36,7 +53,7 @@ export function createSystem() {
     () => request('GET /api/v1/hosts'),
     (last) => HOSTS_MS + MS_PER_HOST * (last?.hosts.length ?? 0),
   );
-  const isSilent = createMemo(() => map.error() !== null || browserNow() - (map.loadedMs() ?? Date.now()) > SILENT_MS);
+  const silences = () => pasts.answer()?.lanes.flatMap((one) => silencesOf(processOf(one.last.id), one, faults.acts()));
   /** The supervisor knows of a fault before a request to the broker has failed. */
   const brokers = createMemo(() =>
     (map.answer()?.brokers ?? [])
@@ -91,7 +108,7 @@ export function createSystem() {
     hosts: () => hosts.answer()?.hosts ?? [],
     flows: createMemo(() => brokers().map(({ id }) => flowsOf(readings(), id))),
     messages: (key: 'received' | 'pushed') => rateOf(readings().map(({ atMs, dashboard }) => [atMs, dashboard[key]])),
-    events: createMemo(() => eventsOf(faults.acts(), changes())),
+    events: createMemo(() => eventsOf(faults.acts(), changes(), silences())),
     offered: () => (faults.areAllowed() && may('admin') ? OFFERED : []),
     act: (kind: ActKind, id: string) => void faults.inject(kind, id).then(map.load),
     save(): string {
