@@ -79,6 +79,15 @@ test('a failure outranks a change, but only if the alert needs its thing, and it
   assert.match(messageOf(checkOf('db-1 port 5432'), [offline]), 'Likely cause: db-1 is offline');
 });
 
+test('an engine that is only slow to answer is not the cause of a failing container', () => {
+  const engine = alertOf('container-engine-down', 'Docker on web-1 does not answer', ['the container engine']);
+  const container = (rule: string) =>
+    alertOf(rule, 'cart on web-1 fails', ['container cart'], ['web-1 the container engine']);
+  assert.match(messageOf(container('container-failed'), [engine]), 'cause: Docker');
+  assert.not.match(messageOf(container('container-failed'), [{ ...engine, state: 'pending', firedMs: 0 }]), 'Docker');
+  assert.not.match(messageOf(container('container-restarting'), [engine]), 'cause: Docker');
+});
+
 test('a symptom that outlasts a failure is told as it is now, without that cause', () => {
   const site: AgreedAlert = {
     ...alertOf('requests-failing', 'Requests on web-1 fail with 500', ['site shop'], ['web-1 port 6379']),

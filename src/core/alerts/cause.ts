@@ -85,12 +85,16 @@ export function findCauses({ alerts, rules, now }: InhibitorState, linesOf: Exce
       .sort((a, b) => depth(b) - depth(a) || a.beganMs - b.beganMs);
   const twinsOf = (alert: AgreedAlert) => about(thingKeysOf(alert, isPlace), alert);
 
+  /** Failing containers can keep their engine too busy to answer. An engine that restarts them works. */
+  const mayExplain = (cause: AgreedAlert, alert: AgreedAlert): boolean =>
+    rules.get(cause.rule)?.about !== 'engine' || (cause.firedMs > 0 && rules.get(alert.rule)?.means !== 'restarts');
+
   function failureOf(alert: AgreedAlert): AgreedAlert | undefined {
     // A proxy has many upstreams. A wait that was followed says which one it is.
     const keys = neededKeys(alert).filter(
       (key) => alert.explanation?.cause !== 'wait' || !key.includes(' upstream of '),
     );
-    const needed = about(keys, alert).find((other) => depth(other) > 0);
+    const needed = about(keys, alert).find((other) => depth(other) > 0 && mayExplain(other, alert));
     // A warning about a limit may be the reason for the failure of its thing.
     const mayFollow = depth(alert) > 0 || isSymptom(alert);
     return needed ?? (mayFollow ? twinsOf(alert).find((other) => depth(other) > depth(alert)) : undefined);
