@@ -117,6 +117,19 @@ test('a planned removal is quiet where connects always fail, and is not blamed f
   assert.is(await last(host.pass(3, 30, 50)), 'gone 3000 shop 1');
 });
 
+test('a port without clients that is closed during an outage is told only if the refusals outlast that', async () => {
+  const host = hostWith({ 3000: 'shop', 4000: 'old' });
+  host.unused = 4000;
+  await host.pass(8);
+  host.units = { 4000: 'old' };
+  await host.pass(1, 10);
+  host.units = {};
+  assert.is(await last(host.pass(8, 10)), 'gone 3000 shop 1');
+  host.units = { 3000: 'shop' };
+  assert.is(await last(host.pass(1)), '');
+  assert.is(await last(host.pass(5, 10)), 'gone 4000 old 1');
+});
+
 test('a short burst of refusals ends before the rule would fire', async () => {
   const host = hostWith({ 3000: 'shop' });
   await host.pass(3);

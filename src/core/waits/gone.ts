@@ -48,8 +48,14 @@ function unusualAfter(history: readonly Refusals[]): Refusals {
 }
 
 const unitOf = ({ owner }: Known): string => owner['systemd.unit.name'] ?? '';
-const standsFor = (first: Gone, one: Gone) =>
-  first.wentAt === one.wentAt && (unitOf(first) === unitOf(one) || (first.isUsed && !one.isUsed));
+
+/** The same refusals must not prove several outages. Those of an earlier outage become usual only with time. */
+function standsFor(first: Gone, one: Gone): boolean {
+  const laterSlots = one.wentAt - first.wentAt;
+  if (laterSlots === 0) return unitOf(first) === unitOf(one) || (first.isUsed && !one.isUsed);
+  return !one.isUsed && !isPath(one.port) && !isPath(first.port) && laterSlots > 0 && laterSlots < HISTORY_SLOTS;
+}
+
 const isProven = ({ failedAt }: Gone): boolean => failedAt.length >= PROOF_SLOTS;
 
 /** @param isWanted stands in for the refusals at a Unix socket, which the kernel does not count. */
@@ -96,11 +102,11 @@ const replaces = (twin: Known, old: Gone): boolean =>
   unitOf(twin) !== unitOf(old) &&
   stemOf(twin) === stemOf(old);
 
-/** Of the ports that went together, those that had clients are told, and one for each program. */
+/** Of the ports that went together, those that had clients are told, and the lowest of each program. */
 export function missedListeners({ slot, known, gone }: Listeners): OwnedListener[] {
   const missed = gone
     .filter((one) => isProven(one) || slot - (one.failedAt.at(-2) ?? Number.NaN) < CALM_SLOTS.unproven)
     .filter((one) => !known.some((twin) => replaces(twin, one)))
-    .sort((a, b) => Number(b.isUsed) - Number(a.isUsed));
+    .sort((a, b) => Number(b.isUsed) - Number(a.isUsed) || a.wentAt - b.wentAt || Number(a.port) - Number(b.port));
   return missed.filter((one) => missed.find((first) => standsFor(first, one)) === one);
 }
