@@ -19,7 +19,7 @@ import { crc32c } from '../../src/core/crc32c.ts';
 import type { AgentId, BrokerId, HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
 import type { HostService } from '../../src/core/services/host-service.ts';
-import { SOCKETS } from '../../src/core/waits/series.ts';
+import { SOCKETS, USER_NAME } from '../../src/core/waits/series.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { allReady, answerOf, startAgent } from '../support/scenes.ts';
 
@@ -232,6 +232,17 @@ test('an alert about a program gets its waits, and one about the whole host does
   const causesOf = (name: string) => sent.flatMap(({ rule, waitsFor }) => (rule === name ? [waitsFor] : []));
   assert.equal(causesOf('slow'), [[{ host: 'db-1', program: 'mariadb.service', address: '10.0.0.3:3306' }]]);
   assert.equal(causesOf('busy'), [undefined]);
+});
+
+test('an alert does not get the waits of Docker, which holds the ports of all containers', async () => {
+  const { fail, call, sent } = await started();
+  await call('alerts/rules/slow', { promql: 'system_network_port_waiting > 0', for: '10s' });
+  const ofDocker = [sockets('docker', '', 80, { answer: 1 }), sockets('docker', '172.17.0.8', 80, { answer: 1 })];
+  await fail({ lb: ofDocker, 'web-1': ofDocker.map((one) => ({ ...one, owner: { [USER_NAME]: 'root' } })) });
+  assert.equal(
+    sent.map(({ waitsFor }) => waitsFor),
+    [undefined, undefined, undefined],
+  );
 });
 
 test('an alert about a program does not get a wait that has ended', async () => {

@@ -97,6 +97,8 @@ function* fromProgram(walk: Walk, from: Side, seen: HostWaits, path: readonly Ho
     path.some(({ to }) => to.port === port && to.host === hostOf(walk, host, address));
   // With a guessed name, a wait for an earlier hop is likely to be that of another program.
   const own = current.filter((wait) => wait.program.name === program.name && (program.isSure || !isOnPath(wait)));
+  // Docker holds the published ports of all containers, so its waits may be those of any other port.
+  if (own.length > 0 && program.name === 'docker.service') return null;
   const chains: (readonly Hop[])[] = [];
   for (const wait of own.toSorted((a, b) => a.sinceMs - b.sinceMs)) {
     const chain = isOnPath(wait) ? null : yield* alongWait(walk, from, wait, path);
