@@ -71,11 +71,12 @@ const isNews = ({ state, occasion }: SentAlert): boolean => state === 'firing' &
 const isAbout = (trial: Trial, alert: SentAlert, atMs: number): boolean =>
   atMs >= trial.beganMs && isNamed(trial.case.names, alert);
 
+/** A message names a culprit at the end of its waits. Without waits, it may be about the culprit itself. */
 function judgeCause(trial: Trial, { host, port }: NonNullable<Outage['culprit']>, messages: readonly Message[]) {
-  const named = messages.flatMap(({ atMs, alerts }) =>
-    alerts.flatMap((alert) => (isAbout(trial, alert, atMs) ? (alert.waitsFor?.at(-1) ?? []) : [])),
-  );
-  if (named.length === 0) return 'none';
+  const own = messages.flatMap(({ atMs, alerts }) => alerts.filter((alert) => isAbout(trial, alert, atMs)));
+  const named = own.flatMap(({ waitsFor }) => waitsFor?.at(-1) ?? []);
+  const isCulprit = (alert: SentAlert): boolean => alert.host === host && alert.labels['port'] === `${port}`;
+  if (named.length === 0) return own.some(isCulprit) ? 'right' : 'none';
   return named.every((cause) => cause.host === host && cause.address.endsWith(`:${port}`)) ? 'right' : 'wrong';
 }
 

@@ -807,6 +807,29 @@ test('the alert about a frozen server leads, although its port is noticed first'
   assert.equal(causes(await news(120)), ['postgresql-down/db']);
 });
 
+const PG_LOCKS = 'pg_lock_wait_seconds{datname=shop,job=postgresql,port=5432}';
+
+for (const [fault, message] of [
+  [{ [PG_UP]: 0 }, /^ops: postgresql-down\/db \[port-not-accepting\/web[^|]*$/],
+  [{ [PG_LOCKS]: 45 }, /^ops: port-not-accepting\/web \[postgresql-queries-blocked\/db[^|]*$/],
+] as const)
+  test(`a database that hangs and the port of its application are one message: ${Object.keys(fault)}`, async () => {
+    const { host, portUnits, news } = await started();
+    const peer = 'network.peer.address=10.0.0.2,network.peer.port=5432,systemd.unit=shop.service';
+    const web = { [queue(3000)]: 0, [`system.network.peer.connections{${peer}}`]: 1 };
+    const db = { [PG_UP]: 1, [PG_LOCKS]: 0 };
+    portUnits[3000] = 'shop.service';
+    addresses.set('web', ['10.0.0.1']).set('db', ['10.0.0.2']);
+    host('web', web);
+    host('db', db, [POSTGRESQL]);
+    await news(40);
+    web[queue(3000)] = 20;
+    const told = await news(15);
+    Object.assign(db, fault);
+    told.push(...(await news(120)));
+    assert.match(told.join('|'), message, told.join('|'));
+  });
+
 for (const [mountpoint, share, later] of [
   ['/data', 1, []],
   ['/data', 0.96, ['postgresql-down/db']],

@@ -13,7 +13,7 @@ import { rulesOf } from '../selection.ts';
 import { isCritical, rankOf } from '../severity.ts';
 import { jobsOf, sentJobsOf, type Timed, watchesOffline } from '../stand-ins.ts';
 import type { Inhibition } from './inhibition.ts';
-import { hostOfNeed, isPlace, meansDown, thingKeysOf } from './ties.ts';
+import { hostOfNeed, isPlace, isStuckPort, meansDown, thingKeysOf } from './ties.ts';
 
 /** Returns the values under which an alert meets those of the other side; none if the row is not about it. */
 type Side = (alert: Timed, rule: Rule | undefined) => readonly string[];
@@ -72,6 +72,7 @@ const offlineHost = byHost((_, rule) => watchesOffline(rule));
 const places: Side = (alert) => thingKeysOf(alert, isPlace);
 const downPlaces: Side = (alert, rule) => (meansDown(rule) ? places(alert, rule).map((key) => `down ${key}`) : []);
 const needs: Side = ({ ties }) => ties?.needs ?? [];
+const isStuckServer = (rule: Rule | undefined): boolean => Boolean(rule?.service) && rule?.means === 'stuck';
 const isAboutCheck = (rule: Rule | undefined): boolean => rule?.metric.startsWith('vedette.check.') === true;
 
 /**
@@ -267,7 +268,7 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
       'a server, unit, container or engine that is down, or a full disk',
       'what needs it',
       [],
-      'These are the checks of its ports or of the proxy before it, the symptoms of its clients, its replicas, the units or containers that cannot run without it, and the servers whose data is on the disk.',
+      'These are the checks of its ports or of the proxy before it, the symptoms and hanging ports of its clients, its replicas, the units or containers that cannot run without it, and the servers whose data is on the disk.',
     ),
     source: (alert, rule) => ((!isAboutCheck(rule) && meansDown(rule)) || isDisk(alert) ? thingKeysOf(alert) : []),
     target: needs,
@@ -282,16 +283,18 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
       'a client that fails, such as a check, a site or a replica',
       'the lesser alerts about its server',
       [],
-      'These are errors in its log, a less urgent failure of its unit, and a later listener-gone. A warning must not stand for an urgent alert.',
+      'These are errors in its log, queries that hang, a less urgent failure of its unit, and a later listener-gone. A warning must not stand for an urgent alert.',
     ),
     source: (alert, rule) => (!isAboutCheck(rule) || meansDown(rule) ? needs(alert, rule) : []),
     target: (alert, rule) =>
-      rule?.isSymptom || rule?.about === 'unit' || rule?.about === 'port' ? places(alert, rule) : [],
+      rule?.isSymptom || rule?.about === 'unit' || rule?.about === 'port' || isStuckServer(rule)
+        ? places(alert, rule)
+        : [],
     fits(source, target, ruleOf) {
       if (repeatsDown(target, source, ruleOf)) return true;
       if (!isSameOutage(source, target)) return false;
       if (ruleOf(target)?.isSymptom) return goesFirst(source, target, ruleOf);
-      if (!isAboutCheck(ruleOf(source)) && !ruleOf(source)?.isSymptom) return false;
+      if (!isAboutCheck(ruleOf(source)) && !ruleOf(source)?.isSymptom && !isStuckPort(ruleOf(source))) return false;
       return rankOf(source.severity) < rankOf(target.severity);
     },
   },

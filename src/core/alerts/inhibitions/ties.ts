@@ -51,6 +51,9 @@ const { lagMs: usualLagMs, fullDisk, symptoms } = limits.alerts.inhibitions;
 export const meansDown = (rule: Rule | undefined): boolean =>
   rule !== undefined && (rule.means === 'down' || rule.stopsWork || rule.metric === 'vedette.check.down');
 
+/** A program that accepts no connections often waits for a server of its own. */
+export const isStuckPort = (rule: Rule | undefined): boolean => rule?.about === 'port' && rule.means === 'stuck';
+
 /** Alerts that share such a thing are about the same service. */
 export const isPlace = (thing: string): boolean => /^(?:unit|container|port|certificate) /.test(thing);
 
@@ -226,9 +229,10 @@ function thingTies(alert: Tied, rule: Rule, around: Surroundings): Ties {
     ...named('disk', needsDisk ? writer?.mountpoint : undefined),
   ];
   const needs = [...own.map((thing) => `${alert.host} ${thing}`), ...primaryOf(alert, findHost)];
+  const program = container ?? unit ?? host?.portUnits?.[label('port') ?? ''] ?? '';
   // The series of a MySQL replica lack the port of its primary.
-  if (rule.isSymptom || 'master_host' in alert.labels) {
-    const client = { host: alert.host, program: container ?? unit ?? '', isFront: false, mayBeAlone: true } as const;
+  if (rule.isSymptom || (isStuckPort(rule) && program !== '') || 'master_host' in alert.labels) {
+    const client = { host: alert.host, program, isFront: false, mayBeAlone: true } as const;
     needs.push(...serversOf(client, around, around.traffic));
   }
   if (rule.isSymptom) return { ...NO_TIES, things, needs, lagMs: symptoms.togetherMs };
