@@ -807,15 +807,17 @@ test('the alert about a frozen server leads, although its port is noticed first'
   assert.equal(causes(await news(120)), ['postgresql-down/db']);
 });
 
+const OF_SHOP = ',systemd.unit=shop.service';
 const PG_LOCKS = 'pg_lock_wait_seconds{datname=shop,job=postgresql,port=5432}';
 
-for (const [fault, message] of [
-  [{ [PG_UP]: 0 }, /^ops: postgresql-down\/db \[port-not-accepting\/web[^|]*$/],
-  [{ [PG_LOCKS]: 45 }, /^ops: port-not-accepting\/web \[postgresql-queries-blocked\/db[^|]*$/],
+for (const [owner, fault, message] of [
+  ['', { [PG_UP]: 0 }, /^ops: port-not-accepting\/web\|ops: postgresql-down/],
+  [OF_SHOP, { [PG_UP]: 0 }, /^ops: postgresql-down\/db \[port-not-accepting\/web[^|]*$/],
+  [OF_SHOP, { [PG_LOCKS]: 45 }, /^ops: port-not-accepting\/web \[postgresql-queries-blocked\/db[^|]*$/],
 ] as const)
-  test(`a database that hangs and the port of its application are one message: ${Object.keys(fault)}`, async () => {
+  test(`a database that hangs shares a message only with the port of its own client: ${Object.keys(fault)}${owner}`, async () => {
     const { host, portUnits, news } = await started();
-    const peer = 'network.peer.address=10.0.0.2,network.peer.port=5432,systemd.unit=shop.service';
+    const peer = `network.peer.address=10.0.0.2,network.peer.port=5432${owner}`;
     const web = { [queue(3000)]: 0, [`system.network.peer.connections{${peer}}`]: 1 };
     const db = { [PG_UP]: 1, [PG_LOCKS]: 0 };
     portUnits[3000] = 'shop.service';

@@ -233,7 +233,7 @@ function thingTies(alert: Tied, rule: Rule, around: Surroundings): Ties {
   // The series of a MySQL replica lack the port of its primary.
   if (rule.isSymptom || (isStuckPort(rule) && program !== '') || 'master_host' in alert.labels) {
     const client = { host: alert.host, program, isFront: false, mayBeAlone: true } as const;
-    needs.push(...serversOf(client, around, around.traffic));
+    needs.push(...serversOf({ ...client, isStuck: isStuckPort(rule) }, around, around.traffic));
   }
   if (rule.isSymptom) return { ...NO_TIES, things, needs, lagMs: symptoms.togetherMs };
   const isLagging = things.length + needs.length > 0 || rule.metric === TARGET_DOWN_METRIC;

@@ -35,6 +35,8 @@ export interface Client {
   readonly isFront: boolean;
   /** True for a program that may use no server at all. The agent's own probes are short connections to those of its host. */
   readonly mayBeAlone?: true;
+  /** True for a program that hangs. If it waits for a server, that connection is open, and so has an owner. */
+  readonly isStuck?: boolean;
 }
 
 interface Peer extends Client {
@@ -66,7 +68,7 @@ export function serversOf(first: Client, fleet: Fleet, traffic: Traffic | undefi
       const peer = peerOf(fleet, host, labels);
       const owner = labels['container_name'] ?? labels['systemd_unit'];
       const mayBeOwn = isFront || (owner === undefined && !(mayBeAlone && peer.host === host));
-      const isUsed = owner === program || (peer.isBackend && mayBeOwn);
+      const isUsed = owner === program || (peer.isBackend && mayBeOwn && !first.isStuck);
       if (!isUsed || peer.host === '' || needs.has(peer.need)) continue;
       if (needs.size === limits.alerts.inhibitions.needsMax) return [...needs];
       needs.add(peer.need);
