@@ -1,23 +1,20 @@
 // Lets the user choose a host, and draws the way of its next batch as a sequence diagram.
-import { createSignal, For, Index, onCleanup, Show } from 'solid-js';
+import { createMemo, createSignal, For, Index, onCleanup, Show } from 'solid-js';
 import { FOLLOW_MARK } from '../../../src/core/follow-mark.ts';
 import { client, messageOf, request } from '../parts/api.ts';
 import { timeOfDay } from '../parts/format.ts';
-import { createPolled } from '../parts/polled.ts';
 import { Problem } from '../parts/problem.tsx';
-import { hostName } from '../store/host.ts';
+import { type Host, hostName } from '../store/host.ts';
 import { followBatch } from './follow.ts';
 import type { Line, Seen, Sequence } from './sequence.ts';
 import './follow.css';
 
-export function FollowBatch() {
-  const list = createPolled(
-    () => request('GET /api/v1/hosts'),
-    (last) => (last?.hosts.length ? 15_000 : 2_000),
-  );
-  const hosts = () => list.answer()?.hosts.filter(({ kind }) => kind === 'host') ?? [];
+export function FollowBatch(props: { hosts: readonly Host[] }) {
+  const hosts = createMemo(() => props.hosts.filter(({ kind }) => kind === 'host'));
   const [chosen, setChosen] = createSignal<string>();
-  const host = () => chosen() ?? (hosts().find(({ state }) => state === 'online') ?? hosts()[0])?.hostId ?? '';
+  const host = createMemo(
+    () => chosen() ?? (hosts().find(({ state }) => state === 'online') ?? hosts()[0])?.hostId ?? '',
+  );
   /** Brokers leave the hosts of a shard out of the list while it is down. */
   const ids = () => [...new Set([...hosts().map(({ hostId }) => hostId), host()])];
   const state = () => hosts().find(({ hostId }) => hostId === host())?.state ?? 'not listed';

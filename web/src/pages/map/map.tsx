@@ -94,7 +94,7 @@ export function SystemMap() {
       </Show>
       <section class="card map-follow">
         <h2>The way of one batch</h2>
-        <FollowBatch />
+        <FollowBatch hosts={system.hosts()} />
       </section>
     </>
   );
