@@ -5,9 +5,13 @@
 // Live data over QUIC in a real browser. All packets go through the test, which can lose them.
 import { createSocket, type Socket } from 'node:dgram';
 import type { AddressInfo } from 'node:net';
+import { fileURLToPath } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { build } from 'rolldown';
+import { packageRoot } from '../../src/actors/stores/package-root.ts';
+import type { Client } from '../../src/client/browser.ts';
 import { launchBrowser } from '../support/browser.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
 import { until } from '../support/until.ts';
@@ -100,6 +104,43 @@ test('the address can name the transport', async (context) => {
   assert.is(await transportOf(quic), 'webtransport');
   await until('rows arrive over the WebSocket', async () => (await lastRowOf(socket)) > 0, 30_000);
   assert.is(await transportOf(socket), 'websocket');
+  await Promise.all([quic.close(), socket.close()]);
+});
+
+/** The pages' own client, which the next test puts into a page. */
+declare const api: { readonly client: Client };
+
+test('PromQL and alerts continue over QUIC after the broker has died, and after the dashboard has', async ({
+  browser,
+  cluster,
+}) => {
+  const input = fileURLToPath(new URL('web/src/parts/api.ts', packageRoot));
+  const { output } = await build({ input, write: false, output: { format: 'iife', name: 'api' } });
+  // A real page would hide a broken stream, because it falls back to requests.
+  const page = await browser.newPage();
+  await page.goto(`${cluster.url}/api/v1/lanes?transport=webtransport`);
+  await page.evaluate(output[0].code);
+  const watched = await page.evaluateHandle(() => {
+    const seen = { atMs: 0, rules: [''], transports: [] as string[] };
+    api.client.watchPromql('time()').subscribe(({ atMs }) => (seen.atMs = atMs));
+    api.client.watchAlerts().subscribe(({ alerts }) => (seen.rules = alerts.map(({ rule }) => rule)));
+    api.client.status.subscribe(({ state, transport }) => state === 'live' && seen.transports.push(transport));
+    return seen;
+  });
+  await until('a result arrives', async () => (await watched.jsonValue()).atMs > 0, 30_000);
+  const rule = { method: 'PUT', headers: { 'Content-Type': 'application/json' }, body: '{"promql":"vector(1)"}' };
+  for (const name of ['broker-1', 'dashboard']) {
+    process.kill(await cluster.pid(name), 'SIGKILL');
+    const addRule = () => fetch(`${cluster.url}/api/v1/alerts/rules/${name}`, rule).catch(() => null);
+    await until(`${name} is back`, async () => (await addRule())?.ok === true, 60_000);
+    const backMs = Date.now();
+    async function areCurrent(): Promise<boolean> {
+      const { atMs, rules } = await watched.jsonValue();
+      return atMs > backMs && rules.includes(name);
+    }
+    await until(`both streams outlive ${name}`, areCurrent, 60_000);
+  }
+  assert.equal([...new Set((await watched.jsonValue()).transports)], ['webtransport']);
 });
 
 test.run();
