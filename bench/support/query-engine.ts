@@ -14,6 +14,7 @@ import type { ReduceRequest } from '../../src/core/compute/request.ts';
 import type { HostId } from '../../src/core/ids.ts';
 import { pack } from '../../src/core/series-codec.ts';
 import { finish } from '../../src/core/work.ts';
+import { createInspector } from '../../src/streams/inspector.ts';
 import { createRealClock } from '../../src/streams/real-clock.ts';
 import { ms, now, type Report, spreadOf } from './figures.ts';
 import { createFleet } from './fleet.ts';
@@ -71,7 +72,8 @@ export async function benchEngine(bench: QueryBench): Promise<void> {
     startMs: endMs - (RANGE_SECONDS - 1) * 1_000,
     endMs,
   });
-  const threads = createThreadPool({ clock: createRealClock() });
+  const clock = createRealClock();
+  const threads = createThreadPool({ id: 'pool', clock, inspector: createInspector({ clock }) });
   const QUERIES: readonly (readonly [string, ReducePool, ReduceRequest, typeof packed?])[] = [
     ['top 10 by average', threads, request('avg', ['host'], null, top10)],
     ['top 10 by p95', threads, request('p95', ['host'], null, top10)],

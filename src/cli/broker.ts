@@ -33,7 +33,7 @@ import type { ClusterId } from '../core/ids.ts';
 import { limits } from '../core/limits.ts';
 import { localAddress } from '../core/units.ts';
 import type { Clock } from '../streams/clock.ts';
-import { createInspector } from '../streams/inspector.ts';
+import { createInspector, type Inspector } from '../streams/inspector.ts';
 import { createRandom } from '../streams/random.ts';
 import { createRealClock, type RealClock } from '../streams/real-clock.ts';
 import type { Wire } from '../streams/wire.ts';
@@ -134,7 +134,7 @@ async function runBroker(values: Values): Promise<number> {
       ? { redis: (await import('./common/redis.ts')).redisOf(storage, { id, clock, random, inspector }) }
       : {};
   const withFaults = <In, Out>(dial: (address: string) => Wire<In, Out>) => faults?.wrapDial(dial) ?? dial;
-  const threads = createThreadPool({ clock, reduce: nativeReduce ?? reduce });
+  const threads = createThreadPool({ id: `${id}/pool`, clock, inspector, reduce: nativeReduce ?? reduce });
   const mainThread = watchMainThread({ self: id, identity, log, clock, warn });
   const broker = createBroker({
     id,
@@ -198,7 +198,7 @@ async function runBroker(values: Values): Promise<number> {
     metrics: () => prometheusText(broker, figures()),
     faultRoutes: faults?.routes ?? [],
   });
-  const figures = watchProcess(realClock, certificateExpiresMs, () => disk.free(directory), peers.pulses);
+  const figures = watchProcess(realClock, inspector, certificateExpiresMs, () => disk.free(directory), peers.pulses);
   const ownRows = reportOwnRows({
     self: id,
     broker,
@@ -239,11 +239,12 @@ const openOwnQueue = (disk: Disk, directory: string, clock: Clock) => ({
 /** Returns a function that reads the figures of this process. */
 function watchProcess(
   clock: RealClock,
+  inspector: Inspector,
   certificateExpiresMs: () => number | null,
   diskFreeBytes: () => number,
   received: Observable<unknown>,
 ) {
-  const pauses = watchPauses(clock, say);
+  const pauses = watchPauses(clock, say, (ms) => inspector.notePause(ms));
   let pulses = 0;
   received.subscribe(() => pulses++);
   const version = programVersion();

@@ -23,6 +23,7 @@ interface Machine {
   readonly state: string;
   readonly since: number;
   readonly term?: number;
+  readonly pauses?: readonly { readonly from: number; readonly to: number }[];
 }
 
 /** A time without answers. `to` is null while it lasts. */
@@ -69,8 +70,10 @@ export function withAnswer(past: Past | undefined, last: Machine, changes: reado
   const present = { at: last.since, event: '', from: UNKNOWN, to: last.state, term: last.term ?? 0 };
   if (!known.has(keyOf(present))) known.set(keyOf(present), present);
   const gaps = (past && hasRestarted ? withSilence(past) : past)?.gaps ?? [];
+  // A process forgets its pauses when it restarts.
+  const older = past?.last.pauses?.filter(({ from }) => from < (last.pauses?.[0]?.from ?? Infinity)) ?? [];
   return {
-    last,
+    last: older.length === 0 ? last : { ...last, pauses: [...older, ...(last.pauses ?? [])].slice(-KEPT) },
     seenAt: asked.from,
     transitions: [...known.values()].sort(byTime).slice(-KEPT),
     gaps: gaps.map(({ from, to }) => ({ from, to: to ?? Math.max(from, asked.to) })),

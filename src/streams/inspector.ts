@@ -22,6 +22,8 @@ export interface MachineSummary {
   readonly since: Millis;
   /** The term of a member of a Raft group. */
   readonly term?: number;
+  /** The last times in which the process of such a member stood still. */
+  readonly pauses?: readonly { readonly from: Millis; readonly to: Millis }[];
 }
 
 export interface MachineTransition {
@@ -75,11 +77,16 @@ export interface Inspector {
   readonly messages: MessageLog;
   /** The streams of the chart with this id. They wait for it if it does not run yet, and continue when it is started again. */
   follow(id: string): ChartStreams;
+  /** The process has stood still until now. Its charts cannot show that, and a dashboard that saw it may restart. */
+  notePause(ms: Millis): void;
   /** For runMachine() only. The chart is listed until its transitions complete. */
   register(id: string, kind: string, machine: AnyStateMachine, chart: InspectedChart): void;
 }
 
 export const TRANSITIONS_KEPT = 32;
+const PAUSES_KEPT = 10;
+/** A dashboard waits this long for an answer. */
+const PAUSE_MIN_MS = 2_000;
 
 interface Live {
   readonly id: string;
@@ -124,16 +131,11 @@ export function createInspector({ clock }: { readonly clock: Clock }): Inspector
   const live = new Map<string, Live>();
   const watchers = new Subject<Report>();
   const started = new Subject<Live>();
+  let pauses: MachineSummary['pauses'];
 
   function summary({ id, kind, machine, value, since, chart }: Live): MachineSummary {
-    return { id, kind, machine: machine.id, state: statePaths(value), since, ...withTerm(chart.snapshot.context) };
-  }
-
-  function matches(actor: Live, { kind, state, q }: MachineFilter): boolean {
-    if (kind !== undefined && actor.kind !== kind) return false;
-    const paths = statePaths(actor.value);
-    if (state !== undefined && !paths.split(',').some((path) => isWithin(path, state))) return false;
-    return q === undefined || actor.id.includes(q) || paths.includes(q);
+    const own = { id, kind, machine: machine.id, state: statePaths(value), since, ...withTerm(chart.snapshot.context) };
+    return kind === 'raft' && pauses ? { ...own, pauses } : own;
   }
 
   const stream = new Observable<Inspection>((subscriber) => {
@@ -231,6 +233,10 @@ export function createInspector({ clock }: { readonly clock: Clock }): Inspector
         transitions: runs.pipe(mergeMap(({ chart }) => chart.transitions)),
       };
     },
+    notePause(ms) {
+      const to = clock.now();
+      if (ms >= PAUSE_MIN_MS) pauses = [...(pauses ?? []), { from: to - Math.round(ms), to }].slice(-PAUSES_KEPT);
+    },
     register(id, kind, machine, chart) {
       const at = clock.now();
       const value: unknown = chart.snapshot.value;
@@ -245,6 +251,13 @@ export function createInspector({ clock }: { readonly clock: Clock }): Inspector
       started.next(actor);
     },
   };
+}
+
+function matches(actor: Live, { kind, state, q }: MachineFilter): boolean {
+  if (kind !== undefined && actor.kind !== kind) return false;
+  const paths = statePaths(actor.value);
+  if (state !== undefined && !paths.split(',').some((path) => isWithin(path, state))) return false;
+  return q === undefined || actor.id.includes(q) || paths.includes(q);
 }
 
 /** True if `state` is the leaf of the path or one of its ancestors, given by name or by path. */

@@ -106,11 +106,12 @@ test('the saved scenario has both faults, and passes', async ({ page }) => {
   assert.match(stdout, /crash leader.*pause leader.*passed/s);
 });
 
-test('a click opens the statechart of a part, or says that it has none', async ({ page }) => {
+test('a click opens the statechart of a part', async ({ page }) => {
   await leader(page).locator('[data-part]').click();
   await page.locator('.map-panel [data-state="leader.serving"][data-active]').waitFor();
   await part(page, 'pool').click();
-  assert.match(await page.locator('.map-panel').innerText(), /Threads.*has no statechart/s);
+  await page.locator('.map-panel [data-state="asleep"][data-active]').waitFor();
+  assert.match(await page.locator('.map-panel').innerText(), /Threads.*broker-1\/pool/s);
 });
 
 test('a batch is followed from its agent to this page', async ({ page }) => {

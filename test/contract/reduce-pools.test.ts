@@ -6,6 +6,8 @@ import { createInlinePool } from '../../src/actors/compute/reduce-pool.ts';
 import { createThreadPool } from '../../src/actors/compute/thread-pool.ts';
 import { reduce } from '../../src/core/compute/reduce.ts';
 import { limits } from '../../src/core/limits.ts';
+import type { Clock } from '../../src/streams/clock.ts';
+import { createInspector } from '../../src/streams/inspector.ts';
 import { createRealClock } from '../../src/streams/real-clock.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { until } from '../support/until.ts';
@@ -13,6 +15,7 @@ import obeying, { EXITS, WAITS } from '../support/reduce-worker.ts';
 import { emptyJob, reducePoolContract } from './reduce-pool-contract.ts';
 
 const worker = new URL(`../support/reduce-worker${extname(import.meta.url)}`, import.meta.url);
+const portsOn = (clock: Clock) => ({ id: 'b1/pool', clock, inspector: createInspector({ clock }) });
 
 reducePoolContract(
   'inline',
@@ -21,14 +24,14 @@ reducePoolContract(
 ).run();
 reducePoolContract(
   'threads',
-  () => createThreadPool({ clock: createRealClock(), threadsMax: 2 }),
-  () => createThreadPool({ clock: createRealClock(), threadsMax: 2, worker }),
+  () => createThreadPool({ ...portsOn(createRealClock()), threadsMax: 2 }),
+  () => createThreadPool({ ...portsOn(createRealClock()), threadsMax: 2, worker }),
 ).run();
 
 const threads = suite('reduce pool of threads');
 
 threads('a thread that exits is replaced, and queued jobs still run', async () => {
-  const pool = createThreadPool({ clock: createRealClock(), threadsMax: 1, worker });
+  const pool = createThreadPool({ ...portsOn(createRealClock()), threadsMax: 1, worker });
   const outcomes = await Promise.allSettled([EXITS, 1, 1].map((steps) => pool.run(emptyJob(steps))));
   assert.equal(
     outcomes.map(({ status }) => status),
@@ -40,7 +43,7 @@ threads('a thread that exits is replaced, and queued jobs still run', async () =
 });
 
 threads('the pool refuses jobs when too many are waiting', async () => {
-  const pool = createThreadPool({ clock: createRealClock(), threadsMax: 1, worker });
+  const pool = createThreadPool({ ...portsOn(createRealClock()), threadsMax: 1, worker });
   const gate = new SharedArrayBuffer(4);
   const first = pool.run(emptyJob(WAITS, [gate]));
   const waiting = Array.from({ length: limits.compute.waitingMax }, () => pool.run(emptyJob(1)));
@@ -56,7 +59,7 @@ threads('the pool refuses jobs when too many are waiting', async () => {
 
 threads('a thread starts with the first job, and ends when it is idle', async () => {
   const clock = createVirtualClock();
-  const pool = createThreadPool({ clock, threadsMax: 1, worker });
+  const pool = createThreadPool({ ...portsOn(clock), threadsMax: 1, worker });
   assert.is(pool.figures.threads, 0);
   await pool.run(emptyJob(1));
   assert.is(pool.figures.threads, 1);
@@ -68,7 +71,7 @@ threads('a thread starts with the first job, and ends when it is idle', async ()
 });
 
 threads('small jobs need no thread', async () => {
-  const pool = createThreadPool({ clock: createRealClock(), threadsMax: 1, worker, reduce: obeying });
+  const pool = createThreadPool({ ...portsOn(createRealClock()), threadsMax: 1, worker, reduce: obeying });
   const first = pool.run(emptyJob(1));
   assert.is(pool.figures.done, 1, 'done at once');
   await first;
@@ -78,7 +81,7 @@ threads('small jobs need no thread', async () => {
 
 threads('small jobs neither start the threads nor keep them', async () => {
   const clock = createVirtualClock();
-  const pool = createThreadPool({ clock, threadsMax: 1, worker, reduce: obeying });
+  const pool = createThreadPool({ ...portsOn(clock), threadsMax: 1, worker, reduce: obeying });
   const { inlineSamplesMax, inlineAtStartMax, idleMs } = limits.compute;
   /** A chunk of one column has 32 samples. */
   const jobOf = (samples: number) => ({
@@ -96,6 +99,17 @@ threads('small jobs neither start the threads nor keep them', async () => {
   }
   assert.is(pool.figures.threads, 0);
   await pool.close();
+});
+
+threads('if no thread can start, each job fails and tries anew, and the inspector shows that', async () => {
+  const ports = portsOn(createVirtualClock());
+  const pool = createThreadPool({ ...ports, threadsMax: 1, worker: new URL('missing.js', worker), reduce: obeying });
+  const headers = Int32Array.of(0, limits.compute.inlineAtStartMax);
+  const large = { ...emptyJob(1), headers, schemas: Int32Array.of(1, 0, 1) };
+  for (let round = 0; round < 2; round++) assert.match(await pool.run(large).then(() => '', String), /missing\.js/);
+  await pool.close();
+  const events = ports.inspector.machine(ports.id)?.transitions.map(({ event }) => event);
+  assert.equal(events, ['needed', 'failed', 'needed', 'failed', 'close']);
 });
 
 threads.run();

@@ -2,10 +2,13 @@
 import { setImmediate } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { createMachine } from 'xstate';
 import { keepLanes } from '../../src/actors/dashboard/lanes.ts';
 import type { MachinePorts } from '../../src/actors/dashboard/machines.ts';
 import { limits } from '../../src/core/limits.ts';
 import { isSilent, type Past } from '../../src/core/machine-past.ts';
+import { createInspector } from '../../src/streams/inspector.ts';
+import { runMachine } from '../../src/streams/run-machine.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 
 const leader = { id: 'b1/raft/control', kind: 'raft', machine: 'raft', state: 'leader.serving', since: 131 };
@@ -38,6 +41,20 @@ test('a broker that has forgotten its first transitions has not led since its st
 
 test('a leader is unknown once its address answers without it', async () => {
   assert.ok(isSilent(await laneAfter({ machines: [leader], transitions: [] }, { machines: [] })));
+});
+
+test('a new dashboard learns the last ten long pauses from the broker', async () => {
+  const clock = createVirtualClock();
+  const inspector = createInspector({ clock });
+  runMachine(createMachine({}), { id: leader.id, kind: 'raft', input: undefined, clock, inspector, onEffect() {} });
+  for (let round = 0; round < 12; round++) {
+    clock.advance(10_000);
+    inspector.notePause(5_000);
+    inspector.notePause(200);
+  }
+  const { last } = await laneAfter({ machines: inspector.machines(), transitions: [] });
+  assert.is(last.pauses?.length, 10);
+  assert.equal(last.pauses?.at(-1), { from: clock.now() - 5_000, to: clock.now() });
 });
 
 test.run();

@@ -49,6 +49,15 @@ test('a leader does not lead while it is frozen, also if no request has failed',
   assert.equal(lane(id, [freeze]), ['1 leader.serving', '12 unknown', '20 leader.serving']);
 });
 
+test('a leader without a successor does not lead in a pause that only it remembers, also after its restart', () => {
+  const { answer, lane } = watching();
+  for (const at of [30, 35]) answer(at, [{ ...leader, pauses: [{ from: 3, to: 8 }] }]);
+  const drawn = ['1 leader.serving', '3 unknown', '8 leader.serving'];
+  assert.equal(lane(), drawn);
+  answer(50, [{ ...leader, state: 'follower', since: 40 }]);
+  assert.equal(lane(), [...drawn, '40 follower']);
+});
+
 test('a leader is replaced once a later term of its group has a leader, also if nobody saw it freeze', () => {
   const { answer, lane } = watching();
   const successor = { ...leader, id: 'b2/raft/control', since: 15, term: 2 };

@@ -63,7 +63,12 @@ test('a long pause at the start does not hide a shorter one with another cause',
 
 const clock = createRealClock();
 let onLine = (_line: string): void => {};
-watchPauses(clock, (line) => onLine(line));
+const lengths: number[] = [];
+watchPauses(
+  clock,
+  (line) => onLine(line),
+  (ms) => lengths.push(ms),
+);
 const later = (ms: number) => new Promise<void>((resolve) => clock.after(ms, resolve));
 const block = (ms: number) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 
@@ -84,6 +89,7 @@ test('in a real event loop, a long turn names its work and its collections', asy
   ticking.cancel();
   for (const part of ['rules', 'snapshots', 'garbage_collection']) assert.match(line, new RegExp(`${part} \\d+ ms`));
   assert.is(currentActivity(), 'other');
+  assert.ok(lengths.some((ms) => line.includes(`paused for ${Math.round(ms)} ms`)));
 });
 
 test('work keeps its name in later turns', async () => {

@@ -1,4 +1,4 @@
-// Runs the jobs of queries in a piscina pool. The pool starts with the first large job, and is destroyed some time after the last one.
+// Runs the jobs of queries in a piscina pool. machines/thread-pool.ts decides when it starts and ends.
 //
 // With `minThreads: 0`, piscina does not replace a thread that dies while jobs are queued, and the jobs hang. So the pool always has at
 // least one thread, and is destroyed as a whole when idle or when a thread fails to start.
@@ -11,7 +11,10 @@ import type { Job, Reduce, Reduced } from '../../core/compute/job.ts';
 import { CHUNK_ROWS } from '../../core/compute/slab.ts';
 import { VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
+import { type ThreadPoolEffect, type ThreadPoolEvent, threadPoolMachine } from '../../machines/thread-pool.ts';
+import type { Clock } from '../../streams/clock.ts';
+import type { Inspector } from '../../streams/inspector.ts';
+import { runMachine } from '../../streams/run-machine.ts';
 import { reduceFailed, type ReducePool, poolClosed } from './reduce-pool.ts';
 
 const { waitingMax, idleMs, inlineSamplesMax, inlineAtStartMax, startSamplesMin } = limits.compute;
@@ -50,7 +53,9 @@ function samplesOf({ headers, schemas }: Job): number {
 }
 
 export interface ThreadPoolPorts {
+  readonly id: string;
   readonly clock: Clock;
+  readonly inspector: Inspector;
   /** Runs small jobs on the calling thread. Without it threads run all of them. */
   readonly reduce?: Reduce;
   /** By default the number of cores minus one, which is left for the main thread. */
@@ -62,16 +67,28 @@ export interface ThreadPoolPorts {
 export function createThreadPool(ports: ThreadPoolPorts): ReducePool {
   const { clock, reduce, threadsMax = Math.max(1, availableParallelism() - 1), worker = ownWorker } = ports;
   let pool: Promise<Piscina> | null = null;
-  let threads = () => 0;
-  let idle: Timer | null = null;
-  let isReady = false;
-  let isClosed = false;
+  let loaded: Piscina | null = null;
+  /** Why the threads have failed. Piscina tells the jobs that waited only that it was destroyed. */
+  let failure: unknown;
+  let destroyed: Promise<void> | undefined;
   let [running, done, failed, refused, seconds] = [0, 0, 0, 0, 0];
+  const chart = runMachine<typeof threadPoolMachine, ThreadPoolEffect>(threadPoolMachine, {
+    id: ports.id,
+    kind: 'pool',
+    input: undefined,
+    clock,
+    inspector: ports.inspector,
+    timerFields: () => ({ running }),
+    onEffect: ({ type }) => (type === 'start' ? void start() : destroy()),
+  });
+  const send = (type: ThreadPoolEvent['type']): void => chart.send({ type, running, at: clock.monotonic() });
+  const isClosed = (): boolean => chart.snapshot.matches('closed');
+  const isReady = (): boolean => chart.snapshot.hasTag('ready');
 
-  async function start(): Promise<Piscina> {
+  async function load(): Promise<Piscina> {
     // Loaded on first use to keep the start of a broker fast.
     const { Piscina: Threads } = await import('piscina');
-    const started = new Threads({
+    return new Threads({
       filename: worker.href,
       execArgv,
       recordTiming: false,
@@ -79,73 +96,70 @@ export function createThreadPool(ports: ThreadPoolPorts): ReducePool {
       maxThreads: threadsMax,
       idleTimeout: idleMs,
     });
-    // A thread without a job has failed, probably at its start. Queued jobs would wait forever.
-    started.on('error', () => void end());
-    threads = () => started.threads.length;
-    // If the pool fails to start, the next job that needs a thread reports the error.
-    if (reduce !== undefined)
-      started.run(EMPTY_JOB).then(
-        () => (isReady = true),
-        () => {},
-      );
-    return started;
   }
 
-  async function end(): Promise<void> {
-    const ending = pool;
+  async function start(): Promise<void> {
+    const own = load();
+    pool = own;
+    failure = undefined;
+    function fail(error: unknown): void {
+      // A pool that was destroyed must not speak for its successor.
+      if (pool !== own) return;
+      failure = error;
+      send('failed');
+    }
+    try {
+      const started = await own;
+      if (pool === own) loaded = started;
+      // A thread without a job has failed, probably at its start. Queued jobs would wait forever.
+      started.on('error', fail);
+      if (reduce !== undefined) await started.run(EMPTY_JOB);
+      if (pool === own) send('ready');
+    } catch (error) {
+      fail(error);
+    }
+  }
+
+  function destroy(): void {
+    destroyed = pool?.catch(() => null).then((started) => started?.destroy());
     pool = null;
-    isReady = false;
-    threads = () => 0;
-    const started = await ending?.catch(() => null);
-    await started?.destroy();
-  }
-
-  /** A small job may be on a thread. Its end starts the timer again. */
-  function endIfIdle(): void {
-    idle = null;
-    if (running === 0) void end();
+    loaded = null;
   }
 
   return {
     async run(job) {
-      if (isClosed) throw poolClosed();
+      if (isClosed()) throw poolClosed();
       if (running >= threadsMax + waitingMax) {
         refused++;
         const message = `too many queries: ${running} are already running or waiting; try again later`;
         throw new VedetteError('RESOURCE_EXHAUSTED', message, { retryAfterMs: 1_000 });
       }
       const samples = samplesOf(job);
-      const needsThreads = reduce === undefined || samples > startSamplesMin;
-      if (needsThreads) {
-        idle?.cancel();
-        idle = null;
-      }
       running++;
+      if (reduce === undefined || samples > startSamplesMin) send('needed');
       const began = clock.monotonic();
+      const isInline = reduce !== undefined && samples <= (isReady() ? inlineSamplesMax : inlineAtStartMax);
       try {
-        if (needsThreads) pool ??= start();
-        const isInline = reduce !== undefined && samples <= (isReady ? inlineSamplesMax : inlineAtStartMax);
-        const reduced: Reduced = isInline ? reduce(job) : await (await (pool ??= start())).run(job);
+        const reduced: Reduced = isInline ? reduce(job) : await (await (pool as Promise<Piscina>)).run(job);
         done++;
         seconds += (clock.monotonic() - began) / 1_000;
         return reduced;
       } catch (error) {
         failed++;
         // If the pool could not be started, the next job tries again.
-        if (threads() === 0) void end();
-        throw isClosed ? poolClosed() : reduceFailed(error);
+        if (loaded?.threads.length === 0) send('failed');
+        throw isClosed() ? poolClosed() : reduceFailed(isInline ? error : (failure ?? error));
       } finally {
         running--;
-        if (running === 0 && pool !== null && !isClosed) idle ??= clock.after(idleMs, endIfIdle);
+        if (running === 0 && pool !== null) send('quiet');
       }
     },
     get figures() {
-      return { threads: threads(), running, done, failed, refused, seconds };
+      return { threads: loaded?.threads.length ?? 0, running, done, failed, refused, seconds };
     },
     async close() {
-      isClosed = true;
-      idle?.cancel();
-      await end();
+      send('close');
+      await destroyed;
     },
   };
 }

@@ -94,7 +94,11 @@ function partsOf(turn: Span, named: readonly NamedSpan[], collections: readonly 
 }
 
 /** @param clock has the timers of the process. */
-export function watchPauses(clock: RealClock, say: (message: string) => void): PauseTotals {
+export function watchPauses(
+  clock: RealClock,
+  say: (message: string) => void,
+  paused?: (ms: Millis) => void,
+): PauseTotals {
   const record = new PauseRecord();
   const readTimes = openThreadTimes();
   const collections = watchCollections();
@@ -107,6 +111,7 @@ export function watchPauses(clock: RealClock, say: (message: string) => void): P
   function report(turn: Span, ms: Millis, named: readonly NamedSpan[], before: ThreadTimes): void {
     const runningMs = Math.min(ms, times.runningMs - before.runningMs);
     const waitingMs = Math.min(ms - runningMs, times.waitingMs - before.waitingMs);
+    paused?.(ms);
     clock.after(REPORTED_AFTER_MS, () => {
       const line = record.add({ ms, parts: partsOf(turn, named, collections), runningMs, waitingMs }, turn.to);
       if (line !== null) say(line);

@@ -5,11 +5,13 @@ import { count, text, texts, time } from './common-schemas.ts';
 const complete = z.boolean().describe('False if a process did not answer, or there were too many to ask.');
 
 const term = count.exactOptional().describe('The term of a member of a Raft group.');
+const pause = z.object({ from: time, to: time });
 const machine = z.object({ id: text, kind: text, machine: text.describe('The name of its chart.') });
 const MachineSummary = machine.extend({
   state: text.describe('The path of the active state, such as `leader.serving`, or several with commas.'),
   since: time,
   term,
+  pauses: z.array(pause).exactOptional().describe('The last times in which the broker of a Raft member stood still.'),
 });
 
 const Transition = z.object({

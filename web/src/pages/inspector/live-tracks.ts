@@ -65,7 +65,7 @@ export function trackOf(
 ): Track {
   // A short freeze only delays an answer, but `vedette up` knows of it.
   const freezes = faults.filter(({ kind, on }) => kind === 'frozen' && on.includes(processOf(last.id)));
-  const all = withReplacements(changesWithGaps(transitions, [...gaps, ...freezes]), victories);
+  const all = withReplacements(changesWithGaps(transitions, [...gaps, ...freezes, ...(last.pauses ?? [])]), victories);
   const track = { ...last, state: all.at(-1)?.to ?? last.state, since: all.at(-1)?.at ?? last.since, transitions: all };
   const versionOf = (one: Track): string =>
     [one.state, one.since, one.term, one.transitions.length, one.transitions.at(-1)?.event].join();

@@ -16,6 +16,7 @@ const CHARTS: Readonly<Record<string, readonly RegExp[]>> = {
   agents: [/^agent\/[^/]+$/, /^[^/]+\/host\/(?!vedette\/)/],
   broker: [/\/raft\/control$/, /^[^/]+\/(broker|memory|overload|pace|peer\/.*)$/, /^[^/]+\/raft\//],
   redis: [/^[^/]+\/storage/, /^[^/]+\/writer\//],
+  pool: [/^(?!agent\/)[^/]+\/pool$/],
   dashboard: [/^dashboard\/stream\//, /^up\/dashboard$/],
   subscribers: [/^dashboard\/subscription\//],
 };
@@ -80,12 +81,6 @@ export function PartPanel(props: { id: string; part: Part }) {
           )}
         </Index>
       </dl>
-      <Show when={props.id === 'pool'}>
-        <p>
-          The pool has no statechart. Each broker starts threads for large rankings and aggregates, and computes small
-          ones at once.
-        </p>
-      </Show>
       <Show when={props.part.tone === 'absent'}>
         <p>
           Brokers can copy every row to Redis, for other programs to read. Give each broker the flag{' '}
@@ -93,7 +88,7 @@ export function PartPanel(props: { id: string; part: Part }) {
           <ManualLink page="redis" />
         </p>
       </Show>
-      <Show when={props.id !== 'pool' && props.part.tone !== 'absent'}>
+      <Show when={props.part.tone !== 'absent'}>
         <Charts id={props.id} />
       </Show>
     </section>
