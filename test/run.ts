@@ -39,6 +39,8 @@ const KILL_DELAY_MS = 1_000;
 /** Children of a process may keep its output open after it has exited. The runner does not wait for them. */
 const OUTPUT_GRACE_MS = 1_000;
 const GIST_LENGTH = 800;
+/** Node.js 22 or later, for the simulations. With 24, they take a third less time than with 20. */
+const SIMULATION_NODE = process.env['VEDETTE_SIMULATION_NODE'];
 /** By default, a simulation spends up to half of its processor time on optimizing code and collecting garbage. */
 const SIMULATION_FLAGS = [
   '--max-inlined-bytecode-size-cumulative=100',
@@ -48,7 +50,7 @@ const SIMULATION_FLAGS = [
   // No core is free for helper threads.
   '--single-threaded',
   // Node.js 20 optimizes lukewarm code too soon. Later versions have a cheaper compiler for it, and refuse this flag.
-  ...(process.version.startsWith('v20.') ? ['--interrupt-budget=500000'] : []),
+  ...(process.version.startsWith('v20.') && !SIMULATION_NODE ? ['--interrupt-budget=500000'] : []),
 ];
 
 type PlannedFile = TestFile & Job;
@@ -123,7 +125,8 @@ function environmentOf(file: TestFile): NodeJS.ProcessEnv {
 
 /** @param busyUntil for a file that gets only spare time: resolves when the other jobs have ended. Its timeout begins then. */
 function runProcess(file: TestFile, busyUntil?: Promise<unknown>): Promise<End> {
-  const child = spawn(process.execPath, nodeArguments(file), {
+  const node = (isSimulation(file) && SIMULATION_NODE) || process.execPath;
+  const child = spawn(node, nodeArguments(file), {
     cwd: root,
     stdio: ['ignore', 'pipe', 'pipe'],
     env: environmentOf(file),
