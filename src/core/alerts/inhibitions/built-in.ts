@@ -283,7 +283,7 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
       'a client that fails, such as a check, a site or a replica',
       'the lesser alerts about its server',
       [],
-      'These are errors in its log, queries that hang, a less urgent failure of its unit, and a later listener-gone. A warning must not stand for an urgent alert.',
+      'These are errors in its log, queries that hang if the client’s port does, a less urgent failure of its unit, and a later listener-gone. A warning must not stand for an urgent alert.',
     ),
     source: (alert, rule) => (!isAboutCheck(rule) || meansDown(rule) ? needs(alert, rule) : []),
     target: (alert, rule) =>
@@ -294,8 +294,10 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
       if (repeatsDown(target, source, ruleOf)) return true;
       if (!isSameOutage(source, target)) return false;
       if (ruleOf(target)?.isSymptom) return goesFirst(source, target, ruleOf);
-      if (!isAboutCheck(ruleOf(source)) && !ruleOf(source)?.isSymptom && !isStuckPort(ruleOf(source))) return false;
-      return rankOf(source.severity) < rankOf(target.severity);
+      const isLesser = rankOf(source.severity) < rankOf(target.severity);
+      // Only a hanging port is surely a client. Others may be tied to a server by a connection without an owner.
+      if (isStuckServer(ruleOf(target))) return isLesser && isStuckPort(ruleOf(source));
+      return isLesser && (isAboutCheck(ruleOf(source)) || ruleOf(source)?.isSymptom === true);
     },
   },
   'same-thing': {
