@@ -39,7 +39,7 @@ const KILL_DELAY_MS = 1_000;
 /** Children of a process may keep its output open after it has exited. The runner does not wait for them. */
 const OUTPUT_GRACE_MS = 1_000;
 const GIST_LENGTH = 800;
-/** Node.js 22 or later, for the simulations. With 24, they take a third less time than with 20. */
+/** Node.js 22 or later, for the simulations. With 24, sim/waits takes 30 % less processor time than with 20. */
 const SIMULATION_NODE = process.env['VEDETTE_SIMULATION_NODE'];
 /** By default, a simulation spends up to half of its processor time on optimizing code and collecting garbage. */
 const SIMULATION_FLAGS = [

@@ -238,7 +238,7 @@ test('an alert does not get the waits of Docker, which holds the ports of all co
   const { fail, call, sent } = await started();
   await call('alerts/rules/slow', { promql: 'system_network_port_waiting > 0', for: '10s' });
   const ofDocker = [sockets('docker', '', 80, { answer: 1 }), sockets('docker', '172.17.0.8', 80, { answer: 1 })];
-  await fail({ lb: ofDocker, 'web-1': ofDocker.map((one) => ({ ...one, owner: { [USER_NAME]: 'root' } })) });
+  await fail({ 'web-1': ofDocker, lb: ofDocker.map((one) => ({ ...one, owner: { [USER_NAME]: 'root' } })) });
   assert.equal(
     sent.map(({ waitsFor }) => waitsFor),
     [undefined, undefined, undefined],

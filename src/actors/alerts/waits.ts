@@ -14,7 +14,7 @@ import { limits } from '../../core/limits.ts';
 import { CONTAINER_NAME, PROGRAM_NAME, UNIT_NAME } from '../../core/programs/program.ts';
 import { stepsBetween } from '../../core/promql/samples.ts';
 import { type Fleet, followCheck, type Following, followProgram, type Hop, serverAt } from '../../core/waits/follow.ts';
-import { type HostWaits, hostWaitsOf, OF_USER, waitsQuery } from '../../core/waits/host-waits.ts';
+import { type HostWaits, hostWaitsOf, waitsQuery } from '../../core/waits/host-waits.ts';
 import { describeChain } from '../../core/waits/sentence.ts';
 import type { FoundWaits } from '../../core/waits/waited.ts';
 import type { PromqlRange } from '../promql/promql.ts';
@@ -55,9 +55,9 @@ function* fromAlert(fleet: Fleet, alert: AgreedAlert): Following<Chain> {
   const seen = yield host;
   if (seen === null) return null;
   const owners = ports.map((port) => serverAt(fleet, host, '', port, seen).program.name);
-  // Many programs run as root. The port of a container belongs to a proxy, which also serves other containers.
+  // The port of a container belongs to a proxy, which also serves other containers.
   const isContainer = alert.ties?.things.some((thing) => thing.startsWith('container '));
-  const all = [...names, ...owners.filter((name) => !isContainer && name !== `${OF_USER}root`)];
+  const all = isContainer ? names : [...names, ...owners];
   const waiting = seen.waits.filter(({ address, program }) => address !== '' && all.includes(program.name));
   const program = waiting[0]?.program;
   if (program === undefined || waiting.some((wait) => wait.program.name !== program.name)) return null;

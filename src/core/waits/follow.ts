@@ -9,7 +9,7 @@ import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { serviceNamed } from '../services/catalog.ts';
 import type { HostService, ServiceList } from '../services/host-service.ts';
-import type { HostWaits, Program, Wait } from './host-waits.ts';
+import { type HostWaits, OF_USER, type Program, type Wait } from './host-waits.ts';
 import { OTHER_PEERS } from './series.ts';
 
 export interface Fleet {
@@ -57,6 +57,8 @@ const { hopsMax, programsMax } = limits.connections;
 const SLACK_MS = 6_000;
 /** A wait that only one scan has seen may be a single slow answer. */
 const LASTING_MS = 3_000;
+/** Docker holds the ports of all containers, and many programs run as root. So their waits may be those of any other port. */
+const SHARED_NAMES = ['docker.service', `${OF_USER}root`];
 const UNKNOWN: Program = { name: '', isSure: false };
 
 const atPort = (seen: HostWaits | null, port: number): Wait[] =>
@@ -97,8 +99,7 @@ function* fromProgram(walk: Walk, from: Side, seen: HostWaits, path: readonly Ho
     path.some(({ to }) => to.port === port && to.host === hostOf(walk, host, address));
   // With a guessed name, a wait for an earlier hop is likely to be that of another program.
   const own = current.filter((wait) => wait.program.name === program.name && (program.isSure || !isOnPath(wait)));
-  // Docker holds the published ports of all containers, so its waits may be those of any other port.
-  if (own.length > 0 && program.name === 'docker.service') return null;
+  if (own.length > 0 && SHARED_NAMES.includes(program.name)) return null;
   const chains: (readonly Hop[])[] = [];
   for (const wait of own.toSorted((a, b) => a.sinceMs - b.sinceMs)) {
     const chain = isOnPath(wait) ? null : yield* alongWait(walk, from, wait, path);
