@@ -32,6 +32,7 @@ const BENCHES: Readonly<Record<string, string>> = {
   'node-metrics': "processor time for node_exporter's series, in the agent and in node_exporter",
   idle: 'memory and processor time of a small server, and of the command line',
   'small-fleet': 'memory of that server after two days with ten agents',
+  'large-fleet': 'processor time of the rules, and bytes of the first page, with 10,000 hosts',
   culprits: 'whether Explain names real faults, and nothing on a quiet host',
   // These are last, because they fail without root, and a failure stops the run.
   containers: 'memory and processor time of an agent beside 30 containers',
@@ -134,6 +135,7 @@ const OWN_FLAGS: Readonly<Record<string, Flags>> = {
     ...{ hours: EXPORTER_FLAGS.hours, port: EXPORTER_FLAGS.port, keep: DAY_FLAGS.keep },
   },
   'small-fleet': { agents: AGENT_FLAGS.agents, days: EXPORTER_FLAGS.days },
+  'large-fleet': { hosts: CLUSTER_FLAGS.hosts, port: EXPORTER_FLAGS.port },
   culprits: CULPRIT_FLAGS,
   containers: CONTAINER_FLAGS,
   outages: OUTAGE_FLAGS,

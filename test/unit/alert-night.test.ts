@@ -25,16 +25,20 @@ interface Night {
   /** Runs between each query and its answer. */
   readonly meanwhile?: (clock: ClockView) => unknown;
   readonly evidence?: Evidence;
+  /** The brokers are overloaded, and a host falls offline at this minute. */
+  readonly offlineAt?: number;
 }
 
 /** The minutes at which alerts were first recorded as firing, which is when receivers are notified. */
 async function night(ruleFields: object, options: Night): Promise<number[]> {
-  const { valueAt, minutes, isGone, silences, meanwhile, evidence = NO_SAMPLES } = options;
+  const { valueAt, minutes, isGone, silences, meanwhile, offlineAt, evidence = NO_SAMPLES } = options;
   const time = createVirtualClock({ startMs: 1_700_000_000_000 });
   const clock = createClockView(time);
   const began = clock.now();
   const minute = () => (clock.now() - began) / 60_000;
-  const rule = parseRule('busy', ruleFields);
+  const rules = new Map([['busy', parseRule('busy', ruleFields)]]);
+  if (offlineAt !== undefined)
+    rules.set('offline', parseRule('offline', { metric: 'vedette.host.offline', threshold: 0.5 }));
   const log = createAlertLog();
   const fired = new Map<number, number>();
   let index = 0;
@@ -45,14 +49,17 @@ async function night(ruleFields: object, options: Night): Promise<number[]> {
     excuses: { refresh() {}, isExcused: () => false, mayLackRows: () => false },
     readings: {
       refresh: () => Promise.resolve(),
-      async read() {
+      async read({ name }) {
+        if (name === 'offline')
+          return { values: new Map([['db-1', Number(minute() >= (offlineAt ?? 0))]]), isGone: () => false };
         const value = valueAt(minute());
         const values = new Map(value === null ? [] : [['web-1', value]]);
         await meanwhile?.(clock);
         return { values, isGone: () => isGone?.(minute()) ?? false };
       },
     },
-    rules: () => new Map([['busy', rule]]),
+    rules: () => rules,
+    isStrained: () => offlineAt !== undefined,
     router: () => routerWithoutReceivers(clock, silences),
     evidence,
     recorded: () => log.active,
@@ -86,6 +93,13 @@ test('a noisy value near its threshold alerts once, not forty times', async () =
   assert.is(fired.length, 1, `it fired after ${fired.join(', ')} minutes`);
   const without = await night({ ...BUSY, recover: 0.9, for: '1m' }, { valueAt, minutes: 480 });
   assert.ok(without.length >= 39, `without a threshold to recover, it fired ${without.length} times`);
+});
+
+test('on overloaded brokers, slow rules rest and still fire, and an offline host does not wait for them', async () => {
+  let queries = 0;
+  const meanwhile = (clock: ClockView) => sleep(clock, 60_000).then(() => queries++);
+  assert.equal(await night(BUSY, { valueAt: () => 0.95, minutes: 8, meanwhile, offlineAt: 0.8 }), [0, 3]);
+  assert.is(queries, 6);
 });
 
 test('values that cannot be read do not end an alert; a deleted host does', async () => {

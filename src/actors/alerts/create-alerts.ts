@@ -126,6 +126,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     },
     evidence: createEvidence(context),
     recordsUnknown: () => hasFeature('release-0.5'),
+    isStrained: () => ports.trouble().isLagging,
     recordedMs: () => state.alerts.changedMs,
   });
   const notifier = createNotifier({

@@ -4,7 +4,7 @@
 //   every 3 s:  rules that are due ─▶ readings ─▶ statecharts ─▶ those whose state differs from the recorded one ─▶ control group
 //
 // The rules of Prometheus are read beside the rounds, so that slow or many queries cannot delay the built-in rules. The end of the next
-// round records their results.
+// round records their results. The same holds for other queries once they are slow (query-turns.ts).
 //
 // Invariants
 //   1. The recorded state decides. Notifications follow from it (notifier.ts), never from a statechart.
@@ -13,7 +13,7 @@
 //   4. While an alert waits for its `for`, every round is recorded. So a new leader knows until when it was observed.
 
 import { type Alert, alertKey, type AgreedAlert, isFromPrometheus } from '../../core/alerts/alert-log.ts';
-import { RULE_FAILING_METRIC } from '../../core/alerts/built-in.ts';
+import { isBuiltInMetric, RULE_FAILING_METRIC } from '../../core/alerts/built-in.ts';
 import { hostOf } from '../../core/alerts/findings.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { createSchedule } from '../../core/alerts/schedule.ts';
@@ -34,6 +34,7 @@ import { createRuleRunner, type RuleRuns } from '../promql/rule-runs.ts';
 import { ALERT_UNITS, type ApplyPorts, applyRule } from './apply-reading.ts';
 import type { AlertContext } from './context.ts';
 import { tellsOfOverload } from './excuses.ts';
+import { createQueryTurns } from './query-turns.ts';
 import type { Readings } from './readings.ts';
 import { isRoutedAlike, type Router } from './routing-fields.ts';
 import type { WatchedAlert, WatchPorts } from './watched-alert.ts';
@@ -47,9 +48,14 @@ export interface EvaluatorPorts
   readonly router: () => Router;
   /** True with the format `release-0.5`. */
   readonly recordsUnknown?: () => boolean;
+  /** True if the work of some broker waits. */
+  readonly isStrained?: () => boolean;
 }
 
 const { readConcurrency, everyMs, activeMax, entryLengthMax, prometheus, reasonEveryMs } = limits.alerts;
+
+const needsQueries = ({ metric, prometheus: group }: Rule): boolean =>
+  group === null && (!isBuiltInMetric(metric) || /\.rule\.|_change$/.test(metric));
 
 const stateOf = (phase: AlertPhase): Alert['state'] => (phase === 'inactive' ? 'ended' : phase);
 
@@ -126,6 +132,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
   const watched = new Map<string, WatchedAlert>();
   const byRule = new Map<string, Set<WatchedAlert>>();
   const schedule = createSchedule();
+  const turns = createQueryTurns(clock, () => ports.isStrained?.() === true);
   const hasRoom = createRoomCheck(watched, ports);
   const runner = createRuleRunner({
     ...ports,
@@ -135,7 +142,6 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
   });
   const beginEvaluation = unlessBusy(evaluate);
   let wasLeading = false;
-  let isReadingPrometheus = false;
 
   function watch(rule: string, subject: string, before: AgreedAlert | null): WatchedAlert {
     const alert = watchAlert(ports, { rule, subject }, before);
@@ -158,27 +164,23 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
     alertOf: (key) => watched.get(key),
     alertsOf: ({ name }) => byRule.get(name) ?? [],
     begin: (rule, subject, owner) => (hasRoom(rule, owner) ? watch(rule.name, subject, null) : undefined),
-    intervalOf: schedule.intervalOf,
+    intervalOf: (rule) => schedule.intervalOf(rule) + (needsQueries(rule) ? turns.delayMs() : 0),
   };
 
   const isDue = (rule: Rule): boolean => rule.prometheus === null && schedule.take(rule, clock.monotonic());
 
-  const evaluateRule = (rule: Rule): Promise<void> =>
-    runner.run(rule, clock.now(), async () => {
+  async function evaluateRule(rule: Rule): Promise<void> {
+    if (!applying.isActive()) return;
+    await runner.run(rule, clock.now(), async () => {
       const problem = await applyRule(applying, rule);
       if (problem !== undefined) throw new VedetteError('RESOURCE_EXHAUSTED', problem);
     });
-
-  function readPrometheusRules(rules: ReadonlyMap<string, Rule>): void {
-    if (isReadingPrometheus) return;
-    isReadingPrometheus = true;
-    const due = schedule.takeFromPrometheus(rules.values(), clock.monotonic());
-    void forEachConcurrently(due, prometheus.atOnce, async (rule) => {
-      if (wasLeading) await evaluateRule(rule);
-    }).finally(() => {
-      isReadingPrometheus = false;
-    });
   }
+
+  const readPrometheusRules = unlessBusy((rules: ReadonlyMap<string, Rule>) => {
+    const due = schedule.takeFromPrometheus(rules.values(), clock.monotonic());
+    return forEachConcurrently(due, prometheus.atOnce, evaluateRule);
+  });
 
   async function evaluate(): Promise<void> {
     const rules = ports.rules();
@@ -190,11 +192,14 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
       if (isLeading()) await finishRound(rules, ({ facts }) => facts.rule === overloadRule.name);
     }
     readPrometheusRules(inUse);
-    await readings.refresh();
-    // In parallel, so that neither the timeouts of a dead broker nor the round trips of a slow link add up.
-    await forEachConcurrently([...inUse.values()].filter(isDue), readConcurrency, async (rule) => {
-      if (isLeading()) await evaluateRule(rule);
-    });
+    const mayQuery = turns.isFree();
+    await readings.refresh(mayQuery);
+    const due = [...inUse.values()].filter((rule) => (mayQuery || !needsQueries(rule)) && isDue(rule));
+    const others = due.filter((rule) => !needsQueries(rule));
+    await Promise.all([
+      forEachConcurrently(others, readConcurrency, evaluateRule),
+      mayQuery ? turns.run(due.filter(needsQueries), evaluateRule) : undefined,
+    ]);
     if (isLeading()) await finishRound(rules, () => true);
   }
 
@@ -213,7 +218,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
       const before = recorded().get(alertKey(alert.facts));
       const rule = rules.get(alert.facts.rule);
       if (rule?.off !== false || isEndedByPerson(alert, before)) machine.send({ type: 'gone', at });
-      else settleTimes(alert, clock, schedule.intervalOf(rule));
+      else settleTimes(alert, clock, applying.intervalOf(rule));
       machine.send({ type: router.isSilenced(alert.facts, before) ? 'silenced' : 'unsilenced', at });
       noteAcknowledgement(alert, before, at);
       const state = stateOf(phaseOfAlert(alert));

@@ -26,8 +26,8 @@ const { patternsMax } = limits.queries;
 
 /** The jobs of a leaving node, and those with its name in the label `node`, neither fail nor fall silent: they end. */
 function withLeavingNodes(hosts: readonly HostAnswer[]): readonly HostAnswer[] {
+  if (!hosts.some(({ labels }) => labels[LEAVING_LABEL] !== undefined)) return hosts;
   const nodes = new Set<string | undefined>(hosts.flatMap(({ labels }) => labels[LEAVING_LABEL] ?? []));
-  if (nodes.size === 0) return hosts;
   return hosts.map((host) => ({
     ...host,
     // The leader of its shard may not have removed it yet.
@@ -66,7 +66,9 @@ export function createHostList(ports: Pick<AlertContext, 'pool' | 'clock' | 'war
       try {
         const answer = await fetchHosts([]);
         const all = withLeavingNodes(answer.hosts);
-        hosts = new Map(all.flatMap((host) => (host.state === 'removed' ? [] : [[host.hostId, host]])));
+        const listed = new Map<string, HostAnswer>();
+        for (const host of all) if (host.state !== 'removed') listed.set(host.hostId, host);
+        hosts = listed;
         removed = all.filter(({ state }) => state === 'removed');
         [isComplete, failure] = [answer.complete, null];
         report(answer.reason);

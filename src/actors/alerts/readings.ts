@@ -20,7 +20,7 @@ import { type EarlierPorts, skipEarlierTroubles } from './earlier-troubles.ts';
 import { createHostList, type HostList } from './host-list.ts';
 import { createPrometheusReading } from './prometheus-reading.ts';
 import { promqlValues } from './promql-values.ts';
-import { isReadBySeries, lastRange, ownerOf, screenedSamples } from './rule-samples.ts';
+import { isReadBySeries, lastRange, ownerOf, screenedSamples, screenOf } from './rule-samples.ts';
 import { createSeriesDetails, lastPoint, seriesByHost } from './series-values.ts';
 import { createMetricPresence, type MetricPresence } from './metric-presence.ts';
 
@@ -48,8 +48,8 @@ export interface Reading {
 export interface Readings extends Pick<MetricPresence, 'neededRules'> {
   /** Rejects with a VedetteError if nothing can be read now. @param alerted the hosts for which the rule has alerts. */
   read(rule: Rule, alerted?: ReadonlySet<string>): Promise<Reading>;
-  /** Fetches the list of hosts. Call it before each round of `read`. */
-  refresh(): Promise<void>;
+  /** Fetches the list of hosts. Call it before each round of `read`. @param withQueries false if the round reads no samples. */
+  refresh(withQueries?: boolean): Promise<void>;
   readonly list: HostList;
 }
 
@@ -68,13 +68,16 @@ export function createReadings(ports: BuiltInPorts & EarlierPorts & Pick<AlertCo
   const withoutEarlier = skipEarlierTroubles(ports);
   const prometheusReading = createPrometheusReading(ports);
 
+  /** Call this before a query. A list that is fetched while it runs would vouch for rows that it has not seen. */
+  const knownNow = () => ({ hosts: list.hosts(), isComplete: list.isComplete() });
+
   /** @param hasValue false if the rows have no value for the subject. */
-  function arrivedUntil(subject: string, hasValue: boolean): Millis | string {
+  function arrivedUntil(known: ReturnType<typeof knownNow>, subject: string, hasValue: boolean): Millis | string {
     const surelyArrived = clock.now() - rowsLateMs;
     const isAway = state.events.observed?.away.some((id) => ownHostOf(id) === subject);
     if (isOwnHost(subject)) return isAway ? `${shownName(subject)} does not answer` : surelyArrived;
-    const host = list.hosts().get(subject);
-    if (host === undefined) return list.isComplete() ? surelyArrived : SHARD_MISSING;
+    const host = known.hosts.get(subject);
+    if (host === undefined) return known.isComplete ? surelyArrived : SHARD_MISSING;
     if (!host.current) return SHARD_MISSING;
     if (host.state === 'offline') return `${subject} is offline`;
     // A host that has never sent a heartbeat is `unseen` even while it sends rows.
@@ -91,6 +94,7 @@ export function createReadings(ports: BuiltInPorts & EarlierPorts & Pick<AlertCo
 
   async function queryReading(rule: Rule): Promise<Reading> {
     const now = clock.now();
+    const known = knownNow();
     const answer = await ports.promql.query(rule.promql, { startMs: now, endMs: now, stepMs: 1_000 }, { isRule: true });
     const { values, series, complete } = await runWork(promqlValues(answer, rule), clock);
     return {
@@ -99,7 +103,7 @@ export function createReadings(ports: BuiltInPorts & EarlierPorts & Pick<AlertCo
       isPartial: !complete,
       // Only a host can be gone. The other subjects are `cluster`, and sets of labels.
       isGone: (subject) => subject !== 'cluster' && !subject.includes('=') && isDeleted(subject),
-      arrivedUntil: (subject) => (complete ? arrivedUntil(subject, values.has(subject)) : SHARD_MISSING),
+      arrivedUntil: (subject) => (complete ? arrivedUntil(known, subject, values.has(subject)) : SHARD_MISSING),
     };
   }
 
@@ -110,7 +114,9 @@ export function createReadings(ports: BuiltInPorts & EarlierPorts & Pick<AlertCo
     const valueOf = valuesFor(rule);
     const isSuspect = (entry: vedette.v1.IAggregateSeries): boolean =>
       alerted.has(ownerOf(rule, entry)) || levelOf(rule, valueOf(entry) ?? rule.recover) !== 'normal';
-    const { series, complete } = await screenedSamples(pool, rule, range, isSuspect);
+    const known = knownNow();
+    const screen = screenOf(rule, alerted);
+    const { series, complete } = await screenedSamples(pool, rule, { screen, ...range }, isSuspect);
     const add = (entry: vedette.v1.IAggregateSeries) => {
       const subject = ownerOf(rule, entry);
       const value = valueOf(entry);
@@ -133,10 +139,11 @@ export function createReadings(ports: BuiltInPorts & EarlierPorts & Pick<AlertCo
     return {
       values,
       series: await withDetails(rule, values, byHost, alerted),
-      isGone: (subject) => !withSamples.has(subject),
+      // The shards may have left out any other host.
+      isGone: (subject) => alerted.has(subject) && !withSamples.has(subject),
       arrivedUntil(subject) {
         if (isDeleted(subject) || !isNamed(subject)) return undefined;
-        return complete || values.has(subject) ? arrivedUntil(subject, values.has(subject)) : SHARD_MISSING;
+        return complete || values.has(subject) ? arrivedUntil(known, subject, values.has(subject)) : SHARD_MISSING;
       },
     };
   }
@@ -144,8 +151,8 @@ export function createReadings(ports: BuiltInPorts & EarlierPorts & Pick<AlertCo
   return {
     list,
     neededRules: presence.neededRules,
-    refresh() {
-      presence.refresh();
+    refresh(withQueries = true) {
+      if (withQueries) presence.refresh();
       return list.refresh();
     },
     async read(rule, alerted = new Set()) {

@@ -1,5 +1,6 @@
 import { NAMED_BY } from '../../core/alerts/host-rules.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
+import type { Screen } from '../../core/compute/screen.ts';
 import { VedetteError } from '../../core/errors.ts';
 import { DERIVED_FROM } from '../../core/host-figures/derived.ts';
 import { withoutDoubles } from '../../core/host-figures/requests.ts';
@@ -15,6 +16,7 @@ export interface Range {
   readonly startMs: Millis;
   readonly endMs: Millis;
   readonly stepMs: Millis;
+  readonly screen?: Screen | undefined;
 }
 
 type Entry = vedette.v1.IAggregateSeries;
@@ -33,6 +35,16 @@ export function lastRange(clock: Clock, spanMs: Millis, stepMs: Millis = 0): Ran
   return { startMs: Math.max(0, endMs - spanMs), endMs, stepMs };
 }
 
+/** Asks for the hosts that break the rule, are near to it, or have its alert. */
+export function screenOf(rule: Rule, alerted: ReadonlySet<string>): Screen | undefined {
+  const { when, threshold, recover } = rule;
+  if (!Number.isFinite(threshold) || rule.aheadMs > 0 || alerted.size > limits.queries.patternsMax) return undefined;
+  // earlier-troubles.ts must see a service work, although it has no alert.
+  if (rule.service !== '') return undefined;
+  const isBelow = when !== 'above';
+  return { limit: (isBelow ? Math.max : Math.min)(threshold, recover), isBelow, kept: [...alerted] };
+}
+
 /** The rule for just these hosts, unless they are too many to name. */
 export const narrowed = (rule: Rule, hosts: readonly string[]): Rule =>
   hosts.length <= limits.queries.patternsMax ? { ...rule, hosts } : rule;
@@ -49,6 +61,7 @@ async function aggregate(pool: QueryPool, rule: Rule, range: Range, groupBy: str
     stepMs: range.stepMs,
     consistency: vedette.v1.Consistency.EVENTUAL,
     groupBy,
+    ...(range.screen && groupBy.join() === 'host' && { screen: range.screen }),
   };
   const answer = await pool.call((client, deadlineMs) => client.aggregate(request, { deadlineMs, signal }));
   const { series, complete } = answer;

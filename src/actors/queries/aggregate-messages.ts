@@ -2,6 +2,7 @@
 import { parseFunction } from '../../core/compute/functions.ts';
 import type { ReducedGroup, ReduceResult } from '../../core/compute/partial.ts';
 import { checkRequest, type ReduceRequest } from '../../core/compute/request.ts';
+import { screenFrom } from '../../core/compute/screen.ts';
 import { decodeSeries } from '../../core/compute/series-group.ts';
 import { invalidArgument, renameField } from '../../core/errors.ts';
 import type { Millis, ShardId } from '../../core/ids.ts';
@@ -24,7 +25,7 @@ export function parseAggregate(request: vedette.v1.AggregateRequest, now: Millis
   const fn = parseFunction(request.function || 'avg', 'function');
   const stepMs = request.stepMs === 0 ? null : request.stepMs;
   const parsed = { fn, ...parseCommon(request, now), by: request.groupBy, stepMs, top: null };
-  return checked(parsed, { step: 'step_ms', by: 'group_by' });
+  return checked({ ...parsed, ...screenFrom(request.screen) }, { step: 'step_ms', by: 'group_by' });
 }
 
 /** @throws VedetteError INVALID_ARGUMENT naming the message's field. */

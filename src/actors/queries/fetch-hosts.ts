@@ -4,23 +4,26 @@ import { jobsFromProto } from '../../core/host-jobs.ts';
 import { vedette } from '../../core/proto.ts';
 import { countText } from '../../core/units.ts';
 import { listFromProto } from '../../core/services/host-service.ts';
+import { compareDigests, type MarkedHost } from './host-digests.ts';
 import { fromTimestamp } from './timestamps.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import type { Json } from '../api/table/json.ts';
 
 const PAGE_HOSTS = 1_000;
+/** Fewer hosts are not worth a second request. The digests of more may not fit into one message. */
+const DIGESTED = { min: 100, max: 30_000 };
 const { LINEARIZABLE, EVENTUAL } = vedette.v1.Consistency;
 
 export type HostsAnswer = Json<'HostList'>;
 export type HostAnswer = Json<'Host'>;
 
-function hostJson(host: vedette.v1.IHost, current: boolean): HostAnswer {
+function hostJson(host: vedette.v1.IHost): HostAnswer {
   return {
     hostId: host.hostId ?? '',
     kind: host.kind === 'target' ? 'target' : 'host',
     state: host.state ?? '',
     stateSince: fromTimestamp(host.stateSince),
-    current,
+    current: true,
     labels: host.labels ?? {},
     firstSeen: fromTimestamp(host.firstSeen) ?? 0,
     lastSeen: fromTimestamp(host.lastSeen) ?? 0,
@@ -39,11 +42,19 @@ function hostJson(host: vedette.v1.IHost, current: boolean): HostAnswer {
 }
 
 interface HostList {
-  readonly hosts: readonly vedette.v1.IHost[];
+  readonly hosts: readonly MarkedHost[];
   /** The shards whose hosts are missing. */
   readonly missing: ReadonlySet<number>;
   readonly reason: string;
 }
+
+const whole = (hosts: readonly MarkedHost[]): HostList => ({ hosts, missing: new Set(), reason: '' });
+
+const lacking = ({ missingShards, incompleteReason }: vedette.v1.ListHostsResponse): HostList => ({
+  hosts: [],
+  missing: new Set(missingShards),
+  reason: incompleteReason,
+});
 
 /**
  * @returns a function that fetches the given hosts, or all for an empty list. If no broker responds, it uses the last list of all hosts,
@@ -51,21 +62,47 @@ interface HostList {
  */
 export function createFetchHosts(pool: QueryPool): (hostIds: string[]) => Promise<HostsAnswer> {
   /** The last list of all hosts. */
-  let lastHosts: readonly HostAnswer[] = [];
+  let known: readonly MarkedHost[] = [];
+
+  const ask = (request: vedette.v1.IListHostsRequest) =>
+    pool.call((client, deadlineMs) => client.listHosts(request, { deadlineMs }));
 
   /** Fetches all pages. A linearizable read stops at the first incomplete page. */
   async function fetchPages(hostIds: string[], consistency: vedette.v1.Consistency): Promise<HostList> {
-    const hosts: vedette.v1.IHost[] = [];
+    const hosts: MarkedHost[] = [];
     let pageToken = '';
     do {
-      const request = { hostIds, limit: PAGE_HOSTS, pageToken, consistency };
-      const page = await pool.call((client, deadlineMs) => client.listHosts(request, { deadlineMs }));
-      hosts.push(...page.hosts);
-      if (!page.complete && consistency === LINEARIZABLE)
-        return { hosts, missing: new Set(page.missingShards), reason: page.incompleteReason };
+      const page = await ask({ hostIds, limit: PAGE_HOSTS, pageToken, consistency, wantsMarks: true });
+      hosts.push(...page.hosts.map((host) => ({ host: hostJson(host), mark: host.mark ?? 0 })));
+      if (!page.complete && consistency === LINEARIZABLE) return lacking(page);
       pageToken = page.nextPageToken;
     } while (pageToken !== '');
-    return { hosts, missing: new Set(), reason: '' };
+    return whole(hosts);
+  }
+
+  /** Gives the same answer as `fetchPages` for all hosts. */
+  async function fetchChanges(consistency: vedette.v1.Consistency): Promise<HostList> {
+    const answer = await ask({ limit: 1, consistency, wantsDigests: true });
+    if (!answer.complete && consistency === LINEARIZABLE) return lacking(answer);
+    // An older broker has answered for some shard, whose hosts are in no digest.
+    if (answer.hosts.length > 0 || answer.nextPageToken !== '') return fetchPages([], consistency);
+    const { kept, changed } = compareDigests(known, answer.digests);
+    for (let from = 0; from < changed.length; from += PAGE_HOSTS) {
+      const ids = new Set(changed.slice(from, from + PAGE_HOSTS));
+      const part = await fetchPages([...ids], consistency);
+      if (part.missing.size > 0) return part;
+      // A request by name also finds a host that has been deleted since the digest.
+      kept.push(...part.hosts.filter(({ host }) => ids.has(host.hostId) && host.state !== 'retired'));
+    }
+    return whole(changed.length === 0 ? kept : kept.sort((a, b) => (a.host.hostId < b.host.hostId ? -1 : 1)));
+  }
+
+  async function read(hostIds: string[], consistency: vedette.v1.Consistency): Promise<HostList> {
+    if (hostIds.length > 0) return fetchPages(hostIds, consistency);
+    const hasDigests = known.length > DIGESTED.min && known.length < DIGESTED.max;
+    const found = await (hasDigests ? fetchChanges(consistency) : fetchPages([], consistency));
+    if (found.missing.size === 0) known = found.hosts;
+    return found;
   }
 
   /** If the cluster has no quorum, that is the better explanation. */
@@ -78,23 +115,25 @@ export function createFetchHosts(pool: QueryPool): (hostIds: string[]) => Promis
   }
 
   async function list(hostIds: string[]): Promise<HostsAnswer> {
-    const agreed = await fetchPages(hostIds, LINEARIZABLE);
+    const agreed = await read(hostIds, LINEARIZABLE);
     const { missing } = agreed;
-    if (missing.size === 0)
-      return { hosts: agreed.hosts.map((host) => hostJson(host, true)), complete: true, reason: '' };
-    const [{ hosts }, reason] = await Promise.all([fetchPages(hostIds, EVENTUAL), explainMissing(agreed.reason)]);
-    return { hosts: hosts.map((host) => hostJson(host, !missing.has(host.shard ?? 0))), complete: false, reason };
+    if (missing.size === 0) return { hosts: agreed.hosts.map(({ host }) => host), complete: true, reason: '' };
+    const [{ hosts }, reason] = await Promise.all([read(hostIds, EVENTUAL), explainMissing(agreed.reason)]);
+    const marked = hosts.map(({ host }) => (missing.has(host.shard) ? { ...host, current: false } : host));
+    return { hosts: marked, complete: false, reason };
   }
 
   return async (hostIds) => {
     try {
-      const answer = await list(hostIds);
-      if (hostIds.length === 0) lastHosts = answer.hosts;
-      return answer;
+      return await list(hostIds);
     } catch (error) {
-      if (!(error instanceof VedetteError) || error.code !== 'UNAVAILABLE' || lastHosts.length === 0) throw error;
-      const matching = lastHosts.filter(({ hostId }) => hostIds.length === 0 || hostIds.includes(hostId));
-      return { hosts: matching.map((host) => ({ ...host, current: false })), complete: false, reason: error.message };
+      if (!(error instanceof VedetteError) || error.code !== 'UNAVAILABLE' || known.length === 0) throw error;
+      const matching = known.filter(({ host }) => hostIds.length === 0 || hostIds.includes(host.hostId));
+      return {
+        hosts: matching.map(({ host }) => ({ ...host, current: false })),
+        complete: false,
+        reason: error.message,
+      };
     }
   };
 }

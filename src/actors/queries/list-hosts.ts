@@ -19,6 +19,7 @@ import type { Directory } from '../shard/directory.ts';
 import type { Reader } from '../reader/reader.ts';
 import { lastSeenOf, type Shard } from '../shard/shard.ts';
 import { checkPatterns, isEventual } from './check-request.ts';
+import { digestOf, markOfHost } from './host-digests.ts';
 import { decodePageToken, encodePageToken } from './page-token.ts';
 import { isTransient, type ReachShard } from './reach-shard.ts';
 import { toTimestamp } from './timestamps.ts';
@@ -34,6 +35,8 @@ interface Listing {
   readonly afterHost: string;
   /** The part of the request that is the same for all pages. */
   readonly identity: string;
+  readonly wantsMarks: boolean;
+  readonly wantsDigests: boolean;
 }
 
 /** The result of one broker: its first hosts, whether there are more, and the shards that it could not read. */
@@ -43,6 +46,7 @@ interface Part {
   /** The next page starts after this host. If it is not set, the next page starts after the last of `hosts`. */
   readonly through?: string | undefined;
   readonly missing: readonly ShardId[];
+  readonly digests?: vedette.v1.IShardDigest[];
 }
 
 const { hostsMax, listMs, attemptMs, removedListedMs } = limits.queries;
@@ -67,6 +71,8 @@ function parseListing(request: vedette.v1.ListHostsRequest, directory: Directory
     limit: request.limit === 0 ? hostsMax : request.limit,
     afterHost: request.pageToken === '' ? '' : decodePageToken(request.pageToken, identity),
     identity,
+    wantsMarks: request.wantsMarks,
+    wantsDigests: request.wantsDigests,
   };
 }
 
@@ -79,6 +85,11 @@ function shouldList(record: HostRecord, { patterns }: Listing, now: Millis): boo
   return !isGone || patterns.includes(host);
 }
 
+const listedIn = ({ hosts }: Shard, listing: Listing, now: Millis): HostRecord[] =>
+  [...hosts.values()].filter(
+    (record) => record.host > listing.afterHost && listing.matches(record.host) && shouldList(record, listing, now),
+  );
+
 /** The shards to read. Names without a glob need only their own shards. @param parse gives the id for a name. */
 export function shardsOf(
   patterns: readonly string[],
@@ -88,6 +99,27 @@ export function shardsOf(
   if (patterns.length === 0 || patterns.some((pattern) => /[*?]/.test(pattern)))
     return Array.from({ length: shardCount }, (_, shard) => shard);
   return [...new Set(patterns.map((name) => shardOf(parse(name, 'host_ids'))))];
+}
+
+function hostMessage(directory: Directory, record: HostRecord, owner: BrokerId | null): vedette.v1.IHost {
+  const { host, state, labels, firstSeenMs, lastSeenMs, stateSinceMs, clockSkewMs, duplicates } = record;
+  // The copy in Redis has neither jobs nor services.
+  const own = directory.shards.get(directory.shardOf(host))?.hosts.get(host) ?? {};
+  return {
+    hostId: host,
+    kind: record.kind ?? 'host',
+    state,
+    labels: { ...labels },
+    firstSeen: toTimestamp(firstSeenMs),
+    lastSeen: toTimestamp(lastSeenMs),
+    shard: directory.shardOf(host),
+    owner: owner ?? '',
+    clockSkewMs,
+    duplicates: agentsToProto(duplicates ?? []),
+    rejection: record.rejection ?? '',
+    ...reportedOf(own),
+    ...(stateSinceMs === undefined ? {} : { stateSince: toTimestamp(stateSinceMs) }),
+  };
 }
 
 export interface ListHosts {
@@ -113,21 +145,15 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
       clock,
     );
     const now = clock.now();
-    const found = read.flatMap((shard) =>
-      [...shard.hosts.values()]
-        .filter(
-          (record) =>
-            record.host > listing.afterHost && listing.matches(record.host) && shouldList(record, listing, now),
-        )
-        .map((record) => ({ record, shard })),
-    );
+    const missing = shards.filter((shard) => !read.some(({ id }) => id === shard));
+    if (listing.wantsDigests) {
+      const digests = read.map((shard) => digestOf(shard, listedIn(shard, listing, now), now));
+      return { hosts: [], more: false, missing, digests };
+    }
+    const found = read.flatMap((shard) => listedIn(shard, listing, now).map((record) => ({ record, shard })));
     found.sort((a, b) => (a.record.host < b.record.host ? -1 : 1));
-    const answered = new Set(read.map(({ id }) => id));
-    return {
-      hosts: found.slice(0, listing.limit).map(({ record, shard }) => replicaMessage(record, shard)),
-      more: found.length > listing.limit,
-      missing: shards.filter((shard) => !answered.has(shard)),
-    };
+    const hosts = found.slice(0, listing.limit).map(({ record, shard }) => replicaMessage(record, shard, listing));
+    return { hosts, more: found.length > listing.limit, missing };
   }
 
   async function askBroker(
@@ -138,18 +164,18 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
   ): Promise<Part> {
     const client = directory.client(broker);
     if (client === null) return { hosts: [], more: false, missing: shards };
-    const { consistency, pageToken } = request;
+    const { consistency, pageToken, wantsMarks, wantsDigests } = request;
     const ask = { hostIds: [...listing.patterns], limit: listing.limit, pageToken, consistency, shards };
     try {
       const deadlineMs = attemptMs + directory.slackMs();
-      const answer = client.listHosts(ask, { forwarded: true, deadlineMs });
-      const { hosts, nextPageToken, missingShards } = await withTimeout(
+      const answer = client.listHosts({ wantsMarks, wantsDigests, ...ask }, { forwarded: true, deadlineMs });
+      const { hosts, nextPageToken, missingShards, digests } = await withTimeout(
         clock,
         deadlineMs,
         `no response from ${broker}`,
         answer,
       );
-      return { hosts, more: nextPageToken !== '', missing: missingShards };
+      return { hosts, more: nextPageToken !== '', missing: missingShards, digests };
     } catch (error) {
       if (!isTransient(error)) throw error;
       return { hosts: [], more: false, missing: shards };
@@ -192,56 +218,51 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
     const hosts = parts.flatMap((part) => part.hosts);
     hosts.sort((a, b) => ((a.hostId ?? '') < (b.hostId ?? '') ? -1 : 1));
     const more = hosts.length > listing.limit || parts.some((part) => part.more);
-    return { hosts: hosts.slice(0, listing.limit), more, missing };
-  }
-
-  function hostMessage(record: HostRecord, owner: BrokerId | null): vedette.v1.IHost {
-    const { host, state, labels, firstSeenMs, lastSeenMs, stateSinceMs, clockSkewMs, duplicates } = record;
-    // The copy in Redis has neither jobs nor services.
-    const own = directory.shards.get(directory.shardOf(host))?.hosts.get(host) ?? {};
     return {
-      hostId: host,
-      kind: record.kind ?? 'host',
-      state,
-      labels: { ...labels },
-      firstSeen: toTimestamp(firstSeenMs),
-      lastSeen: toTimestamp(lastSeenMs),
-      shard: directory.shardOf(host),
-      owner: owner ?? '',
-      clockSkewMs,
-      duplicates: agentsToProto(duplicates ?? []),
-      rejection: record.rejection ?? '',
-      ...reportedOf(own),
-      ...(stateSinceMs === undefined ? {} : { stateSince: toTimestamp(stateSinceMs) }),
+      hosts: hosts.slice(0, listing.limit),
+      more,
+      missing,
+      digests: parts.flatMap((part) => part.digests ?? []),
     };
   }
 
-  const replicaMessage = (record: HostRecord, shard: Shard): vedette.v1.IHost =>
-    hostMessage({ ...record, lastSeenMs: lastSeenOf(shard, record.host, clock.now()) }, shard.raft.status.leader);
+  function replicaMessage(record: HostRecord, shard: Shard, { wantsMarks }: Listing): vedette.v1.IHost {
+    const lastSeenMs = lastSeenOf(shard, record.host, clock.now());
+    const message = hostMessage(directory, { ...record, lastSeenMs }, shard.raft.status.leader);
+    if (wantsMarks) message.mark = markOfHost(record);
+    return message;
+  }
 
   /** Null if the replicas must be asked. */
   async function fromReader(listing: Listing): Promise<Part | null> {
     const { eventual, shards, matches, afterHost, limit } = listing;
     const replicas = shards.flatMap((shard) => directory.shards.get(shard) ?? []);
-    if (!eventual || replicas.length < shards.length) return null;
+    if (!eventual || listing.wantsMarks || listing.wantsDigests || replicas.length < shards.length) return null;
     const wanted = (host: HostId) => host > afterHost && matches(host) && shards.includes(directory.shardOf(host));
     const found = await reader.hosts(replicas, wanted, limit + 1);
     if (found === null) return null;
     const page = found.slice(0, limit);
     const hosts = page
       .filter((record) => shouldList(record, listing, clock.now()))
-      .map((record) => hostMessage(record, directory.leaderOf(directory.shardOf(record.host))));
+      .map((record) => hostMessage(directory, record, directory.leaderOf(directory.shardOf(record.host))));
     return { hosts, more: found.length > limit, through: page.at(-1)?.host, missing: [] };
   }
 
   return {
     async list(request, forwarded) {
       const listing = parseListing(request, directory);
-      const { hosts, more, through, missing } = forwarded
+      const {
+        hosts,
+        more,
+        through,
+        missing,
+        digests = [],
+      } = forwarded
         ? await listLocal(listing, listing.shards)
         : ((await fromReader(listing)) ?? (await gather(listing, request)));
       return {
         hosts: [...hosts],
+        ...(listing.wantsDigests && { digests }),
         nextPageToken: more
           ? encodePageToken(listing.identity, through ?? hosts.at(-1)?.hostId ?? listing.afterHost)
           : '',

@@ -1,6 +1,7 @@
 // Assembles the reader (reader.ts) from its sources.
 import type { PartialResult } from '../../core/compute/partial.ts';
 import { checkRequest, type ReduceRequest } from '../../core/compute/request.ts';
+import { hostTestOf } from '../../core/compute/screen.ts';
 import { unavailable } from '../../core/errors.ts';
 import type { HostId } from '../../core/ids.ts';
 import { isOwnHost, learnHosts, matchHostNames } from '../../core/own-hosts.ts';
@@ -74,7 +75,7 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
       sources.files,
       sources.files === null ? null : evictedThrough(shards, matchHostNames(request.hosts), request),
       (files, evictedMs) => reduceWithFiles({ ...sources, files, shards, evictedMs, pace }, request),
-      () => reduceMemory(sources, shards, request, pace),
+      () => reduceMemory(sources, shards, request, pace, hostTestOf(request)),
     );
   }
 

@@ -9,6 +9,7 @@ import { CELL } from '../../core/compute/cells.ts';
 import type { Job, Reduced } from '../../core/compute/job.ts';
 import type { PartialGroup, PartialResult } from '../../core/compute/partial.ts';
 import { checkCells, type ReduceRequest, stepsOf } from '../../core/compute/request.ts';
+import type { HostTest } from '../../core/compute/screen.ts';
 import type { WindowMemory } from '../shard/window/window-budget.ts';
 import { Groups, hostKey, joinedKey, selectLabels, seriesGroupKey } from '../../core/compute/groups.ts';
 import { labelsOfHost } from '../../core/labels.ts';
@@ -29,7 +30,7 @@ type WindowedHost = readonly [HostId, ReadableShard['window']];
 export interface Plan {
   readonly job: Job;
   /** Replaces group numbers with keys. */
-  nameGroups(reduced: Reduced): Work<PartialResult>;
+  nameGroups(reduced: Reduced, isWanted?: HostTest): Work<PartialResult>;
 }
 
 /**
@@ -41,6 +42,7 @@ export async function reduceMemory(
   shards: readonly ReadableShard[],
   request: ReduceRequest,
   pace: Pace,
+  isWanted?: HostTest,
 ): Promise<PartialResult> {
   const memory = budget.read(request.startMs, request.endMs);
   try {
@@ -50,11 +52,12 @@ export async function reduceMemory(
       const number = shard.window.hosts.get(id)?.number;
       if (number !== undefined) job.hosts[number] = -1;
     }
-    const ofRows = await runPaced(nameGroups(await pool.run(job)), pace);
+    const ofRows = await runPaced(nameGroups(await pool.run(job), isWanted), pace);
     if (stored.length === 0) return ofRows;
     const others = await runPaced(reduceStored(stored, request), pace);
+    const wanted = others.groups.filter(({ key, cells }) => isWanted?.(key?.[0] ?? '', cells, 0) !== false);
     return {
-      groups: ofRows.groups.concat(others.groups),
+      groups: ofRows.groups.concat(wanted),
       groupsWithValue: ofRows.groupsWithValue + others.groupsWithValue,
       missingThroughMs: later(ofRows.missingThroughMs, others.missingThroughMs),
     };
@@ -106,9 +109,13 @@ function* planGroups(
   };
   return {
     job: { fn, startMs, endMs, stepMs: stepMs ?? 0, steps, slabs, headers, hosts, ...series, ...sizes, top },
-    *nameGroups(reduced) {
+    *nameGroups(reduced, isWanted) {
+      const { groups, cells } = reduced;
+      const places: number[] = [];
+      for (let at = 0; at < groups.length; at++)
+        if (isWanted?.(hostGroups.names[groups[at] ?? 0] ?? '', cells, at * CELL) !== false) places.push(at);
       return {
-        groups: yield* split(reduced, steps, keyOf),
+        groups: yield* split(reduced, places, steps, keyOf),
         groupsWithValue: reduced.groupsWithValue,
         missingThroughMs,
       };
@@ -121,6 +128,7 @@ function describeHosts({ hosts: patterns, by }: ReduceRequest, shards: readonly 
   const hosts = new Int32Array(hostNumbers).fill(-1);
   const groups = new Groups();
   const isByHostOnly = by.length === 1 && by[0] === 'host';
+  const isOneGroup = by.every((name) => name === 'metric' || name === 'series');
   // A top k needs the keys of only a few hosts, so they are made later.
   const names: string[] = [];
   /** The hosts of a request that names only a few; otherwise null. */
@@ -129,12 +137,12 @@ function describeHosts({ hosts: patterns, by }: ReduceRequest, shards: readonly 
     window.hosts.forEach(({ number }, host) => {
       if (!isWanted(host)) return;
       if (few !== null && few.push([host, window]) > FEW_HOSTS) few = null;
-      hosts[number] = isByHostOnly
-        ? names.push(host) - 1
-        : groups.numberOf(hostKey(by, host, labelsOfHost(records.get(host))));
+      if (isByHostOnly) hosts[number] = names.push(host) - 1;
+      else if (isOneGroup && groups.keys.length > 0) hosts[number] = 0;
+      else hosts[number] = groups.numberOf(hostKey(by, host, labelsOfHost(records.get(host))));
     });
   const keyOf = (group: number) => (isByHostOnly ? [names[group]] : groups.keys[group]);
-  return { hosts, few, groups: { count: isByHostOnly ? names.length : groups.keys.length, keyOf } };
+  return { hosts, few, groups: { count: isByHostOnly ? names.length : groups.keys.length, keyOf, names } };
 }
 
 /** Leaves out the schemas of other hosts and times. Each host has programs of its own, which would take time and count toward the limit on cells. */
@@ -214,9 +222,10 @@ function compile(metrics: readonly string[]): ColumnMatcher {
   return (schema) => found.get(schema) ?? match(schema);
 }
 
-/** Splits the result of a job by group. */
+/** Splits the result of a job by group. With sketches, `places` must have all groups. */
 function split(
   { groups, cells, sizes, buckets, counts }: Reduced,
+  places: readonly number[],
   steps: number,
   keyOf: (group: number) => readonly string[] | null,
 ): Work<PartialGroup[]> {
@@ -227,7 +236,7 @@ function split(
       end += size;
       return { buckets: buckets.subarray(from, end), counts: counts.subarray(from, end) };
     });
-  return mapped(groups.keys(), 100 + (sizes.length === 0 ? 0 : 20 * steps), (at) => ({
+  return mapped(places, 100 + (sizes.length === 0 ? 0 : 20 * steps), (at) => ({
     key: keyOf(groups[at] ?? -1),
     cells: cells.subarray(at * steps * CELL, (at + 1) * steps * CELL),
     sketches: sketchesOf(at),

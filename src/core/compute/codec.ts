@@ -9,6 +9,7 @@ import { CELL } from './cells.ts';
 import { parseFunction } from './functions.ts';
 import { type PartialGroup, type PartialResult, widened } from './partial.ts';
 import { type ReduceRequest, stepsOf } from './request.ts';
+import { screenFrom } from './screen.ts';
 import type { Sketch } from './sketch.ts';
 
 /** Less than any bucket number (sketch.ts). Each bucket is sent as its distance from the previous one, and the first from this number. */
@@ -50,6 +51,7 @@ export function encodeRequest({ request, shards, readFrom }: PartRequest): Uint8
     top: top?.k ?? 0,
     lowest: top?.lowest ?? false,
     rest: top?.rest ?? false,
+    screen: request.screen ?? null,
   }).finish();
 }
 
@@ -61,7 +63,7 @@ export function decodeRequest(bytes: Uint8Array): PartRequest {
   const fn = parseFunction(message.fn);
   const range = { startMs, endMs, stepMs: stepMs === 0 ? null : stepMs };
   return {
-    request: { fn, metrics, hosts, labels, by, ...range, top },
+    request: { fn, metrics, hosts, labels, by, ...range, top, ...screenFrom(message.screen) },
     shards,
     readFrom: READ_FROM[message.readFrom] ?? 'confirmed',
   };

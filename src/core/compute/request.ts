@@ -5,6 +5,7 @@ import { limits } from '../limits.ts';
 import { durationText } from '../units.ts';
 import type { ReduceFunction } from './functions.ts';
 import type { Top } from './job.ts';
+import type { Screen } from './screen.ts';
 
 export interface ReduceRequest {
   readonly fn: ReduceFunction;
@@ -23,6 +24,7 @@ export interface ReduceRequest {
   readonly stepMs: Millis | null;
   /** Return only the first k hosts. Requires `by: ['host']` and no steps. */
   readonly top: Top | null;
+  readonly screen?: Screen | undefined;
 }
 
 type Range = Pick<ReduceRequest, 'startMs' | 'endMs' | 'stepMs'>;

@@ -27,7 +27,7 @@ export interface FullestDiskPorts {
 /** Returns what `merge` needs for the request. @throws VedetteError like `read`. */
 export async function fullestDisks(request: ReduceRequest, { read, run }: FullestDiskPorts): Promise<PartialResult> {
   const by = [...new Set([...request.by, 'host'])];
-  const ofHosts = { ...request, metrics: [DISK_USE], by, top: null };
+  const ofHosts = { ...request, metrics: [DISK_USE], by, top: null, screen: undefined };
   const hostOf = ({ key }: PartialGroup) => key?.[by.indexOf('host')] ?? '';
   let missingThroughMs: number | null = null;
   let isWidened = false;

@@ -145,6 +145,11 @@ export const alerts = {
   },
   /** The number of rules whose values are read at the same time. */
   readConcurrency: 10,
+  /**
+   * While the work of a broker waits, `atOnce` rules run their queries, and the other rules wait only `waitMs` for them. After all have run,
+   * they rest `restFactor` times as long, up to `restMaxMs`. Of the delay, `countedMaxMs` count toward `for`.
+   */
+  strained: { atOnce: 2, waitMs: 500, restFactor: 4, restMaxMs: 20_000, countedMaxMs: 2 * 60_000 },
   /** The maximum number of active alerts. No more are started then, and their rules report an error. */
   activeMax: 30_000,
   /** The rules of Prometheus. They may use only a part of `activeMax`, so that they cannot keep `host-offline` from firing. */

@@ -1,0 +1,67 @@
+// level: full
+// Large fleets get shorter answers: only the hosts that matter to a rule, and only those that have changed. Nothing may get lost by that.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import { createLocalPool } from '../../src/actors/api/query-client.ts';
+import { createFetchHosts } from '../../src/actors/queries/fetch-hosts.ts';
+import type { SeriesDefinition } from '../../src/core/frame.ts';
+import type { BrokerId } from '../../src/core/ids.ts';
+import type { vedette } from '../../src/core/proto.ts';
+import { hostRows } from '../support/rows.ts';
+import { allReady, answerOf, commit, startAgent } from '../support/scenes.ts';
+
+const LOAD: SeriesDefinition = { metric: 'load', labels: {}, unit: '1', kind: 'gauge' };
+const world = createWorld({ brokers: 3, shards: 8, replicas: 1, seed: 1 });
+const [first, , last] = world.ids as [BrokerId, BrokerId, BrokerId];
+const pool = () => createLocalPool(world.broker(first).service);
+const report = (host: string, value: number) =>
+  commit(world, hostRows(host, [LOAD], [Math.floor(world.clock.now())], [value]));
+
+test.before(async () => {
+  for (const id of world.ids) world.start(id);
+  await world.until('all brokers are ready', allReady(world));
+  for (let n = 0; n < 120; n++) await report(`h${n}`, n);
+});
+
+test('shards return the hosts beyond a limit, and those that have an alert', async () => {
+  async function hostsFor(screen: vedette.v1.IHostScreen) {
+    const asked = pool().call((client) => client.aggregate({ metric: 'load', groupBy: ['host'], screen }));
+    return (await answerOf(world, 'the values', asked)).series.map(({ group }) => group?.['host']);
+  }
+  assert.equal(await hostsFor({ limit: 117, kept: ['h5', 'gone'] }), ['h118', 'h119', 'h5']);
+  assert.equal(await hostsFor({ limit: 2, isBelow: true }), ['h0', 'h1']);
+});
+
+test('a list that is kept up by its changes equals a new one, also with an older broker and a missing shard', async () => {
+  const { service } = world.broker(first);
+  let fetched = 0;
+  let isOlder = false;
+  const listHosts: typeof service.listHosts = async (request, context) => {
+    if (isOlder) Object.assign(request, { wantsDigests: false, wantsMarks: false });
+    const answer = await service.listHosts(request, context);
+    fetched += answer.hosts?.length ?? 0;
+    return answer;
+  };
+  const kept = createFetchHosts(createLocalPool({ ...service, listHosts }));
+  async function compare() {
+    fetched = 0;
+    const [list, fresh] = await answerOf(world, 'the lists', Promise.all([kept([]), createFetchHosts(pool())([])]));
+    assert.equal(list, fresh);
+    return { fetched, complete: list.complete, state: list.hosts.find(({ hostId }) => hostId === 'a')?.state };
+  }
+  assert.is((await compare()).fetched, 120);
+  await report('h7', 1);
+  assert.is((await compare()).fetched, 0);
+  const { agent } = startAgent(world, 'a', 1);
+  await world.advance(5_500);
+  assert.equal(await compare(), { fetched: 1, complete: true, state: 'online' });
+  void agent.stop();
+  await world.advance(30_000);
+  assert.equal(await compare(), { fetched: 1, complete: true, state: 'offline' });
+  for (isOlder of [true, false]) assert.ok((await compare()).fetched > 120);
+  world.crash(last);
+  assert.is((await compare()).complete, false);
+});
+
+test.run();
