@@ -33,9 +33,9 @@ interface Loop {
   readonly growth: Float64Array;
 }
 
-/** @param spreadMs the hosts sample within this time after the full second. */
-export function createHosts(count: number, spreadMs: Millis): BenchHost[] {
-  const loops = createRoster(SIZES.length).map((host, n) => loopOf(host, SIZES[n] ?? 0));
+/** @param spreadMs the hosts sample within this time after the full second. @param loopSeconds the samples repeat after this time. */
+export function createHosts(count: number, spreadMs: Millis, loopSeconds = LOOP_SECONDS): BenchHost[] {
+  const loops = createRoster(SIZES.length).map((host, n) => loopOf(host, SIZES[n] ?? 0, loopSeconds));
   return Array.from({ length: count }, (_, n) => ({
     ...replay(present(loops[n % loops.length], 'there are loops'), n),
     id: `host-${n}` as HostId,
@@ -59,7 +59,7 @@ function replay({ series: usual, rows, growth }: Loop, number: number): Pick<Ben
     seriesCount: usual.length,
     collect(timestamp) {
       if (++at % CHANGE_EVERY_SECONDS === 0) series = seriesNow();
-      const [row, rounds] = [rows[at % LOOP_SECONDS] ?? values, Math.floor(at / LOOP_SECONDS)];
+      const [row, rounds] = [rows[at % rows.length] ?? values, Math.floor(at / rows.length)];
       for (let s = 0; s < values.length; s++) values[s] = (row[s] ?? 0) + rounds * (growth[s] ?? 0);
       return { timestamp, series, values };
     },
@@ -67,13 +67,13 @@ function replay({ series: usual, rows, growth }: Loop, number: number): Pick<Ben
 }
 
 /** Gives the host more cores and programs until it has `size` series. */
-function loopOf(host: SyntheticHost, size: number): Loop {
+function loopOf(host: SyntheticHost, size: number, seconds: number): Loop {
   let cores = 2;
   while (samplerOf(host, cores)(0).series.length < size) cores++;
   const sampleAt = samplerOf(host, cores);
   const { series, values: first } = sampleAt(0);
-  const rows = Array.from({ length: LOOP_SECONDS }, (_, second) => (second === 0 ? first : sampleAt(second).values));
-  const growth = sampleAt(LOOP_SECONDS).values.map((last, s) =>
+  const rows = Array.from({ length: seconds }, (_, second) => (second === 0 ? first : sampleAt(second).values));
+  const growth = sampleAt(seconds).values.map((last, s) =>
     series[s]?.kind === 'counter' ? last - (first[s] ?? 0) : 0,
   );
   return { series, rows, growth };

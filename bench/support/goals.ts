@@ -24,6 +24,7 @@ const GOALS: Readonly<Record<string, readonly string[]>> = {
     'any query takes at most 2.5 × + 50 ms when repeated, and 3 × + 500 ms the first time',
     'exporters take at most 1.0 × its disk, and agents 1.4 ×; a million samples are written and merged in 0.4 s',
   ],
+  'fleet-files': ['10,000 hosts: at most 2 × the CPU of 256 for a sample, and 3 MB of rollups for a host and day'],
   series: ['200,000 series take at most 400 MB'],
   scrape: ['the agent takes at most 3 × the CPU of Prometheus'],
   history: ['at most 15 ms for one series, 300 ms for a day of one metric, and 0.95 bytes a sample'],

@@ -24,6 +24,7 @@ const BENCHES: Readonly<Record<string, string>> = {
   explain: 'the series that changed: speed, and the rank of real faults',
   promql: 'every PromQL function at its limits, while rows are acknowledged',
   history: 'queries over files on disk',
+  'fleet-files': 'processor time and disk space for the files of one shard of 10,000 hosts',
   push: 'live rows to browsers',
   redis: 'rows into Redis',
   inspector: 'cost of the inspector while nobody uses it',
@@ -143,6 +144,7 @@ const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   query: CLUSTER_FLAGS,
   explain: { hosts: CLUSTER_FLAGS.hosts, metrics: CLUSTER_FLAGS.metrics, ...EXPLAIN_FLAGS },
   history: CLUSTER_FLAGS,
+  'fleet-files': { hosts: CLUSTER_FLAGS.hosts },
   push: { ...CLUSTER_FLAGS, ...PUSH_FLAGS },
 };
 const NUMBER_FLAGS: Flags = {

@@ -119,6 +119,8 @@ export interface AppliedEntry {
   readonly index: number;
   /** True if the entry changes the replicas of the shard. It has no time, rows or hosts. */
   readonly isMove?: boolean;
+  /** True if all replicas let a history file with many series grow (history/part-cutter.ts). */
+  readonly hasLongParts?: boolean;
   /** The leader's time at the proposal, in ms since 1970. */
   readonly stampMs: Millis;
   readonly rows: readonly HostRows[];

@@ -192,6 +192,10 @@ export const limits = {
     partValuesMax: 16 * MIB,
     /** A shard's share of `partValuesMax` is at least this. */
     partValuesMin: 128 * KIB,
+    /** A file of live samples grows beyond that share until it has this many values for each series, or all of `partValuesMax`, … */
+    partSeriesValues: 256,
+    /** … or until writing it takes about this much memory. */
+    partMemoryBytes: 512 * MIB,
     /** An import pauses while the values of this many large files of a shard wait to be written. So it keeps at most 1 GB in the log. */
     importWaitingParts: 2,
     /** An import or a backfill is refused once the files of a broker take this share of `--retention-bytes`. The rest is for live samples. */

@@ -186,6 +186,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
         seriesMemory,
         seriesLimits,
         mayLogIntervals: () => control.features.has('release-0.4'),
+        hasLongParts: () => control.features.has('release-0.5'),
         filedHosts: async () => (history === null ? [] : history.allHosts(shard)),
         schemas,
         tick,

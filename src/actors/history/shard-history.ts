@@ -120,11 +120,13 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
         if (shard.firstReadable > unread) firstLost ??= unread;
         continue;
       }
-      const { index, stampMs, isMove = false, imported } = next.entry;
+      const { index, stampMs, isMove = false, imported, hasLongParts, rows, samples } = next.entry;
       const times = timesOfEntry(next.entry);
       const { values, oldestMs } = times;
       const importedMs = imported && values > 0 ? oldestMs : undefined;
-      const ended = cutter.take({ index, stampMs, values, isMove, importedMs });
+      // A sender of old samples may be waiting for the end of their part (history-room.ts).
+      const live = hasLongParts === true && times.oldBytes === 0 ? [...rows, ...samples] : undefined;
+      const ended = cutter.take({ index, stampMs, values, isMove, importedMs, live });
       if (ended !== null) {
         parts.push({ ...ended, ...open, rowsFrom });
         open = NO_TIMES;

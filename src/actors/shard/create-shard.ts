@@ -25,7 +25,7 @@ import { createHostTable } from './hosts/host-table.ts';
 import { createJobWatcher, type JobWatcherPorts } from './hosts/watch-jobs.ts';
 import { createHotWindow } from './window/hot-window.ts';
 import type { WindowBudget } from './window/window-budget.ts';
-import { createProposer } from './proposer.ts';
+import { createProposer, type ProposerPorts } from './proposer.ts';
 import { createChangeRecorder } from './sample-changes.ts';
 import { createSchemaTable } from './schema-table.ts';
 import type { SchemaCache } from './schemas.ts';
@@ -38,7 +38,7 @@ import { createShardDecoder, encodeShard } from './shard-snapshot.ts';
 import type { Tick } from './tick.ts';
 import { createStampIndex } from './window/stamp-index.ts';
 
-export interface ShardPorts extends Pick<RecordDropperPorts, 'filedHosts'>, Pick<JobWatcherPorts, 'mayLogIntervals'> {
+export interface ShardPorts extends Pick<RecordDropperPorts, 'filedHosts'>, Pick<JobWatcherPorts, 'mayLogIntervals'>, Pick<ProposerPorts, 'hasLongParts'> {
   readonly id: ShardId;
   readonly self: BrokerId;
   /** Creates the Raft group member that applies entries to `machine`. */
@@ -102,17 +102,14 @@ export function createShard(ports: ShardPorts): Shard {
     },
   });
   const proposer = createProposer({
+    ...ports,
     raft,
     window,
-    self,
     series: () => series,
-    seriesLimits: ports.seriesLimits,
     isFilingBehind: () => isFilingBehind,
     intern: ports.schemas.intern,
     schemas,
     hosts: hosts.records,
-    clock,
-    tick: ports.tick,
     lastStamp: () => lastStamp,
     appliedIndex: () => appliedIndex,
   });

@@ -86,11 +86,12 @@ export class EntryDraft {
     this.#bytes += vedette.v1.HostChange.encode(record).finish().length;
   }
 
-  finish(stampMs: Millis): Uint8Array {
+  finish(stampMs: Millis, hasLongParts = false): Uint8Array {
     const head = vedette.v1.ShardEntry.encode({
       stampMs,
       schemas: [...this.#schemas.values()],
       hosts: [...this.#hosts.values()],
+      longParts: hasLongParts || null,
     }).finish();
     const entry = encodeRecords(head, { rows: this.#rows, samples: this.#samples }, 1);
     if (this.#isImport) entry[0] = FORMAT_OF_IMPORT;
@@ -116,7 +117,7 @@ export function decodeEntry(
     () => `entry ${index} has format ${payload[0]}; this version supports ${FORMAT} to ${FORMAT_OF_IMPORT}`,
   );
   const { head, rowsOffset } = decodeHead(payload, 1);
-  const { stampMs, schemas: included, hosts } = vedette.v1.ShardEntry.decode(head);
+  const { stampMs, schemas: included, hosts, longParts } = vedette.v1.ShardEntry.decode(head);
   // A base counts as used, so that it stays in the table as long as this entry can be read.
   const useBase = (hash: string) => {
     const base = schemas.find(hash);
@@ -131,6 +132,6 @@ export function decodeEntry(
     last = schema;
   }
   for (const { schema } of samples) schemas.noteUse(schema, index);
-  const entry = { index, stampMs, rows, samples, hosts: hosts.map(hostFromProto) };
+  const entry = { index, stampMs, rows, samples, hosts: hosts.map(hostFromProto), hasLongParts: longParts };
   return format === FORMAT_OF_IMPORT ? { ...entry, samples: [], imported: samples } : entry;
 }

@@ -29,6 +29,8 @@ export interface EnginePorts {
 }
 
 const NO_ROOM: Float64Array = new Float64Array(0);
+/** A slightly larger part then fits into the same room. Pages take no memory until they are used. */
+const ROOM_FACTOR = 1.25;
 
 export function createEngine(ports: EnginePorts): HistoryEngine {
   const { disk, tools } = ports;
@@ -51,7 +53,7 @@ export function createEngine(ports: EnginePorts): HistoryEngine {
       if (added.length !== chunks) throw unavailable('the history process has ended while it received the rows');
       let room = spare;
       spare = NO_ROOM;
-      const roomFor = (length: number) => (room = room.length < length ? new Float64Array(length) : room);
+      const roomFor = (length: number) => (room = room.length < length ? new Float64Array(Math.ceil(ROOM_FACTOR * length)) : room);
       const { batches, times } = await freshRuns(stored, entriesOf(added.splice(0)), blocks, roomFor);
       const written =
         target.format === 'block'

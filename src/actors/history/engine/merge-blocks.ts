@@ -3,6 +3,7 @@
 import type { BlockWriter, WrittenFile } from '../../../core/blocks/block-writer.ts';
 import { type BlockFile, type Chunk, MARKS, ROLLUPS, SAMPLES } from '../../../core/blocks/format.ts';
 import { areInOrder, byFirstTime } from '../../../core/blocks/unpacker.ts';
+import { joinMinutes } from '../../../core/history/join-minutes.ts';
 import { allSeries, type WholeSeries } from '../blocks/all-series.ts';
 import { BlockCache } from '../blocks/block-cache.ts';
 import type { EnginePorts } from './engine.ts';
@@ -29,7 +30,7 @@ function addChunks(writer: BlockWriter, series: WholeSeries, kind: typeof SAMPLE
     if (short.length === 0) return;
     const some = series.only(short.splice(0));
     if (kind === SAMPLES) writer.addSamples(host, definition, kind, some.samples());
-    else writer.addRollups(host, definition, some.rollups());
+    else writer.addRollups(host, definition, joinMinutes(some.rollups()));
   }
   // Late samples are sorted in, because queries read overlapping chunks more slowly.
   const mayCopy = areInOrder(chunks);
