@@ -4,20 +4,20 @@
 //   vedette bench fleet-files [--hosts=10000] [--seconds=307] [--peers] [--data=DIR] [--json]
 import { mkdtempSync } from 'node:fs';
 import { schemaOf } from '../src/actors/shard/schemas.ts';
-import { packageRoot } from '../src/actors/stores/package-root.ts';
 import type { HostRows, Schema, SeriesDefinition } from '../src/core/frame.ts';
-import { PartCutter } from '../src/core/history/part-cutter.ts';
+import type { PartCutter } from '../src/core/history/part-cutter.ts';
 import type { Millis } from '../src/core/ids.ts';
 import { limits } from '../src/core/limits.ts';
 import { pack } from '../src/core/series-codec.ts';
 import { DAY_MS } from '../src/core/units.ts';
 import { createHosts } from './agents/hosts.ts';
 import { benchFlags } from './flags.ts';
-import { openStore } from './month/open-store.ts';
+import type { openStore } from './month/open-store.ts';
 import { sleep } from './support/children.ts';
 import { createReport } from './support/figures.ts';
 import { historyFiles } from './support/history-files.ts';
 import { usageOf } from './support/process-usage.ts';
+import { versionsToMeasure } from './support/versions.ts';
 
 interface Version {
   readonly openStore: typeof openStore;
@@ -35,11 +35,7 @@ const START_MS = Date.UTC(2026, 11, 1);
 const flags = benchFlags('fleet-files', { seconds: 307, hosts: 10_000 });
 const report = createReport('fleet-files', flags);
 
-async function released(name: string): Promise<Version> {
-  const { builtRelease } = (await import(new URL('scripts/upgrade-build.mjs', packageRoot).href)) as {
-    builtRelease: (name: string) => Promise<string>;
-  };
-  const directory = await builtRelease(name);
+async function load(directory: string): Promise<Version> {
   return {
     ...((await import(`${directory}/dist/bench/month/open-store.js`)) as Pick<Version, 'openStore'>),
     ...((await import(`${directory}/dist/src/core/history/part-cutter.js`)) as Pick<Version, 'PartCutter'>),
@@ -97,11 +93,10 @@ async function measure(version: Version, fleet: number) {
 const columns = (...texts: string[]): string => texts.map((text) => text.padStart(14)).join('');
 const megabytes = (bytes: number): string => (bytes / 1e6).toFixed(1);
 
-const versions = new Map<string, Version>([['this version', { openStore, PartCutter }]]);
-if (flags.peers) versions.set('0.4.0', await released('0.4.0'));
 report.heading('', columns('a new file,', 'CPU-s for a', 'process,', 'samples, MB', 'rollups, MB'));
 report.heading('', columns('seconds', 'million', 'peak MB', 'a host-day', 'a host-day'));
-for (const [name, version] of versions) {
+for (const { name, directory } of await versionsToMeasure(flags.peers)) {
+  const version = await load(directory);
   const costs: number[] = [];
   for (const fleet of [SMALL_FLEET, flags.hosts]) {
     const figures = await measure(version, fleet);

@@ -237,6 +237,10 @@ export const limits = {
     tidyMs: 60_000,
     /** The amount of data that is read at the same interval, to find damaged files. */
     scrubBytes: 64 * MIB,
+    /** A damaged file is read again after 1, 2, 4, … of these intervals, and at least once in so many. */
+    rereadRoundsMax: 1_024,
+    /** A query gives up a block of which the disk cannot read this many pieces. */
+    unreadablePiecesMax: 128,
     /** The process that writes files ends when it has been idle for this long. */
     idleMs: 60_000,
     /** Beside a broker with this much resident memory, it waits for the next hour's files, because each start makes that broker pause. */

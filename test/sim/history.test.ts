@@ -251,6 +251,30 @@ test('the rates of hosts add up across files and memory, even if one of them end
   assert.ok(Math.abs((series?.[0]?.values?.[0] ?? 0) - 2) < 0.01, `${series?.[0]?.values?.[0]}`);
 });
 
+test('files with many series grow only once the new formats are on, and all replicas end them alike', async () => {
+  Object.assign(limits.history, { partValuesMin: 1, partValuesMax: 4_000, partSeriesValues: 2_000 });
+  const longest: number[] = [];
+  for (const holdsFormats of [true, false]) {
+    const cluster = createWorld({
+      brokers: 3,
+      shards: 2,
+      replicas: 3,
+      seed: 2,
+      startMs: START + MINUTE,
+      history: true,
+    });
+    for (const broker of cluster.ids) cluster.start(broker, { holdsFormats });
+    await cluster.until('all are ready', () => cluster.ids.every((each) => cluster.broker(each).health().ready));
+    for (let hour = 14; hour > 0; hour--) await send(cluster, START - hour * HOUR, START - (hour - 1) * HOUR, []);
+    await cluster.advance(5_000);
+    const [parts = [], ...others] = cluster.ids.map((broker) => storedParts(cluster, broker));
+    assert.equal(others, [parts, parts]);
+    longest.push(Math.max(...parts.map(({ fromMs, toMs }) => toMs - fromMs)));
+  }
+  const [heldMs = 0, grownMs = 0] = longest;
+  assert.ok(heldMs > 0 && grownMs >= 1.5 * heldMs, longest.join());
+});
+
 test('a broker that replaces a lost one also takes over the history', async () => {
   // Parts end after a few rows, and the log is cut soon. So the new broker gets a snapshot in the middle of a part.
   Object.assign(limits.history, { partValuesMin: 4_000, partValuesMax: 4_000 });

@@ -9,7 +9,7 @@ import { levelRoots } from './level-directories.ts';
 import { ShardFiles, type ShardFilesPorts } from './shard-files.ts';
 
 export interface FilesInUse {
-  /** Marks the file that this error names as damaged, so that it is no longer read. */
+  /** Marks the file that this error names as damaged, so that it is repaired. */
   readonly setAside: (error: VedetteError) => void;
   readonly end: () => void;
 }
@@ -62,15 +62,18 @@ export class AllFiles {
     const listed = shards
       .flatMap(({ raw, minute }) => [raw, minute])
       .map((folder) => ({ folder, files: folder.files }));
+    const named = new Set<string | undefined>();
     return {
       end: this.#readers.begin(),
       setAside: (error) => {
+        if (named.has(error.field)) return;
+        named.add(error.field);
         for (const { folder, files } of listed) {
           for (const [name, { path }] of folder.sidecars) if (path === error.field) folder.dropSidecar(name);
           const file = files.find(({ path }) => path === error.field);
           // An intact copy with the same name may have arrived since the read began.
           if (file === undefined || !folder.files.includes(file)) continue;
-          this.#ports.warn(`${error.message}; its rows are missing until another broker has sent a copy`);
+          this.#ports.warn(`${error.message}; the rows that cannot be read are missing until the file is repaired`);
           folder.setAside(file);
         }
       },

@@ -13,16 +13,16 @@
 //   3. Until the cluster uses the format `blocks`, the files are Parquet, as older releases need them. Queries read their sidecars.
 import type { BlockTools } from '../../core/blocks/format.ts';
 import { VedetteError } from '../../core/errors.ts';
-import { covers, type FileTimes, mayHave } from '../../core/history/files.ts';
+import { type FileTimes, mayHave } from '../../core/history/files.ts';
 import { timeUntilFull } from '../../core/history/growth.ts';
 import { sizedFile } from '../../core/history/merge-plan.ts';
 import type { Retention } from '../../core/history/retention.ts';
 import type { Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import { finish, joinBytes } from '../../core/work.ts';
 import { during } from '../../streams/activity.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Disk } from '../stores/disk.ts';
+import { adopt } from './adoption.ts';
 import { AllFiles } from './all-files.ts';
 import { Conversion } from './conversion.ts';
 import { EarlyRemovals } from './early-removals.ts';
@@ -30,6 +30,7 @@ import { expire } from './expiry.ts';
 import type { HistoryEngine } from './history-engine.ts';
 import { HISTORY_LEVELS as LEVELS, type HistoryLevel, type HistoryStore } from './history-store.ts';
 import { mergeSmallFiles } from './merging.ts';
+import { OwnRepair } from './own-repair.ts';
 import { ParquetCopy } from './parquet-copy.ts';
 import { chunksOf } from './part-chunks.ts';
 import { createScrubber } from './scrubber.ts';
@@ -58,6 +59,7 @@ export function createHistoryStore(ports: HistoryStorePorts): HistoryStore {
   const earlyRemovals = new EarlyRemovals(disk, lists, retention);
   const copy = new ParquetCopy(all, ports);
   const conversion = new Conversion(all, copy, ports);
+  const repair = new OwnRepair(all, ports);
   const scrub = createScrubber(disk, ports.tools.crc32c);
   const removedBeforeMs = () => Math.max(0, ...all.shards().map((files) => files.keptFrom('raw')));
 
@@ -87,6 +89,7 @@ export function createHistoryStore(ports: HistoryStorePorts): HistoryStore {
       async () => copy.trim(),
       ...all.shards().map((files) => () => mergeSmallFiles(all, files, ports)),
       findDamage,
+      () => repair.readAgain(),
       ...all.shards().map((files) => () => files.save()),
     ];
     // One job that keeps failing must not stop the others.
@@ -107,9 +110,9 @@ export function createHistoryStore(ports: HistoryStorePorts): HistoryStore {
     missing: (shard, level) => all.of(shard)[level].missing,
     markMissing(shard, level, file, reason) {
       const folder = all.of(shard)[level];
-      if (reason === 'expired') folder.missing.addExpired(file);
+      if (reason === 'damaged') folder.markLost(file);
       else if (reason === 'accepted') folder.missing.accept([file]);
-      else folder.markLost(file);
+      else if (folder.remains().every(({ first }) => first > file.last)) folder.missing.addExpired(file);
     },
     async acceptLoss(shards) {
       await findDamage();
@@ -121,15 +124,11 @@ export function createHistoryStore(ports: HistoryStorePorts): HistoryStore {
       const roomBytes = all.freeBytes() + all.bytes('copies') + all.bytes('sidecars');
       return timeUntilFull({ raw: filesOf('raw'), minute: filesOf('minute') }, retention, roomBytes, now);
     },
-    lacks(shard, level, file) {
-      const folder = all.of(shard)[level];
-      const { expired } = folder.missing;
-      return (expired === null || file.toMs > expired.toMs || file.first > expired.last) && folder.lacks(file);
-    },
+    lacks: (shard, level, file) => all.of(shard)[level].lacks(file),
     readFile: (shard, level, name, offset) => all.of(shard)[level].read(name, offset, limits.history.copyBytes),
     adopt: (...file) => adopt(all, ports, ...file),
     tidy,
-    catchUp: async () => (await conversion.next()) || copy.next(),
+    catchUp: async () => (await conversion.next()) || (await copy.next()) || repair.next(),
     unconverted: () => conversion.waiting().length,
     ...createStoreQueries(all, conversion, ports),
     stop: () => engine.stop(),
@@ -180,33 +179,4 @@ async function storePart(
   const stored = { ...entries, fromMs: written.fromMs, toMs: written.toMs, gap: part.gap, format } as const;
   for (const level of LEVELS) await files[level].publish(drafts[level], sizedFile(stored, written[level]));
   await files.trySave();
-}
-
-async function adopt(
-  all: AllFiles,
-  { tools, warn }: HistoryStorePorts,
-  ...[shard, level, file, read]: Parameters<HistoryStore['adopt']>
-): Promise<void> {
-  const files = all.of(shard);
-  if (!files.fits(level, file))
-    throw new VedetteError(
-      'DATA_LOSS',
-      `${file.name} does not go with the other file of its part here, because their formats differ`,
-    );
-  const chunks: Uint8Array[] = [];
-  let bytes = 0;
-  let checksum = 0;
-  for (let next = await read(0); next.length > 0; next = await read(bytes)) {
-    chunks.push(next);
-    bytes += next.length;
-    checksum = tools.crc32c(next, checksum);
-  }
-  if (checksum >>> 0 !== file.checksum)
-    throw new VedetteError('DATA_LOSS', `the copy of ${file.name} has the wrong checksum`);
-  const folder = files[level];
-  const { damaged } = folder.missing;
-  await folder.adopt({ ...file, bytes }, finish(joinBytes(chunks)));
-  void files.trySave();
-  for (const { name } of damaged.filter((old) => covers(folder.files, old)))
-    warn(`the damaged or lost file ${folder.directories.pathOf(name)} was replaced by another broker's copy`);
 }

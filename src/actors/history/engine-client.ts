@@ -59,6 +59,7 @@ export function createEngineClient(ports: EngineClientPorts): EngineClient {
     forget: method('forget'),
     merge: method('merge'),
     convert: method('convert'),
+    rebuild: method('rebuild'),
     copy: method('copy'),
     stop: caller.stop,
   };

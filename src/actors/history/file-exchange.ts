@@ -1,15 +1,22 @@
 // Copies history files from other brokers: for a shard that has moved here, and in place of damaged or lost files.
 //
 // Invariant: if a file that this broker lacks is damaged at another broker, or arrives with the wrong checksum, it is marked as missing
-// here, so answers report the gap.
+// here, so answers report the gap. Its intact pieces are kept.
 import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
 import { covers, type HistoryFile, parseHistoryFile } from '../../core/history/files.ts';
 import type { BrokerId, LogIndex, ShardId } from '../../core/ids.ts';
 import { vedette } from '../../core/proto.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
-import { HISTORY_LEVELS, type HistoryLevel, type HistoryStore, type MissingFiles } from './history-store.ts';
+import {
+  HISTORY_LEVELS,
+  type HistoryLevel,
+  type HistoryStore,
+  type MissingFiles,
+  type OfferedFiles,
+} from './history-store.ts';
 
 const { HistoryRequest, HistoryResponse } = vedette.v1;
+const WARNINGS_KEPT = 1_000;
 
 export interface ExchangeDirectory {
   readonly self: BrokerId;
@@ -76,30 +83,7 @@ export function createFileExchange(
     next: nextOf(shard),
   });
 
-  /** A broker that writes the shard's history does not copy what it is going to write itself. */
-  function shouldCopy(shard: ShardId, level: HistoryLevel, file: HistoryFile): boolean {
-    const next = nextOf(shard);
-    return (next === 0 || file.last < next) && store.lacks(shard, level, file);
-  }
-
-  async function copyFrom(broker: BrokerId, shard: ShardId, { level, files, damaged }: Listing): Promise<void> {
-    // In the order of the log, so that an interrupted copy leaves no hole.
-    for (const file of [...files, ...damaged].sort((a, b) => a.first - b.first)) {
-      if (!shouldCopy(shard, level, file)) continue;
-      if (damaged.includes(file)) {
-        store.markMissing(shard, level, file, 'damaged');
-        continue;
-      }
-      const read = async (offset: number) => (await ask(broker, { shard, level, name: file.name, offset })).data;
-      try {
-        await store.adopt(shard, level, file, read);
-      } catch (error) {
-        if (!(error instanceof VedetteError && error.code === 'DATA_LOSS')) throw error;
-        warn(`copying history from ${broker}: ${error.message}`);
-        store.markMissing(shard, level, file, 'damaged');
-      }
-    }
-  }
+  const { copyFrom, noteExpired } = createCopier(nextOf, ask, store, warn);
 
   return {
     ask,
@@ -122,8 +106,7 @@ export function createFileExchange(
       }
       const listings = [...copied.values()].flat();
       // This comes last, because a broker with a longer retention may still have had these files.
-      for (const { level, expired } of listings)
-        if (expired !== null && shouldCopy(shard, level, expired)) store.markMissing(shard, level, expired, 'expired');
+      for (const listing of listings) noteExpired(shard, listing);
       for (const { level, accepted } of listings)
         for (const file of accepted) store.markMissing(shard, level, file, 'accepted');
       // A replica that is still copying does not know whether it has all files.
@@ -155,6 +138,56 @@ export function createFileExchange(
       return HistoryResponse.encode(response).finish();
     },
   };
+}
+
+function createCopier(
+  nextOf: ExchangeDirectory['nextOf'],
+  ask: FileExchange['ask'],
+  store: HistoryStore,
+  warn: (message: string) => void,
+) {
+  const warned = new Set<string>();
+  /** A repair is tried every minute. */
+  function warnOnce(message: string): void {
+    if (warned.size >= WARNINGS_KEPT) warned.clear();
+    if (!warned.has(message)) warn(message);
+    warned.add(message);
+  }
+
+  /** A broker that writes the shard's history does not copy what it is going to write itself. */
+  const isPast = (shard: ShardId, { last }: HistoryFile): boolean => nextOf(shard) === 0 || last < nextOf(shard);
+  const shouldCopy = (shard: ShardId, level: HistoryLevel, file: HistoryFile): boolean =>
+    isPast(shard, file) && store.lacks(shard, level, file);
+
+  function noteExpired(shard: ShardId, { level, expired }: Listing): void {
+    if (expired === null || !shouldCopy(shard, level, expired)) return;
+    // This broker may keep its rows longer, and have lost one file. The marker would hide its older files, too.
+    const hasOlder = nextOf(shard) > 0 && store.files(shard, level).some(({ first }) => first <= expired.last);
+    if (!hasOlder) store.markMissing(shard, level, expired, 'expired');
+  }
+
+  async function copyFrom(broker: BrokerId, shard: ShardId, { level, files, damaged }: Listing): Promise<void> {
+    const offered: OfferedFiles = {
+      intact: files.filter((file) => isPast(shard, file)),
+      read: async ({ name }, offset) => (await ask(broker, { shard, level, name, offset })).data,
+    };
+    // In the order of the log, so that an interrupted copy leaves no hole.
+    for (const file of [...files, ...damaged].sort((a, b) => a.first - b.first)) {
+      if (!shouldCopy(shard, level, file)) continue;
+      const isDamaged = damaged.includes(file);
+      if (isDamaged) store.markMissing(shard, level, file, 'damaged');
+      try {
+        await store.adopt(shard, level, file, offered);
+      } catch (error) {
+        const code = error instanceof VedetteError ? error.code : null;
+        if (code !== 'DATA_LOSS' && !(isDamaged && code === 'NOT_FOUND')) throw error;
+        if (!isDamaged) warnOnce(`copying history from ${broker}: ${describeError(error)}`);
+        store.markMissing(shard, level, file, 'damaged');
+      }
+    }
+  }
+
+  return { copyFrom, noteExpired };
 }
 
 function namesIn(store: HistoryStore, shard: ShardId, level: HistoryLevel) {

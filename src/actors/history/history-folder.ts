@@ -5,7 +5,7 @@
 //   a sidecar  the block of a Parquet file, for queries, while the cluster does not use the format `blocks` (conversion.ts)
 //
 // Invariants
-//   1. No log entry is in two files of the list.
+//   1. No log entry is in two files that queries read. These are the files of the list, and the remains of damaged blocks.
 //   2. Files never change. A removed file leaves the list at once, and is deleted from disk when no query reads it any more.
 import type { BlockFile } from '../../core/blocks/format.ts';
 import { VedetteError } from '../../core/errors.ts';
@@ -37,6 +37,7 @@ export class HistoryFolder {
   copies: readonly StoredFile[];
   /** By the names of their Parquet files. */
   readonly sidecars = new Map<string, StoredFile>();
+  readonly #remains = new WeakMap<HistoryFile, StoredFile | null>();
   readonly #disk: Disk;
   readonly #afterReads: (act: () => void) => void;
 
@@ -65,6 +66,12 @@ export class HistoryFolder {
     // An older release has merged or removed their files.
     for (const name of sidecars) disk.remove(directories.pathOf(name));
     this.missing = new MissingFileMarkers(disk, directories);
+    // Somebody may have added a block of a broker that has merged other neighbours.
+    let last = 0;
+    for (const file of this.files) {
+      if (file.first <= last) this.setAside(file);
+      else last = file.last;
+    }
     this.missing.forgetReplaced(this.files);
   }
 
@@ -165,14 +172,59 @@ export class HistoryFolder {
     return this.directories.newPath(draftName(part, format, kind));
   }
 
-  /** True if some of these log entries are missing here, and they include all entries of each file here that they overlap. */
-  lacks(part: Part): boolean {
-    const isWithin = ({ first, last }: Part) => first >= part.first && last <= part.last;
-    return this.files.filter((file) => overlaps(file, part)).every(isWithin) && !covers(this.files, part);
+  /** True if some entries of this file are missing here, and have not expired. */
+  lacks(file: HistoryFile): boolean {
+    const { expired } = this.missing;
+    if (expired !== null && file.toMs <= expired.toMs && file.first <= expired.last) return false;
+    return !covers([{ first: 1, last: expired?.last ?? 0 }, ...this.files], file);
+  }
+
+  /** The damaged blocks whose intact pieces queries read. */
+  remains(): StoredFile[] {
+    const chosen: StoredFile[] = [];
+    for (const file of this.missing.damaged) {
+      if (!this.#remains.has(file)) this.noteRemains(file, this.findDamaged(file));
+      const block = this.#remains.get(file);
+      if (block && ![...this.files, ...chosen].some((other) => overlaps(other, file))) chosen.push(block);
+    }
+    return chosen;
+  }
+
+  /** The damaged files of which queries read nothing. */
+  lost(): HistoryFile[] {
+    const remains = this.remains();
+    return this.missing.damaged.filter((file) => !covers(remains, file));
+  }
+
+  /** @param found null if nothing of the file can be read. */
+  noteRemains(file: HistoryFile, found: StoredFile | null): void {
+    const hasPieces = found !== null && file.format !== 'parquet';
+    this.#remains.set(file, hasPieces ? { ...this.#stored(file, file.name, found.bytes), isDamaged: true } : null);
+  }
+
+  /** Looks for the contents of a damaged file. They have their own name if they were lost, and are back. */
+  findDamaged(file: HistoryFile): StoredFile | null {
+    const isBack = this.#disk.exists(this.directories.pathOf(file.name));
+    try {
+      const found = this.#stored(file, isBack ? file.name : `${file.name}.damaged`);
+      return found.bytes > 0 ? found : null;
+    } catch {
+      return null;
+    }
+  }
+
+  /** Keeps the copy of a file that is damaged at its source, because no other broker may have its rows. */
+  keepDamaged(draft: string, file: HistoryFile): void {
+    this.#disk.rename(draft, this.directories.pathOf(`${file.name}.damaged`));
+    this.missing.addDamaged(file);
+    for (const known of this.missing.damaged) if (known.name === file.name) this.#remains.delete(known);
   }
 
   /** Gives a synced draft its final name. The new file replaces the files whose entries it contains. */
   async publish(draft: string, file: SizedFile): Promise<void> {
+    // This comes first, so that a crash leaves no entry in two files. The markers go when the next files have the other entries.
+    for (const old of this.files)
+      if (overlaps(old, file) && !covers([file], old) && !covers([old], file)) this.setAside(old);
     const stored = await this.#rename(draft, file, file.name);
     const { current, leftovers } = sortFiles([stored, ...this.files.filter((old) => old.path !== stored.path)]);
     this.files = current;
@@ -202,21 +254,9 @@ export class HistoryFolder {
     });
   }
 
-  /** Stores the contents of a file that another broker has sent. */
-  async adopt(file: SizedFile, contents: Uint8Array): Promise<void> {
-    const draft = this.draftOf(file, file.format, '.copy');
-    await this.#create(draft, contents);
-    // Files may have been merged during the copy.
-    if (this.lacks(file)) await this.publish(draft, file);
-    else this.#disk.remove(draft);
-  }
-
-  /** Writes and syncs the usual draft of a part. */
-  writeDraft(file: HistoryFile, contents: Uint8Array): Promise<void> {
-    return this.#create(this.draftOf(file, file.format), contents);
-  }
-
-  #create(draft: string, contents: Uint8Array): Promise<void> {
+  /** Writes and syncs a draft. */
+  writeDraft(file: HistoryFile, contents: Uint8Array, kind = ''): Promise<void> {
+    const draft = this.draftOf(file, file.format, kind);
     if (this.#disk.exists(draft)) this.#disk.remove(draft);
     return new Promise((resolve, reject) => {
       this.#disk.create(draft, contents, (error, created) => {
@@ -229,8 +269,9 @@ export class HistoryFolder {
 
   read(name: string, offset: number, length: number): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
-      const stored = this.files.find((file) => file.name === name);
-      if (stored === undefined) return reject(new VedetteError('NOT_FOUND', `there is no file ${name}`));
+      const known = [...this.files, ...this.remains()].find((file) => file.name === name);
+      const stored = known?.isDamaged === true ? this.findDamaged(known) : known;
+      if (!stored) return reject(new VedetteError('NOT_FOUND', `there is no file ${name}`));
       const file = this.#disk.open(stored.path, 'read');
       file.read(offset, length, (error, bytes) => {
         file.close();

@@ -95,6 +95,14 @@ export interface CopiedFile {
 /** The files that another broker has written for a part. */
 export type PartCopy = Readonly<Record<HistoryLevel, CopiedFile>>;
 
+/** The files of one level of a shard at another broker. */
+export interface OfferedFiles {
+  /** In the order of their entries. */
+  readonly intact: readonly HistoryFile[];
+  /** See `HistoryStore.readFile`. */
+  readonly read: (file: HistoryFile, offset: number) => Promise<Uint8Array>;
+}
+
 export interface MissingFiles {
   /** Files of which there is no intact copy here. `adopt` can replace them with copies from other brokers. */
   readonly damaged: readonly HistoryFile[];
@@ -158,28 +166,19 @@ export interface HistoryStore {
   acceptLoss(shards: readonly ShardId[]): Promise<number>;
   /** The time until the files will have filled their disk (core/history/growth.ts). */
   timeUntilFull(now: Millis): Millis;
-  /**
-   * True if another broker's file has entries that are missing here, and have not expired. No row may be in two files, so the file must not
-   * overlap with files here, unless it has all their entries and replaces them. That happens when other brokers have merged a file that is
-   * missing here.
-   */
+  /** True if another broker's file has entries that are missing here, and have not expired. */
   lacks(shard: ShardId, level: HistoryLevel, file: HistoryFile): boolean;
   /** Reads a chunk of a file for another broker. The result is empty at the end of the file. */
   readFile(shard: ShardId, level: HistoryLevel, name: string, offset: number): Promise<Uint8Array>;
-  /** Copies a file from another broker. @throws VedetteError DATA_LOSS if it does not match its checksum. */
-  adopt(
-    shard: ShardId,
-    level: HistoryLevel,
-    file: HistoryFile,
-    read: (offset: number) => Promise<Uint8Array>,
-  ): Promise<void>;
+  /** Copies a file from another broker, with the neighbours that it needs. @throws VedetteError DATA_LOSS if one is damaged or missing. */
+  adopt(shard: ShardId, level: HistoryLevel, file: HistoryFile, offered: OfferedFiles): Promise<void>;
   /**
    * Merges small files, removes old ones, and looks for damage in some of the others.
    * @param now the earliest time that it can be, and `latestMs` the latest (core/trusted-time.ts).
    * @param stays false for a shard that moves away. Such shards have a size limit of their own, because they need their room only briefly.
    */
   tidy(now: Millis, latestMs?: Millis, stays?: (shard: ShardId) => boolean): Promise<void>;
-  /** Converts one Parquet file, or writes one file of the copy in Parquet. Returns false if there is nothing to do now. */
+  /** Converts one Parquet file, writes one file of the copy in Parquet, or repairs a block from it. Returns false if there is nothing to do now. */
   catchUp(): Promise<boolean>;
   /** The number of Parquet files that wait for their conversion. */
   unconverted(): number;

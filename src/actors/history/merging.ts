@@ -4,8 +4,8 @@
 // for both. The levels of Parquet files are independent.
 //
 // Converted blocks are not merged. Their Parquet files were merged already, and replicas convert at different speeds. If they merged different
-// neighbours, they could not repair each other.
-import { type FileFormat, overlaps, type Part } from '../../core/history/files.ts';
+// neighbours, brokers of older releases could not repair their files from them.
+import { entriesOf, type FileFormat, overlaps } from '../../core/history/files.ts';
 import { mergedTimes, planMerge, sizedFile } from '../../core/history/merge-plan.ts';
 import type { Millis } from '../../core/ids.ts';
 import { DAY_MS } from '../../core/units.ts';
@@ -19,11 +19,6 @@ import type { ShardFiles } from './shard-files.ts';
 const SPANS = { raw: DAY_MS, minute: 30 * DAY_MS };
 /** The size limit removes whole files, so one may take only this share of its shard's room. */
 const LIMIT_SHARE = 1 / 16;
-
-const entriesOf = (files: readonly Part[]): Part => ({
-  first: Math.min(...files.map(({ first }) => first)),
-  last: Math.max(...files.map(({ last }) => last)),
-});
 
 export async function mergeSmallFiles(all: AllFiles, files: ShardFiles, ports: HistoryStorePorts): Promise<void> {
   const spanOf = (level: HistoryLevel): Millis => Math.min(SPANS[level], ports.retention[`${level}Ms`] / 4);

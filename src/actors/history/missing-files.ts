@@ -1,7 +1,7 @@
 // Remembers the history files that a broker does not have, so that answers say which rows are missing, also after a restart. Each has a
 // marker in its directory:
 //
-//   NAME.damaged   the damaged file itself, or an empty file. It stays until another broker's copy is here, or its rows expire.
+//   NAME.damaged   the damaged file itself, or an empty file. It stays until the file is repaired, or its rows expire.
 //   NAME.accepted  an empty file beside NAME.damaged. An admin has accepted the loss.
 //   NAME.expired   an empty file. NAME has the last entry and the newest row that retention has removed.
 import { covers, type HistoryFile, type Part, parseHistoryFile, historyFile } from '../../core/history/files.ts';

@@ -2,7 +2,7 @@
 //
 // Invariants
 //   1. The copy gives way: it has only the room that the blocks leave, within `--retention-bytes` and on the disk. Its oldest files go first.
-//   2. Nothing reads it, so a lost or removed file is simply written again.
+//   2. Only repairs read it (own-repair.ts), so a lost or removed file is simply written again.
 import { type PlannedCopy, planCopies } from '../../core/history/copy-plan.ts';
 import { overlaps, type Part } from '../../core/history/files.ts';
 import { sizedFile } from '../../core/history/merge-plan.ts';
@@ -21,6 +21,8 @@ const keyOf = ({ first, last }: Part): string => `${first}-${last}`;
 interface Wanted {
   readonly folder: HistoryFolder;
   readonly planned: readonly PlannedCopy<StoredFile>[];
+  /** The damaged blocks of both levels. Their copies stay. */
+  readonly damaged: readonly Part[];
 }
 
 export class ParquetCopy {
@@ -76,9 +78,9 @@ export class ParquetCopy {
         '--parquet is off, so the Parquet files that blocks have replaced are removed. Queries lose nothing',
       );
     this.#hasToldOfRemoval = true;
-    for (const { folder, planned } of this.#wanted()) {
+    for (const { folder, planned, damaged } of this.#wanted()) {
       const present = new Set(planned.map(keyOf));
-      const sources = [...planned, ...folder.missing.damaged];
+      const sources = [...planned, ...damaged];
       const isWanted = (copy: StoredFile) =>
         present.has(keyOf(copy)) || sources.some((source) => overlaps(source, copy));
       folder.removeCopies(folder.copies.filter((copy) => !this.#ports.keepsParquet || !isWanted(copy)));
@@ -108,6 +110,7 @@ export class ParquetCopy {
         );
       return LEVELS.map((level) => ({
         folder: files[level],
+        damaged: [...files.raw.missing.damaged, ...files.minute.missing.damaged],
         planned: planned[level].filter((file) => !file.isOld && isWhole(file)),
       }));
     });

@@ -8,26 +8,11 @@ import type { Disk } from '../stores/disk.ts';
 const { copyBytes } = limits.history;
 
 /**
- * Returns a function that checks the next files in turn, until it has read `scrubBytes`, or all files. If a file is damaged, the function throws
+ * Returns a function that checks the next files in turn, until it has read `scrubBytes`, or all files. If a file fails twice, the function throws
  * DATA_LOSS with the path as its field.
  */
 export function createScrubber(disk: Disk, crc32c: Crc32c): (files: ReadonlyMap<string, SizedFile>) => Promise<void> {
   let lastPath = '';
-
-  async function check(path: string, { bytes, checksum }: SizedFile): Promise<void> {
-    const damaged = (problem: string) => new VedetteError('DATA_LOSS', `${path} ${problem}`, { field: path });
-    if (!disk.exists(path)) throw damaged('is missing');
-    const file = disk.open(path, 'read');
-    let actual = 0;
-    try {
-      for (let at = 0; at < bytes; at += copyBytes) actual = crc32c(await readChunk(file, at, bytes), actual);
-    } catch (error) {
-      throw damaged(`cannot be read: ${describeError(error)}`);
-    } finally {
-      file.close();
-    }
-    if (actual >>> 0 !== checksum) throw damaged('has the wrong checksum');
-  }
 
   return async (files) => {
     const paths = [...files.keys()].sort();
@@ -38,9 +23,31 @@ export function createScrubber(disk: Disk, crc32c: Crc32c): (files: ReadonlyMap<
       if (file === undefined || read >= limits.history.scrubBytes) return;
       lastPath = path;
       read += file.bytes;
-      await check(path, file);
+      const check = () => checkWhole(disk, crc32c, path, file);
+      await check().catch(check);
     }
   };
+}
+
+/** @throws VedetteError DATA_LOSS */
+export async function checkWhole(
+  disk: Disk,
+  crc32c: Crc32c,
+  path: string,
+  { bytes, checksum }: SizedFile,
+): Promise<void> {
+  const damaged = (problem: string) => new VedetteError('DATA_LOSS', `${path} ${problem}`, { field: path });
+  if (!disk.exists(path)) throw damaged('is missing');
+  const file = disk.open(path, 'read');
+  let actual = 0;
+  try {
+    for (let at = 0; at < bytes; at += copyBytes) actual = crc32c(await readChunk(file, at, bytes), actual);
+  } catch (error) {
+    throw damaged(`cannot be read: ${describeError(error)}`);
+  } finally {
+    file.close();
+  }
+  if (actual >>> 0 !== checksum) throw damaged('has the wrong checksum');
 }
 
 /** Asks for one byte more than the file should have, so that a longer one is found. */

@@ -5,10 +5,11 @@
 // A part is a range of entries that becomes one file (core/history/part-cutter.ts).
 // All replicas cut the log at the same entries, so they store the same parts. A follower copies the leader's files if it can (part-copy.ts).
 import { describeError, unavailable } from '../../core/errors.ts';
+import type { AppliedEntry } from '../../core/frame.ts';
 import { type HostEntry, createEntryFilter, timesOf } from '../../core/history/host-entries.ts';
 import type { Part } from '../../core/history/files.ts';
 import { LogSections } from '../../core/history/log-sections.ts';
-import { PartCutter } from '../../core/history/part-cutter.ts';
+import { type CutEntry, PartCutter } from '../../core/history/part-cutter.ts';
 import { joinTimes, NO_TIMES, type PartTimes, timesOfEntry } from '../../core/history/part-times.ts';
 import type { LogIndex, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -71,6 +72,14 @@ interface TimedPart extends Part, PartTimes {
 
 const { retryBaseMs: baseMs, retryMaxMs: maxMs, sectionValues, importWaitingParts } = limits.history;
 
+function cutEntryOf(entry: AppliedEntry, { values, oldestMs, oldBytes }: PartTimes): CutEntry {
+  const { index, stampMs, isMove = false, imported, hasLongParts, rows, samples } = entry;
+  const importedMs = imported && values > 0 ? oldestMs : undefined;
+  // A sender of old samples may be waiting for the end of their part (history-room.ts).
+  const live = hasLongParts === true && oldBytes === 0 ? [...rows, ...samples] : undefined;
+  return { index, stampMs, values, isMove, importedMs, live };
+}
+
 export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
   const { shard, store, clock, random } = ports;
   // Entries that left the log before this broker kept a history are skipped: their rows are lost.
@@ -120,13 +129,10 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
         if (shard.firstReadable > unread) firstLost ??= unread;
         continue;
       }
-      const { index, stampMs, isMove = false, imported, hasLongParts, rows, samples } = next.entry;
+      const { index } = next.entry;
       const times = timesOfEntry(next.entry);
       const { values, oldestMs } = times;
-      const importedMs = imported && values > 0 ? oldestMs : undefined;
-      // A sender of old samples may be waiting for the end of their part (history-room.ts).
-      const live = hasLongParts === true && times.oldBytes === 0 ? [...rows, ...samples] : undefined;
-      const ended = cutter.take({ index, stampMs, values, isMove, importedMs, live });
+      const ended = cutter.take(cutEntryOf(next.entry, times));
       if (ended !== null) {
         parts.push({ ...ended, ...open, rowsFrom });
         open = NO_TIMES;

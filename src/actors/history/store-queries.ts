@@ -23,8 +23,8 @@ type StoreQueries = Pick<HistoryStore, 'hasAll' | 'hosts' | 'read' | 'reduce' | 
 /** The blocks that may have times in the range, as in `ShardBlocks`. */
 export const blocksFor = (files: ShardFiles, { startMs, endMs }: Range): StoredFile[] =>
   LEVELS.flatMap((level) =>
-    files
-      .filesOf(level)
+    [...files.filesOf(level), ...files[level].remains()]
+      .sort((a, b) => a.first - b.first)
       .flatMap((file) => (mayHave(file, startMs, endMs + 1) ? (files[level].blockOf(file) ?? []) : [])),
   );
 
@@ -53,7 +53,7 @@ function shardBlocks(files: ShardFiles, range: Range, read: BlockRead): ShardBlo
   // A copy may replace a damaged file during the read, but too late for it.
   const atStart = latest(
     removedThrough(files, range),
-    damagedThrough(files, range),
+    lastIn([...files.raw.lost(), ...files.minute.lost()], range),
     lastIn(
       neededFor(files, range).map(({ file }) => file),
       range,
@@ -69,7 +69,9 @@ function shardBlocks(files: ShardFiles, range: Range, read: BlockRead): ShardBlo
       latest(
         atStart,
         lastIn(
-          blocks.filter((block) => read.isDamaged(block)),
+          blocks
+            .filter((block) => read.isDamaged(block))
+            .map((block) => ({ ...block, toMs: Math.min(block.toMs, read.lostThroughMs(block)) })),
           range,
         ),
       ),

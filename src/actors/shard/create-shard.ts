@@ -38,7 +38,10 @@ import { createShardDecoder, encodeShard } from './shard-snapshot.ts';
 import type { Tick } from './tick.ts';
 import { createStampIndex } from './window/stamp-index.ts';
 
-export interface ShardPorts extends Pick<RecordDropperPorts, 'filedHosts'>, Pick<JobWatcherPorts, 'mayLogIntervals'>, Pick<ProposerPorts, 'hasLongParts'> {
+export interface ShardPorts
+  extends Pick<RecordDropperPorts, 'filedHosts'>,
+    Pick<JobWatcherPorts, 'mayLogIntervals'>,
+    Pick<ProposerPorts, 'hasLongParts'> {
   readonly id: ShardId;
   readonly self: BrokerId;
   /** Creates the Raft group member that applies entries to `machine`. */

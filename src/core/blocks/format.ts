@@ -40,6 +40,8 @@ export interface BlockFile {
   readonly bytes: number;
   /** True if it stays as long as rollups do. Its samples have no rollups. */
   readonly isLasting: boolean;
+  /** True if it is known to be damaged. Its intact pieces are still read. */
+  readonly isDamaged?: boolean;
 }
 
 /** The length includes the checksum. */

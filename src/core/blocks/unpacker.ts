@@ -10,7 +10,7 @@ import { ROLLUP_COLUMNS, type RollupField, type Rollups, unpackRollups } from '.
 
 /** Chunks and their timelines that were read from files, and checked. */
 export interface LoadedChunks {
-  /** False if the file of the chunk is damaged. */
+  /** False if the chunk or its timeline is damaged. */
   has(chunk: Chunk): boolean;
   open(block: BlockFile, piece: Piece): PieceReader;
 }

@@ -115,6 +115,11 @@ export function parseHistoryFile(name: string): HistoryFile | null {
 
 export const overlaps = (one: Part, other: Part): boolean => one.first <= other.last && one.last >= other.first;
 
+export const entriesOf = (files: readonly Part[]): Part => ({
+  first: Math.min(...files.map(({ first }) => first)),
+  last: Math.max(...files.map(({ last }) => last)),
+});
+
 /** True if each entry of `part` is in one of `parts`. */
 export function covers(parts: readonly Part[], part: Part): boolean {
   let next = part.first;

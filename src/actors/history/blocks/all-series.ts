@@ -42,13 +42,13 @@ export const EVERYTHING: SeriesFilter = {
 const byHostThenLabels: SeriesOrder = (a, b) =>
   compareTexts(a.host, b.host) || compareTexts(a.definition.labels, b.definition.labels);
 
-/** A read that does not pause, and throws VedetteError DATA_LOSS at any damage. */
+/** A read that does not pause, and throws VedetteError DATA_LOSS at any damage that is not known yet. */
 export const strictRead = (cache: BlockCache): BlockRead =>
   new BlockRead(
     cache,
     () => null,
-    (error) => {
-      throw error;
+    (error, block) => {
+      if (block.isDamaged !== true) throw error;
     },
   );
 

@@ -97,7 +97,10 @@ export class BlockCache {
       return this.#disk.open(block.path, 'read');
     } catch (error) {
       // Too many open files are no damage.
-      throw this.#disk.exists(block.path) ? error : damaged(block, 'is missing');
+      if (this.#disk.exists(block.path)) throw error;
+      // The block may be set aside at any moment (missing-files.ts).
+      if (!this.#disk.exists(`${block.path}.damaged`)) throw damaged(block, 'is missing');
+      return this.#disk.open(`${block.path}.damaged`, 'read');
     }
   }
 

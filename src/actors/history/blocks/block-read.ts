@@ -2,7 +2,7 @@
 //
 //   directory ─ hosts and metrics ─▶ pages ─ labels and times ─▶ chunks ─▶ loaded and checked ─▶ core/blocks/unpacker.ts
 //
-// Invariant: the rest of a damaged block is left out, and the owner of the read hears of it. So the other blocks still answer.
+// Invariant: a piece that fails is read once more, alone. If it fails again, it is left out, and the owner of the read hears of it.
 import { labelsIn, type Page, type PagePlace } from '../../../core/blocks/block-index.ts';
 import { Malformed } from '../../../core/blocks/bytes.ts';
 import {
@@ -75,14 +75,21 @@ export class SeriesTable {
   }
 }
 
+interface Damage {
+  /** The last time of the samples that were left out. It is infinite if a part of the index is lost. */
+  throughMs: Millis;
+  /** The number of pieces that the disk could not read. */
+  unreadable: number;
+}
+
 export class BlockRead {
   readonly cache: BlockCache;
   readonly pace: Pace;
-  readonly #onDamage: (error: VedetteError) => void;
-  readonly #damaged = new Set<BlockFile>();
+  readonly #onDamage: (error: VedetteError, block: BlockFile) => void;
+  readonly #damaged = new Map<BlockFile, Damage>();
 
   /** @param onDamage gets DATA_LOSS with the path as its field. If it throws, the read ends. */
-  constructor(cache: BlockCache, pace: Pace, onDamage: (error: VedetteError) => void) {
+  constructor(cache: BlockCache, pace: Pace, onDamage: (error: VedetteError, block: BlockFile) => void) {
     this.cache = cache;
     this.pace = pace;
     this.#onDamage = onDamage;
@@ -92,12 +99,17 @@ export class BlockRead {
     return this.#damaged.has(block);
   }
 
-  /** Returns null if the block is damaged. */
+  /** The last time of what this read has left out of a block; -Infinity if it has found no damage. */
+  lostThroughMs(block: BlockFile): Millis {
+    return this.#damaged.get(block)?.throughMs ?? Number.NEGATIVE_INFINITY;
+  }
+
+  /** Returns null if the directory is damaged. */
   async directory(block: BlockFile): Promise<OpenBlock | null> {
     try {
       return await this.cache.directory(block, this.pace);
     } catch (error) {
-      return this.#failed(block, error);
+      return this.#again(block, error, () => this.cache.directory(block, this.pace));
     }
   }
 
@@ -115,7 +127,7 @@ export class BlockRead {
     const scan = { directory, filter, sinces, wanted, visit };
     try {
       for (let at = 0; at < places.length; at += PAGES_AT_ONCE)
-        for (const page of await this.cache.pages(block, directory, places.slice(at, at + PAGES_AT_ONCE), this.pace)) {
+        for (const page of await this.#pages(block, directory, places.slice(at, at + PAGES_AT_ONCE))) {
           // Otherwise a small file could claim any number of samples.
           if ((page.offsets[0] ?? 0) < chunksEnd) throw new Malformed('two pages have the same chunks');
           chunksEnd = page.offsets.at(-1) ?? 0;
@@ -123,6 +135,19 @@ export class BlockRead {
         }
     } catch (error) {
       this.#failed(block, error);
+    }
+  }
+
+  async #pages(block: BlockFile, directory: OpenBlock, places: readonly PagePlace[]): Promise<Page[]> {
+    try {
+      return await this.cache.pages(block, directory, places, this.pace);
+    } catch (error) {
+      const pages: Page[] = [];
+      for (const place of places) {
+        const alone = await this.#again(block, error, () => this.cache.pages(block, directory, [place], this.pace));
+        pages.push(...(alone ?? []));
+      }
+      return pages;
     }
   }
 
@@ -157,7 +182,7 @@ export class BlockRead {
     items: readonly Item[],
   ): AsyncIterable<readonly [readonly Item[], LoadedChunks]> {
     for (let from = 0, to = 0; from < items.length; from = to) {
-      const byBlock = new Map<BlockFile, Map<number, Piece>>();
+      const byBlock = new Map<BlockFile, Map<number, Chunk | Timeline>>();
       for (let bytes = 0; to < items.length && bytes < limits.history.loadBytes; to++)
         for (const chunk of items[to]?.chunks ?? []) {
           const pieces = cached(byBlock, chunk.block, () => new Map()).set(chunk.offset, chunk);
@@ -172,52 +197,81 @@ export class BlockRead {
     }
   }
 
-  async #loadFrom(block: BlockFile, pieces: Piece[], loaded: Loaded): Promise<void> {
-    if (this.#damaged.has(block)) return;
+  async #loadFrom(block: BlockFile, pieces: (Chunk | Timeline)[], loaded: Loaded): Promise<void> {
     const starts: number[] = [];
     const contents: Uint8Array[] = [];
     let next = 0;
-    try {
-      for (const range of rangesOf(pieces.sort((a, b) => a.offset - b.offset))) {
-        const [bytes = new Uint8Array(0)] = await this.cache.read(block, [range], this.pace);
-        const from = next;
-        while ((pieces[next]?.offset ?? Number.POSITIVE_INFINITY) < range.offset + range.length) next++;
-        const own = pieces.slice(from, next);
-        for (const { offset, length } of own) checkPiece(bytes, offset - range.offset, length, this.cache.tools.crc32c);
+    for (const range of rangesOf(pieces.sort((a, b) => a.offset - b.offset))) {
+      const from = next;
+      while ((pieces[next]?.offset ?? Number.POSITIVE_INFINITY) < range.offset + range.length) next++;
+      const own = pieces.slice(from, next);
+      try {
+        const bytes = await this.#checked(block, range, own);
         // The chunks of one host among many lie far apart. What is between them must not stay in memory.
         const isMostlyGaps = range.length > 4 * own.reduce((sum, { length }) => sum + length, 0);
         for (const { offset, length } of isMostlyGaps ? own : [range]) {
           starts.push(offset);
           contents.push(isMostlyGaps ? bytes.slice(offset - range.offset, offset - range.offset + length) : bytes);
         }
-        await this.pace(20 * own.length + range.length / 16);
+      } catch (error) {
+        for (const piece of own) {
+          const { lastMs } = 'timeline' in piece ? piece.timeline : piece;
+          const bytes = await this.#again(block, error, () => this.#checked(block, piece, [piece]), lastMs);
+          if (bytes === null) cached(loaded.lost, block, () => new Set()).add(piece.offset);
+          else {
+            starts.push(piece.offset);
+            contents.push(bytes);
+          }
+        }
       }
-      const file = { starts: Float64Array.from(starts), contents };
-      loaded.files.set(block, file);
+      await this.pace(20 * own.length + range.length / 16);
+    }
+    loaded.files.set(block, { starts: Float64Array.from(starts), contents });
+  }
+
+  async #checked(block: BlockFile, range: Piece, pieces: readonly Piece[]): Promise<Uint8Array> {
+    const [bytes = new Uint8Array(0)] = await this.cache.read(block, [range], this.pace);
+    for (const { offset, length } of pieces) checkPiece(bytes, offset - range.offset, length, this.cache.tools.crc32c);
+    return bytes;
+  }
+
+  /** The second attempt at a piece. @param cause ended the first one. @param lastMs the time of its last sample. */
+  async #again<T>(block: BlockFile, cause: unknown, read: () => T | Promise<T>, lastMs?: Millis): Promise<T | null> {
+    const isHopeless = (this.#damaged.get(block)?.unreadable ?? 0) >= limits.history.unreadablePiecesMax;
+    if (isHopeless || !isDamage(cause)) return this.#failed(block, cause, lastMs);
+    try {
+      return await read();
     } catch (error) {
-      this.#failed(block, error);
+      return this.#failed(block, error, lastMs);
     }
   }
 
-  #failed(block: BlockFile, cause: unknown): null {
-    const error = cause instanceof Malformed ? damaged(block, `is damaged: ${cause.message}`) : cause;
-    if (!(error instanceof VedetteError && error.code === 'DATA_LOSS')) throw error;
-    this.#damaged.add(block);
-    this.#onDamage(error);
+  #failed(block: BlockFile, cause: unknown, lastMs = Number.POSITIVE_INFINITY): null {
+    if (!isDamage(cause)) throw cause;
+    const damage = cached(this.#damaged, block, () => ({ throughMs: lastMs, unreadable: 0 }));
+    damage.throughMs = Math.max(damage.throughMs, lastMs);
+    if (cause instanceof VedetteError) damage.unreadable++;
+    this.#onDamage(cause instanceof VedetteError ? cause : damaged(block, `is damaged: ${cause.message}`), block);
     return null;
   }
 }
 
+const isDamage = (error: unknown): error is Error =>
+  error instanceof Malformed || (error instanceof VedetteError && error.code === 'DATA_LOSS');
+
 class Loaded implements LoadedChunks {
   readonly files = new Map<BlockFile, { readonly starts: Float64Array; readonly contents: readonly Uint8Array[] }>();
+  /** The offsets of the damaged pieces. */
+  readonly lost = new Map<BlockFile, Set<number>>();
   readonly #cache: BlockCache;
 
   constructor(cache: BlockCache) {
     this.#cache = cache;
   }
 
-  has({ block }: Chunk): boolean {
-    return this.files.has(block);
+  has({ block, offset, timeline }: Chunk): boolean {
+    const lost = this.lost.get(block);
+    return lost === undefined || !(lost.has(offset) || (timeline.length > 0 && lost.has(timeline.offset)));
   }
 
   open(block: BlockFile, { offset, length }: Piece): PieceReader {

@@ -9,6 +9,7 @@ import type { HistoryLevel } from '../history-store.ts';
 import { entriesOf, type PartChunk } from '../part-chunks.ts';
 import { type FreshRun, freshRuns } from './fresh-runs.ts';
 import { mergeBlocks } from './merge-blocks.ts';
+import { rebuildBlock } from './rebuild-block.ts';
 import { writePart } from './write-part.ts';
 
 /** See `HistoryEngine`. */
@@ -53,7 +54,8 @@ export function createEngine(ports: EnginePorts): HistoryEngine {
       if (added.length !== chunks) throw unavailable('the history process has ended while it received the rows');
       let room = spare;
       spare = NO_ROOM;
-      const roomFor = (length: number) => (room = room.length < length ? new Float64Array(Math.ceil(ROOM_FACTOR * length)) : room);
+      const roomFor = (length: number) =>
+        (room = room.length < length ? new Float64Array(Math.ceil(ROOM_FACTOR * length)) : room);
       const { batches, times } = await freshRuns(stored, entriesOf(added.splice(0)), blocks, roomFor);
       const written =
         target.format === 'block'
@@ -76,6 +78,13 @@ export function createEngine(ports: EnginePorts): HistoryEngine {
           )
         : mergeBlocks(ports, files, path),
     convert: async (...args) => (await parquet()).convert(...args),
+    async rebuild(source, other, path) {
+      const whole = `${path}.part`;
+      const { bytes } = await (await parquet()).convert('raw', source, whole);
+      return rebuildBlock(ports, { path: whole, bytes, isLasting: false }, other, path).finally(() =>
+        disk.remove(whole),
+      );
+    },
     copy: async (...args) => (await parquet()).copy(...args),
   };
 }

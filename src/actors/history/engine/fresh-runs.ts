@@ -102,8 +102,9 @@ function areMeasured(values: Float64Array): boolean {
   return true;
 }
 
-function divide(run: SeriesRun, chunks: readonly Chunk[], loaded: LoadedChunks, unpacker: Unpacker) {
-  if (chunks.length === 0 && areMeasured(run.values)) return { rows: run, marks: NO_SAMPLES };
+function divide(run: SeriesRun, near: readonly Chunk[], loaded: LoadedChunks, unpacker: Unpacker) {
+  if (near.length === 0 && areMeasured(run.values)) return { rows: run, marks: NO_SAMPLES };
+  const chunks = near.filter((chunk) => loaded.has(chunk));
   unpacker.reuse();
   const rows = finish(unpacker.samples(loaded, chunks.filter(({ kind }) => kind === SAMPLES).sort(byFirstTime)));
   const marks = finish(
