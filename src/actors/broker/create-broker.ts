@@ -200,7 +200,6 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     claimOf: (shard) => leads.claimOf(shard),
   });
   stops.add(shards);
-
   const { replicas, serving, changes: shardChanges } = shards;
   const leads = stops.add(createShardLeaders({ self: id, shards: replicas, layouts, shardChanges, peers, clock }));
   const directory = createClusterDirectory({
