@@ -424,6 +424,31 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
     for (const fn of ['count', 'sum']) await matches(again, queryFor({ fn: parseFunction(fn) }), all);
   });
 
+  check(
+    'aggregates and rows take the later value of a derived series, and the first one of any other',
+    async ({ store }) => {
+      const derived = series('io', { 'vedette.derived_from': 'node_exporter' }, 'counter');
+      const both = (second: number, value: number) => [
+        recordOf('a', derived, [second, value], [60, value]),
+        recordOf('b', series('io', {}, 'counter'), [60, value]),
+      ];
+      async function seen(recent: readonly HostEntry[]) {
+        const query = { ...queryFor({ fn: parseFunction('last') }), recent };
+        const { groups } = await store.reduce(query, AT_ONCE);
+        const range = { startMs: START, endMs: START + HOUR, maxRows: 9 };
+        const rows = await store.read({ shard: 0, host: 'a' as HostId, metrics: [], recent, ...range }, AT_ONCE);
+        return [...groups.map(({ key, cells }) => `${key?.join()} ${cells[1]}`).sort(), rows.columns[0]?.values.at(-1)];
+      }
+      await store.store(0, { first: 1, last: 1 }, oneChunk(both(0, 7)));
+      assert.equal(await seen(both(30, 8)), ['a 8', 'b 7', 8]);
+      await store.store(0, { first: 2, last: 2 }, oneChunk(both(30, 8)));
+      await store.store(0, { first: 3, last: 3 }, oneChunk(both(0, 9)));
+      assert.equal(await seen([]), ['a 9', 'b 7', 9]);
+      await store.tidy(START + 30 * HOUR);
+      assert.equal(await seen([]), ['a 9', 'b 7', 9]);
+    },
+  );
+
   check('merging files changes no answer', async (tested) => {
     const { store } = tested;
     const rows = makeRows(START, START + 2 * HOUR, 'merge');

@@ -45,7 +45,8 @@ async function imported(...chunks: (readonly [type: number, hex: string])[]) {
     return { stored: 0, rejected: 0 } as never;
   }
   const passes = [{ patterns: {}, removed: {} }];
-  const copy = { from, passes, own: () => [], store, tally, requestBytes: 1_000 };
+  const vedette = () => Promise.reject(new Error('no series is that of a host'));
+  const copy = { vedette, willMend() {}, from, passes, own: () => [], store, tally, requestBytes: 1_000 };
   await copySlice(copy, START, 2 * START).finally(() => server.close());
   const leftOut = Object.entries(tally.leftOut).map(([reason, some]) => `${some.samples}: ${reason}`);
   return { samples, leftOut, code: exitCodeOf(Object.keys(tally.leftOut), false) };

@@ -219,6 +219,20 @@ test("a host's figures come from derived series and totals, or from the devices 
   assert.is(figuresOf(host).disk, 0.4, 'a read-only mount is not the fullest disk');
 });
 
+test('traffic has no peak where an agent takes over from an exporter, and rates of the brokers stay as they are', () => {
+  const labels = { 'network.io.direction': 'receive' };
+  const own = { metric: 'system.network.host.io', labels, unit: 'By', isCounter: true };
+  const derived = { ...own, labels: { ...labels, 'vedette.derived_from': 'node_exporter' } };
+  const live = createHostRows(600);
+  live.add({ ...rows([1, 2], [], (at) => 700 * at), series: [derived] });
+  live.add({ ...rows([3], [], () => 5e12), series: [own] });
+  assert.is(figuresOf(live).in, 700);
+  const past = createHostRows(600);
+  const reduced = { ...derived, isCounter: false, isReduced: true };
+  past.add({ ...rows([1, 2], [], () => 700), series: [reduced] });
+  assert.is(figuresOf(past).in, 700);
+});
+
 test('rules about different hosts have different names, however long the name of the metric is', () => {
   assert.is(ruleName(['cpu', 'any', 'above', '90']), 'cpu-any-above-90');
   const metric = 'system.filesystem.utilization{system.filesystem.mountpoint=/var/lib}';

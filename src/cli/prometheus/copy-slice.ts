@@ -5,12 +5,13 @@
 import SnappyJS from 'snappyjs';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import { prometheus, type vedette } from '../../core/proto.ts';
+import { prometheus } from '../../core/proto.ts';
 import { type Chunk, visitSamples } from '../../core/protocols/float-chunks.ts';
 import { MalformedMessage } from '../../core/protocols/wire-reader.ts';
 import { ImportFigures } from './import-figures.ts';
-import { isWithin, type OwnScrapes } from './own-scrapes.ts';
-import type { Labels, Prometheus } from './systems.ts';
+import { isWithin, LOOKBACK_MS, type OwnScrapes } from './own-scrapes.ts';
+import { COUNTERS, instancesToMend, readStored } from './stored-counters.ts';
+import type { Api, Import, Labels, Prometheus } from './systems.ts';
 
 /** What an import has done. A resumed one goes on with the counts of the earlier run. */
 export interface Tally {
@@ -31,7 +32,10 @@ export interface SliceCopy {
   readonly from: Prometheus;
   readonly passes: readonly Pass[];
   readonly own: OwnScrapes;
-  readonly store: (body: Uint8Array) => Promise<vedette.v1.WriteResponse>;
+  readonly vedette: Api;
+  readonly store: Import;
+  /** Notes instances whose derived counters must be checked at the end (mend-counters.ts). */
+  readonly willMend: (instances: readonly string[]) => void;
   readonly tally: Tally;
   /** A request is sent when it has this size. */
   readonly requestBytes: number;
@@ -71,9 +75,11 @@ function leaveOut({ leftOut }: Tally, reason: string, samples: number, example: 
 
 /** Both ends are inclusive. When it resolves, a quorum has all samples on disk. */
 export async function copySlice(copy: SliceCopy, startMs: Millis, endMs: Millis) {
-  const { from, passes, own, store, tally, requestBytes } = copy;
+  const { own, store, tally, requestBytes } = copy;
   const sending: Promise<void>[] = [];
-  const figures = new ImportFigures();
+  // The built-in rules would take newer figures for current ones.
+  const figures = new ImportFigures(Date.now() - LOOKBACK_MS);
+  await addLead(copy, figures, startMs);
   let body = new Body();
   async function send(waitingMax: number): Promise<void> {
     if (body.length > 0) {
@@ -90,41 +96,77 @@ export async function copySlice(copy: SliceCopy, startMs: Millis, endMs: Millis)
   }
 
   try {
-    for (const { patterns, removed } of passes)
-      for await (const series of from.read(startMs, endMs, patterns)) {
-        const all = prometheus.TimeSeries.decode(series.labels).labels;
-        const kept = all.filter(({ name, value }) => removed[name ?? ''] !== value);
-        const encoded =
-          kept.length === all.length ? series.labels : prometheus.TimeSeries.encode({ labels: kept }).finish();
-        const labels: Labels = Object.fromEntries(kept.map(({ name, value }) => [name ?? '', value ?? '']));
-        const spans = own(labels);
-        const input = figures.inputOf(labels);
-        const take = (time: Millis, value: number) => {
-          if (time < startMs || time > endMs) return false;
-          const isOwn = isWithin(spans, time);
-          if (isOwn) tally.scrapedByVedette++;
-          else input?.(time, value);
-          return !isOwn;
-        };
-        for (const chunk of series.chunks) {
-          const reason = addChunk(body, encoded, chunk, take);
-          if (reason !== null) leaveOut(tally, reason, chunk.samples, labels['__name__'] ?? '');
-          if (body.length >= requestBytes) await send(requestsAtOnce - 1);
-        }
+    for await (const { labels, encoded, chunks } of seriesOf(copy, startMs, endMs)) {
+      const spans = own(labels);
+      const input = figures.inputOf(labels);
+      const take = (time: Millis, value: number) => {
+        if (time < startMs || time > endMs) return false;
+        const isOwn = isWithin(spans, time);
+        if (isOwn) tally.scrapedByVedette++;
+        else input?.(time, value);
+        return !isOwn;
+      };
+      for (const chunk of chunks) {
+        const reason = readChunk(chunk, () => body.add(encoded, chunk, take));
+        if (reason !== null) leaveOut(tally, reason, chunk.samples, labels['__name__'] ?? '');
+        if (body.length >= requestBytes) await send(requestsAtOnce - 1);
       }
+    }
     await send(0);
-    for (const derived of figures.bodies()) await store(SnappyJS.compress(derived));
+    if (figures.instances.size > 0) await storeFigures(copy, figures, startMs, endMs);
   } finally {
     await Promise.allSettled(sending);
   }
 }
 
-/** Returns the reason why the chunk is left out; null if it is added. */
-function addChunk(body: Body, ...[labels, chunk, take]: Parameters<Body['add']>): string | null {
+async function* seriesOf({ from, passes }: SliceCopy, startMs: Millis, endMs: Millis, wanted: Labels = {}) {
+  for (const { patterns, removed } of passes)
+    for await (const series of from.read(startMs, endMs, { ...patterns, ...wanted })) {
+      const all = prometheus.TimeSeries.decode(series.labels).labels;
+      const kept = all.filter(({ name, value }) => removed[name ?? ''] !== value);
+      const encoded =
+        kept.length === all.length ? series.labels : prometheus.TimeSeries.encode({ labels: kept }).finish();
+      const labels: Labels = Object.fromEntries(kept.map(({ name, value }) => [name ?? '', value ?? '']));
+      yield { labels, encoded, chunks: series.chunks };
+    }
+}
+
+/** The growth in the first scrape of a slice follows from the scrape before it. */
+async function addLead(copy: SliceCopy, figures: ImportFigures, startMs: Millis): Promise<void> {
+  const bits = new DataView(new ArrayBuffer(8));
+  const counters = { __name__: '(node|windows|system)_(cpu|.*disk|net).*(seconds|time|bytes).*_total' };
+  for await (const { labels, chunks } of seriesOf(copy, startMs - LOOKBACK_MS, startMs - 1, counters)) {
+    const input = figures.inputOf(labels);
+    if (input === null) continue;
+    for (const chunk of chunks)
+      readChunk(chunk, () =>
+        visitSamples(chunk, (time, high, low) => {
+          bits.setUint32(0, high);
+          bits.setUint32(4, low);
+          if (time < startMs) input(time, bits.getFloat64(0));
+        }),
+      );
+  }
+}
+
+async function storeFigures(
+  { vedette, store, willMend }: SliceCopy,
+  figures: ImportFigures,
+  startMs: Millis,
+  endMs: Millis,
+): Promise<void> {
+  const stored = await readStored(vedette, COUNTERS, [startMs - LOOKBACK_MS, endMs + LOOKBACK_MS]);
+  const unsure = stored.warnings.length > 0 ? [...figures.instances] : instancesToMend(stored, startMs);
+  if (unsure.length > 0) willMend(unsure);
+  for (const body of figures.bodies(startMs, stored)) await store(SnappyJS.compress(body));
+}
+
+/** Returns the reason why the chunk is left out; null if `read` has succeeded. */
+function readChunk(chunk: Chunk, read: () => void): string | null {
   if (chunk.encoding === 'histogram') return NATIVE_HISTOGRAMS;
   if (chunk.encoding === 'unknown') return 'their chunks have an encoding that is newer than this vedette';
   try {
-    body.add(labels, chunk, take);
+    read();
     return null;
   } catch (error) {
     if (error instanceof MalformedMessage) return 'their chunks are damaged';

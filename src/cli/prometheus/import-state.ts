@@ -14,6 +14,7 @@ export interface ImportState {
   readonly fromMs: Millis;
   readonly nextMs: Millis;
   readonly tally: Tally;
+  readonly toMend?: readonly string[];
 }
 
 export interface StateFile {
@@ -42,9 +43,9 @@ export function openStateFile(identity: readonly unknown[]): StateFile {
     read() {
       try {
         const state = JSON.parse(readFileSync(path, 'utf8')) as ImportState;
-        const { fromMs, nextMs, tally } = state;
+        const { fromMs, nextMs, tally, toMend = [] } = state;
         const isWhole = [fromMs, nextMs, tally.samples, tally.scrapedByVedette].every(Number.isSafeInteger);
-        return isWhole && isObject(tally.leftOut) ? state : null;
+        return isWhole && isObject(tally.leftOut) && Array.isArray(toMend) ? state : null;
       } catch {
         return null;
       }

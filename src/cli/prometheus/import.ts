@@ -1,7 +1,7 @@
 // `vedette prometheus import`: copies the old samples of a Prometheus, oldest first, so that files are cut by their times.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AdminClient } from '../../actors/transports/grpc/admin-client.ts';
-import { adminDefinition, callDefinition } from '../../actors/transports/grpc/grpc-definitions.ts';
+import { adminDefinition } from '../../actors/transports/grpc/grpc-definitions.ts';
 import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -14,8 +14,17 @@ import { hint } from '../common/process.ts';
 import { copySlice, exitCodeOf, NATIVE_HISTOGRAMS, passesWithout, type SliceCopy, type Tally } from './copy-slice.ts';
 import { checkCluster, type Range } from './import-checks.ts';
 import { openStateFile, type StateFile } from './import-state.ts';
+import { mend } from './mend.ts';
 import { LOOKBACK_MS, ownScrapes } from './own-scrapes.ts';
-import { openPrometheus, settingsOf, startOfData, systemFlags, vedetteApi } from './systems.ts';
+import {
+  openImport,
+  openPrometheus,
+  PROGRESS_MS,
+  settingsOf,
+  startOfData,
+  systemFlags,
+  vedetteApi,
+} from './systems.ts';
 
 export const importCommand: Command = {
   name: 'prometheus import',
@@ -49,8 +58,7 @@ export const importCommand: Command = {
   },
 };
 
-const { sliceMs, storeMs, readAttempts } = limits.imports;
-const PROGRESS_MS = 5_000;
+const { sliceMs, readAttempts } = limits.imports;
 
 const timeText = (ms: Millis): string => `${new Date(ms).toISOString().slice(0, 16)}Z`;
 const numberText = (number: number): string => Math.round(number).toLocaleString('en-US');
@@ -75,10 +83,7 @@ async function runImport(values: Values, client: AdminClient) {
   const bytesMax = await checkCluster(values, status, from, { fromMs: earlier?.nextMs ?? fromMs, toMs: now });
   // A request may take six times its size in the files, and must fit into a small part of the limit.
   const requestBytes = Math.min(limits.imports.requestBytes, bytesMax / 100);
-  const store = (body: Uint8Array) =>
-    client.ask(callDefinition.import, { body }, { attemptMs: MINUTE_MS, deadlineMs: storeMs });
-  // An empty request shows at once whether the caller may import.
-  await store(Uint8Array.of(0));
+  const store = await openImport(client);
   const { rules } = await (await findBrokers(values))('GET /api/v1/alerts/rules');
   const isWatched = rules.some(({ builtIn }) => !builtIn);
   if (isWatched)
@@ -89,7 +94,13 @@ async function runImport(values: Values, client: AdminClient) {
   const tally: Tally = earlier?.tally ?? { samples: 0, scrapedByVedette: 0, leftOut: {} };
   const range = { fromMs: earlier?.fromMs ?? fromMs, toMs };
   const samplesBefore = tally.samples;
-  await copyAll({ from, passes, store, tally, client, file, requestBytes }, range, earlier?.nextMs ?? fromMs);
+  const toMend = new Set(saved?.toMend);
+  const vedette = vedetteApi(client);
+  await copyAll({ from, passes, store, tally, toMend, vedette, file, requestBytes }, range, earlier?.nextMs ?? fromMs);
+  if (toMend.size > 0)
+    await mend(client, { instances: [...toMend], fromMs: range.fromMs }).catch((error: unknown) =>
+      hint(`warning: ${describeError(error)}. Charts may show false peaks until you run: vedette prometheus mend`),
+    );
   file.remove();
   const seconds = (Date.now() - now) / 1000;
   return {
@@ -100,15 +111,21 @@ async function runImport(values: Values, client: AdminClient) {
   };
 }
 
-interface Copy extends Omit<SliceCopy, 'own'> {
-  readonly client: AdminClient;
+interface Copy extends Omit<SliceCopy, 'own' | 'willMend'> {
+  readonly toMend: Set<string>;
   readonly file: StateFile;
 }
 
 async function copyAll(copy: Copy, { fromMs, toMs }: Range, firstMs: Millis): Promise<void> {
-  const { tally, file } = copy;
+  const { tally, toMend, file } = copy;
   const began = { at: Date.now(), samples: tally.samples };
   let nextMs = firstMs;
+  let counted = structuredClone(tally);
+  // This is saved at once, because the reason cannot be seen any more when the slice is stored.
+  function willMend(instances: readonly string[]): void {
+    for (const instance of instances) toMend.add(instance);
+    file.save({ fromMs, nextMs, tally: counted, toMend: [...toMend] });
+  }
   hint(`Importing the samples of ${copy.from.name} from ${timeText(firstMs)} to ${timeText(toMs)}.`);
   const progress = setInterval(() => {
     const tookMs = Date.now() - began.at;
@@ -120,9 +137,10 @@ async function copyAll(copy: Copy, { fromMs, toMs }: Range, firstMs: Millis): Pr
   try {
     while (nextMs < toMs) {
       const endMs = Math.min(toMs, (Math.floor(nextMs / sliceMs) + 1) * sliceMs);
-      await copyWithRetries(copy, nextMs, endMs - 1);
+      await copyWithRetries({ ...copy, willMend }, nextMs, endMs - 1);
       nextMs = endMs;
-      file.save({ fromMs, nextMs, tally });
+      counted = structuredClone(tally);
+      file.save({ fromMs, nextMs, tally, toMend: [...toMend] });
     }
   } catch (error) {
     if (!(error instanceof VedetteError)) throw error;
@@ -132,9 +150,9 @@ async function copyAll(copy: Copy, { fromMs, toMs }: Range, firstMs: Millis): Pr
   }
 }
 
-async function copyWithRetries(copy: Copy, startMs: Millis, endMs: Millis): Promise<void> {
+async function copyWithRetries(copy: Omit<SliceCopy, 'own'>, startMs: Millis, endMs: Millis): Promise<void> {
   const before = JSON.stringify(copy.tally);
-  const systems = { prometheus: copy.from.api, vedette: vedetteApi(copy.client) };
+  const systems = { prometheus: copy.from.api, vedette: copy.vedette };
   for (let attempt = 1; ; attempt++) {
     try {
       return await copySlice({ ...copy, own: await ownScrapes(systems, startMs, endMs) }, startMs, endMs);

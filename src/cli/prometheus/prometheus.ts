@@ -13,6 +13,7 @@ const SUBCOMMANDS: Readonly<Record<string, () => Promise<Command>>> = {
   import: async () => (await import('./import.ts')).importCommand,
   serve: async () => (await import('../compose/serve.ts')).serveCommand,
   compare: async () => (await import('./compare/compare.ts')).compareCommand,
+  mend: async () => (await import('./mend.ts')).mendCommand,
 };
 
 /** @param word the first argument. */

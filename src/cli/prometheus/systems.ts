@@ -8,6 +8,7 @@ import { describeError, invalidArgument, unavailable, VedetteError } from '../..
 import type { Millis } from '../../core/ids.ts';
 import { isObject } from '../../core/is-object.ts';
 import { limits } from '../../core/limits.ts';
+import type { vedette } from '../../core/proto.ts';
 import { type ChunkedSeries, encodeReadRequest, readFrames } from '../../core/protocols/remote-read.ts';
 import { quotedAddress } from '../../core/secrets.ts';
 import { MINUTE_MS, sizeText } from '../../core/units.ts';
@@ -47,7 +48,8 @@ export const systemFlags: Flags = {
   json: { help: 'print the result as JSON' },
 };
 
-const { answerMs, answerBytesMax } = limits.imports;
+export const PROGRESS_MS = 5_000;
+const { answerMs, answerBytesMax, storeMs } = limits.imports;
 const READ_HEADERS = {
   'content-type': 'application/x-protobuf',
   'content-encoding': 'snappy',
@@ -169,6 +171,17 @@ export const vedetteApi =
       hint('A query of vedette has timed out. Trying again.');
     }
   };
+
+/** Stores old samples: a compressed body of remote write. */
+export type Import = (body: Uint8Array) => Promise<vedette.v1.WriteResponse>;
+
+export async function openImport(client: AdminClient): Promise<Import> {
+  const store: Import = (body) =>
+    client.ask(callDefinition.import, { body }, { attemptMs: MINUTE_MS, deadlineMs: storeMs });
+  // An empty request shows at once whether the caller may import.
+  await store(Uint8Array.of(0));
+  return store;
+}
 
 /** The samples of a selector from after `startMs` up to `endMs`. Prometheus 2 would also give those at the start. */
 export async function samplesOf(api: Api, selector: string, startMs: Millis, endMs: Millis) {

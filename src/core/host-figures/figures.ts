@@ -1,4 +1,7 @@
 // A figure computes some metrics of an agent from series of another program, one scrape at a time.
+//
+// Invariant: a counter without a last value begins at zero. The files may have earlier values, from an import or from before a long pause.
+// After those, zero reads as a reset without growth, and any other value as a peak.
 import { cached } from '../cached.ts';
 import type { HostMetric } from '../host-metrics.ts';
 
@@ -86,7 +89,7 @@ export function total<In extends Input>(inputs: readonly In[], output: Output): 
     inputs,
     outputs: [output],
     compute({ now, before, last: [last = Number.NaN] }) {
-      if (Number.isNaN(last)) return [sumOf(now)];
+      if (Number.isNaN(last)) return [0];
       const growths = now.map((value, at) => (value < (before[at] ?? 0) ? value : value - (before[at] ?? 0)));
       return [last + sumOf(growths)];
     },

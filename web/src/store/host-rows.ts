@@ -3,7 +3,8 @@ import type { Rows, Series } from '../stream/rows.ts';
 import { DERIVED_FROM } from './agent-series.ts';
 
 export interface Column {
-  readonly series: Series;
+  /** `isReduced` is true if the brokers have computed a value for each step. That of a counter is its rate. */
+  readonly series: Series & { readonly isReduced?: boolean };
   /** One for each timestamp. NaN: no sample. */
   readonly values: readonly number[];
 }
@@ -28,10 +29,10 @@ interface GrowingColumn extends Column {
 /** Rows are dropped in large steps, because every drop moves all columns. */
 const DROP_AT_LEAST = 60;
 
-/** A derived series has the key of the agent's series that it stands for. */
-function seriesKey({ metric, labels }: Series): string {
+/** A derived series has the key of the agent's series that it stands for. A counter has its own, because the two have other totals. */
+function seriesKey({ metric, labels, isCounter }: Series): string {
   const pairs = Object.entries(labels)
-    .filter(([key]) => key !== DERIVED_FROM)
+    .filter(([key]) => isCounter || key !== DERIVED_FROM)
     .sort(([a], [b]) => (a < b ? -1 : 1));
   return pairs.length === 0
     ? metric

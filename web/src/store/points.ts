@@ -26,6 +26,9 @@ function rateBetween(times: readonly number[], values: readonly number[], before
 
 export const gauge = (values: readonly number[]): Points => values.map((value) => (Number.isNaN(value) ? null : value));
 
+export const rateOf = (times: readonly number[], { series, values }: Column): Points =>
+  series.isReduced === true ? gauge(values) : rate(times, values);
+
 /** The values of a gauge, or the rate of a counter. */
 export const pointsOf = (times: readonly number[], { series, values }: Column): Points =>
   series.isCounter ? rate(times, values) : gauge(values);
@@ -97,8 +100,8 @@ export function writableDisks(table: Table): Column[] {
 export function trafficOf(table: Table, kind: Traffic, direction: string): Points {
   const ratesOf = (metric: string) =>
     sum(
-      columnsOf(table, metric, (labels) => labels[`${kind}.io.direction`] === direction).map(({ values }) =>
-        rate(table.times, values),
+      columnsOf(table, metric, (labels) => labels[`${kind}.io.direction`] === direction).map((column) =>
+        rateOf(table.times, column),
       ),
     );
   const [total, devices] = [ratesOf(`system.${kind}.host.io`), ratesOf(`system.${kind}.io`)];

@@ -1,8 +1,8 @@
 // Reads the rows of one host from blocks, oldest first.
-import { SAMPLES } from '../../../core/blocks/format.ts';
-import { byFirstTime, type LoadedChunks, Unpacker } from '../../../core/blocks/unpacker.ts';
+import { type LoadedChunks, Unpacker } from '../../../core/blocks/unpacker.ts';
 import { cached } from '../../../core/cached.ts';
 import type { SeriesDefinition } from '../../../core/frame.ts';
+import { measuredChunks, measuredSamples } from '../../../core/history/corrections.ts';
 import { compareTexts } from '../../../core/history/definitions.ts';
 import { mayHave } from '../../../core/history/files.ts';
 import type { SeriesChunks } from '../../../core/history/found-series.ts';
@@ -11,9 +11,8 @@ import { expiredThrough } from '../../../core/history/spans.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { seriesKey } from '../../../core/names.ts';
-import { isMeasured } from '../../../core/series/sample-record.ts';
 import { identityHash, isInGroup } from '../../../core/series/series-index.ts';
-import { between, filtered, overlaid, type TimesAndValues } from '../../../core/series/sorted-samples.ts';
+import { between, overlaid, type TimesAndValues } from '../../../core/series/sorted-samples.ts';
 import { each, mapped, sorted, type Work } from '../../../core/work.ts';
 import { runPaced } from '../../../streams/run-work.ts';
 import type { WindowColumn, WindowRead } from '../../shard/shard.ts';
@@ -86,10 +85,7 @@ function filterFor({ host, metrics, group, startMs, endMs }: HistoryRead): Serie
   return filterOf({ ...tests, series }, [{ host, sinceMs: startMs }], startMs, endMs);
 }
 
-const withSamplesOnly = (series: SeriesChunks): SeriesChunks => ({
-  ...series,
-  chunks: series.chunks.filter(({ kind }) => kind === SAMPLES).sort(byFirstTime),
-});
+const withSamplesOnly = (series: SeriesChunks): SeriesChunks => ({ ...series, chunks: measuredChunks(series) });
 
 function areEqual(one: Float64Array, other: Float64Array, from = 0): boolean {
   if (one.length - from !== other.length) return false;
@@ -114,18 +110,13 @@ class Rows {
   }
 
   *add(some: readonly SeriesChunks[], loaded: LoadedChunks, { startMs, endMs }: SeriesFilter): Work<void> {
-    for (const { definition, chunks, recent } of some) {
+    for (const series of some) {
       this.#unpacker.reuse();
-      const stored = yield* this.#unpacker.samples(
-        loaded,
-        chunks.filter((chunk) => loaded.has(chunk)),
-        endMs,
-      );
-      const all = between(overlaid(filtered(recent, isMeasured), stored), startMs, endMs);
+      const all = between(yield* measuredSamples(this.#unpacker, loaded, series, endMs), startMs, endMs);
       const count = Math.min(all.times.length, this.#maxRows + 1);
       if (count === 0) continue;
       const times = all.times.slice(0, count);
-      this.#found.push({ series: definition.series, times, values: all.values.slice(0, count) });
+      this.#found.push({ series: series.definition.series, times, values: all.values.slice(0, count) });
       this.#values += count;
       // Most series of a host have the same times.
       const isKnown = areEqual(this.#times, times, Math.max(0, this.#times.length - count));

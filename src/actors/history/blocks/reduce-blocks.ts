@@ -1,9 +1,10 @@
 // Aggregates over blocks. Whole minutes come from rollups where a series has them, and the rest from samples (core/history/spans.ts).
-import { type Chunk, countOf, SAMPLES } from '../../../core/blocks/format.ts';
+import { type Chunk, countOf } from '../../../core/blocks/format.ts';
 import { byFirstTime, type LoadedChunks, Unpacker } from '../../../core/blocks/unpacker.ts';
 import { type PartialResult, widened } from '../../../core/compute/partial.ts';
 import { REDUCED_FIELDS, SeriesCells } from '../../../core/compute/series-cells.ts';
 import { invalidArgument } from '../../../core/errors.ts';
+import { measuredChunks, measuredSamples } from '../../../core/history/corrections.ts';
 import { minuteOf, type Minutes, withRanges } from '../../../core/history/detail.ts';
 import type { SeriesChunks } from '../../../core/history/found-series.ts';
 import { asRollups, expiredThrough, isIn, isLasting, isRolledUp, isRollups } from '../../../core/history/spans.ts';
@@ -115,7 +116,7 @@ class Reduction {
       const expiredMs = expiredThrough(chunks, startMs, samplesFromMs);
       if (expiredMs !== null && fn.kind === 'quantile') throw needsSamples(fn.name, samplesFromMs);
       this.expiredMs = latest(this.expiredMs, expiredMs);
-      return checked({ series, chunks: chunks.filter(({ kind }) => kind === SAMPLES), sampled: null });
+      return checked({ series, chunks: measuredChunks(series), sampled: null });
     }
     const cuts = [startMs, beforeMs].filter((time) => time % MINUTE_MS !== 0);
     const ranges = [...cuts, ...(series.sinceMs > 0 ? [series.sinceMs] : [])].map((time) => [time, time] as const);
@@ -133,27 +134,22 @@ class Reduction {
   }
 
   *addAll(some: readonly Planned[], loaded: LoadedChunks): Work<void> {
-    for (const { series, sampled, chunks } of some) {
+    for (const planned of some) {
       this.#samples.reuse();
       this.#lasting.reuse();
-      yield* this.#add(
-        { series, sampled, chunks: chunks.filter((chunk) => loaded.has(chunk)).sort(byFirstTime) },
-        loaded,
-      );
+      yield* this.#add(planned, loaded);
     }
   }
 
-  *#add({ series, sampled, chunks }: Planned, loaded: LoadedChunks): Work<void> {
+  *#add({ series, sampled, chunks: planned }: Planned, loaded: LoadedChunks): Work<void> {
     const { host, definition, sinceMs } = series;
     const { fn, startMs } = this.#query.request;
     const endMs = endOf(this.#query) - 1;
     const group = () => this.cells.groupOf(host, this.#hosts.get(host)?.labels, definition.series);
     const next = this.next.get(host, definition)?.recent;
-    // A stored sample wins over a recent one, as it will when both are in files.
-    const within = (stored: TimesAndValues) =>
-      between(overlaid(series.recent, stored), Math.max(startMs, sinceMs), endMs);
+    const within = (all: TimesAndValues) => between(all, Math.max(startMs, sinceMs), endMs);
     if (sampled === null) {
-      const samples = within(yield* this.#samples.samples(loaded, chunks, endMs));
+      const samples = within(yield* measuredSamples(this.#samples, loaded, { ...series, chunks: planned }, endMs));
       if (samples.times.length === 0) return;
       if (next === undefined) return yield* this.cells.addSamples(group(), samples);
       return yield* this.cells.addSpans(
@@ -161,8 +157,11 @@ class Reduction {
         withNext([...spansOf(asRollups(NO_SAMPLES), [], asRollups(samples))], next),
       );
     }
+    const chunks = planned.filter((chunk) => loaded.has(chunk)).sort(byFirstTime);
     const rolledUp = samplesIn(yield* this.#samples.samples(loaded, chunks.filter(isRolledUp), endMs), sampled);
-    const samples = within(overlaid(rolledUp, yield* this.#lasting.samples(loaded, chunks.filter(isLasting), endMs)));
+    const stored = overlaid(rolledUp, yield* this.#lasting.samples(loaded, chunks.filter(isLasting), endMs));
+    // A stored sample wins over a recent one, as it will when both are in files.
+    const samples = within(overlaid(series.recent, stored));
     const rollups = yield* this.#samples.rollups(loaded, chunks.filter(isRollups), REDUCED_FIELDS[fn.kind]);
     const [fromMs, toMs] = minutesOf(this.#query);
     const spans = [...spansOf(rollups, without(sampled, Math.max(fromMs, sinceMs), toMs + 1), asRollups(samples))];

@@ -14,7 +14,7 @@ import type { PanelSpec } from '../../panels/panel-spec.ts';
 import { equals, like } from '../../panels/write-query.ts';
 import { devicesOf, totalOf, TRAFFIC, type Traffic } from '../../store/agent-series.ts';
 import type { Column, Table } from '../../store/host-rows.ts';
-import { columnsOf, gauge, newest, type Points, rate, sum, trafficOf, withinSteps } from '../../store/points.ts';
+import { columnsOf, gauge, newest, type Points, rateOf, sum, trafficOf, withinSteps } from '../../store/points.ts';
 import type { WriteQuery } from './host-queries.ts';
 import type { Extremes } from './past.ts';
 
@@ -44,7 +44,7 @@ export function coloured(lines: readonly (readonly [name: string, points: Points
 }
 
 export const rates = ({ times }: Table, columns: readonly Column[]): Points =>
-  sum(columns.map(({ values }) => rate(times, values)));
+  sum(columns.map((column) => rateOf(times, column)));
 export const gauges = (columns: readonly Column[]): Points => sum(columns.map(({ values }) => gauge(values)));
 const newestOf = (table: Table, metric: string) => newest(table.columns.get(metric)?.values ?? []);
 

@@ -1,6 +1,6 @@
 // Older rows of a host. The brokers reduce them to about as many points as a chart has pixels:
 //
-//   table     the averages of the steps
+//   table     the averages of the steps, and for counters their rates
 //   extremes  the lowest and highest values within the steps, so that a short peak stays visible
 import { type Call, request } from '../../parts/api.ts';
 import { TRAFFIC } from '../../store/agent-series.ts';
@@ -42,8 +42,16 @@ function stepFor(seconds: number, isByMinutes: boolean): number {
 }
 
 /** @param metrics the selectors of the series; '' selects all. */
-export function askPast(hostId: string, metrics: string, { start, end, step }: PastRange): Promise<HostRows> {
-  return ask(hostId, { fn: 'avg', step: `${step}s`, metrics }, start, end);
+export async function askPast(hostId: string, metrics: string, { start, end, step }: PastRange): Promise<HostRows> {
+  const query = { step: `${step}s`, ...between(start, end) };
+  const [averages, rates] = await Promise.all([
+    askColumns(hostId, { ...query, fn: 'avg', metrics }),
+    askColumns(hostId, { ...query, fn: 'rate', metrics: metrics === '' ? '*_total' : `system.cpu.time,${COUNTERS}` }),
+  ]);
+  // A program may send these metrics without saying that they are counters.
+  const rated = new Set(rates.columns.map(({ metric }) => metric));
+  const columns = averages.columns.filter(({ kind, metric }) => kind !== 'counter' && !rated.has(metric));
+  return tableOf({ ...averages, columns }, rates);
 }
 
 export type StepFunction = 'rate' | 'increase' | 'avg' | 'min' | 'max';
@@ -94,7 +102,7 @@ export async function askExtremes(hostId: string, { start, end, step }: PastRang
   const [low, high, counters] = await Promise.all([
     ask(hostId, { fn: 'min', step: `${step}s`, metrics: GAUGES }, start, end),
     ask(hostId, { fn: 'max', step: `${step}s`, metrics: GAUGES }, start, end),
-    ask(hostId, { fn: 'last', step: `${fine}s`, metrics: COUNTERS }, start, end),
+    ask(hostId, { fn: 'rate', step: `${fine}s`, metrics: COUNTERS }, start, end),
   ]);
   return [
     [low, high],
@@ -103,9 +111,12 @@ export async function askExtremes(hostId: string, { start, end, step }: PastRang
 }
 
 async function ask(hostId: string, query: Query, start: number, end: number): Promise<HostRows> {
-  const found = await askRows(hostId, { ...query, ...between(start, end) });
+  return tableOf(await askColumns(hostId, { ...query, ...between(start, end) }));
+}
+
+function tableOf(...answers: readonly Answer[]): HostRows {
   const rows = createHostRows(Number.POSITIVE_INFINITY);
-  if (found.timestamps.length > 0) rows.add(found);
+  for (const answer of answers) if (answer.timestamps.length > 0) rows.add(rowsOf(answer, true));
   return rows;
 }
 
@@ -114,13 +125,24 @@ const between = (start: number, end: number) => ({ start: `${start * 1000}`, end
 
 const askColumns = (id: string, query: Query) => request('GET /api/v1/hosts/{id}/metrics', { params: { id }, query });
 
-/** Marks no series as a counter, because the brokers may have turned its values into rates. */
+type Answer = Awaited<ReturnType<typeof askColumns>>;
+
 export async function askRows(hostId: string, query: Query): Promise<Rows> {
-  const { timestamps, columns } = await askColumns(hostId, query);
+  return rowsOf(await askColumns(hostId, query), query.fn !== undefined);
+}
+
+/** A series that the brokers have reduced is no counter: the differences between its steps are not its growth. */
+function rowsOf({ hostId, timestamps, columns }: Answer, isReduced: boolean): Rows {
   return {
     hostId,
     timestamps,
-    series: columns.map(({ metric, labels, unit }) => ({ metric, labels, unit, isCounter: false })),
+    series: columns.map(({ metric, labels, unit, kind }) => ({
+      metric,
+      labels,
+      unit,
+      isReduced,
+      isCounter: !isReduced && kind === 'counter',
+    })),
     value: (s, r) => columns[s]?.values[r] ?? Number.NaN,
   };
 }
