@@ -36,7 +36,7 @@ function dropFromPageCache(directory: string): void {
   execFileSync('find', [...files, 'dd', 'if={}', 'iflag=nocache', 'count=0', 'status=none', ';']);
 }
 
-export async function ask(server: Server, { paths }: MonthQuery): Promise<Asked> {
+export async function ask(server: Server, { paths }: Pick<MonthQuery, 'paths'>): Promise<Asked> {
   const store = await server.start();
   await whenQuiet(store, 1);
   // A server may read files while it starts.

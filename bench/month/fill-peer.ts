@@ -42,7 +42,7 @@ async function figureOf(url: string, pattern: string): Promise<number> {
   return [...page.matchAll(new RegExp(`^${pattern}.* (\\S+)$`, 'gm'))].reduce((sum, line) => sum + Number(line[1]), 0);
 }
 
-async function mergeAll(url: string, samples: number): Promise<void> {
+export async function mergeAll(url: string, samples: number): Promise<void> {
   for (let round = 0, stored = 0; stored !== samples; round++) {
     if (round > STORED_ROUNDS_MAX) throw new Error(`${PEER} has ${stored} of ${samples} samples`);
     await sleep(500);

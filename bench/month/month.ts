@@ -28,7 +28,7 @@ export interface MonthOptions extends BenchFlags {
 const RECORD_SECONDS_MIN = (2 * SCRAPE_MS) / 1000;
 
 /** Makes the directory and its result, unless an earlier run has completed both. So removing a directory repeats that step. */
-async function once<Result>(directory: string, make: () => Promise<Result>): Promise<Result> {
+export async function once<Result>(directory: string, make: () => Promise<Result>): Promise<Result> {
   const path = `${directory}/result.json`;
   if (!existsSync(path)) {
     rmSync(directory, { recursive: true, force: true });

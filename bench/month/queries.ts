@@ -86,7 +86,12 @@ const TOLERANCE = 1e-9;
  * Returns '' if `found` has all expected points. A list may have more names, because brokers also store samples about themselves.
  * @param comparesValues false to compare only series and times.
  */
-export function differenceOf(found: Points, expected: Points, { paths }: MonthQuery, comparesValues: boolean): string {
+export function differenceOf(
+  found: Points,
+  expected: Points,
+  { paths }: Pick<MonthQuery, 'paths'>,
+  comparesValues: boolean,
+): string {
   const isList = !paths[0]?.startsWith('query_range');
   for (const [key, value] of expected) {
     const own = found.get(key);

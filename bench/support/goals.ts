@@ -28,6 +28,7 @@ const GOALS: Readonly<Record<string, readonly string[]>> = {
   series: ['200,000 series take at most 400 MB'],
   scrape: ['the agent takes at most 3 × the CPU of Prometheus'],
   history: ['at most 15 ms for one series, 300 ms for a day of one metric, and 0.95 bytes a sample'],
+  'many-series': ['every query is answered, and takes at most 2.5 × the CPU of VictoriaMetrics when repeated'],
   promql: ['every acknowledgement within 1 s, and no election'],
   push: [
     '100 viewers: p50 60 ms, p99 200 ms',

@@ -23,6 +23,7 @@ const BENCHES: Readonly<Record<string, string>> = {
   query: 'aggregates and the top k',
   explain: 'the series that changed: speed, and the rank of real faults',
   promql: 'every PromQL function at its limits, while rows are acknowledged',
+  'many-series': 'range queries and topk over thousands of imported series',
   history: 'queries over files on disk',
   'fleet-files': 'processor time and disk space for the files of one shard of 10,000 hosts',
   push: 'live rows to browsers',
@@ -87,7 +88,10 @@ const EXPORTER_FLAGS = {
     help: 'exporters: length of the month (default 30; 0 leaves it out); small-fleet: of the past (default 2)',
   },
   record: { value: 'S', help: 'exporters: time for which this machine is recorded for the month (default 300)' },
-  port: { value: 'N', help: 'exporters, series, import: the first of the ports that it uses (default 19400)' },
+  port: {
+    value: 'N',
+    help: 'exporters, series, import, many-series: the first of the ports that it uses (default 19400)',
+  },
   churn: { value: 'PERCENT', help: 'exporters: series that get a new label every ten minutes (default 0)' },
 } satisfies Flags;
 const SERIES_FLAGS: Flags = {
@@ -96,9 +100,9 @@ const SERIES_FLAGS: Flags = {
 const DAY_FLAGS = {
   keep: {
     value: 'DIR',
-    help: 'exporters, import: saves the day and the month there; loads only what is not there yet',
+    help: 'exporters, import, many-series: saves the samples there; loads only what is not there yet',
   },
-  queries: { value: 'REGEX', help: 'exporters: only the queries of the month with these titles' },
+  queries: { value: 'REGEX', help: 'exporters (the month), many-series: only the queries with these titles' },
 } satisfies Flags;
 const EXPLAIN_FLAGS: Flags = {
   faults: { value: 'DIR', help: 'explain: the Sock Shop data set; see docs/benchmarks.md' },
@@ -141,6 +145,7 @@ const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   containers: CONTAINER_FLAGS,
   outages: OUTAGE_FLAGS,
   'node-metrics': NODE_FLAGS,
+  'many-series': { port: EXPORTER_FLAGS.port, ...DAY_FLAGS },
   query: CLUSTER_FLAGS,
   explain: { hosts: CLUSTER_FLAGS.hosts, metrics: CLUSTER_FLAGS.metrics, ...EXPLAIN_FLAGS },
   history: CLUSTER_FLAGS,

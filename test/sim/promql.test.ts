@@ -8,6 +8,8 @@ import type { BrokerId, HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
 import { parsePromql } from '../../src/core/promql/parse.ts';
 import { vedette } from '../../src/core/proto.ts';
+import { createRandom } from '../../src/streams/random.ts';
+import { STALE, write } from '../support/exporters.ts';
 
 const { COUNTER } = vedette.v1.MetricKind;
 const test = suite('PromQL over a cluster');
@@ -309,6 +311,34 @@ test('rules and alerts have the shapes of Prometheus', async () => {
   assert.is(queryOf('host-offline'), 'up == 0');
   assert.is(queryOf('cpu-high'), 'avg_over_time(system_cpu_utilization_ratio[1m]) > 0.9');
   for (const { query } of builtIn) parsePromql(query);
+});
+
+test('brokers choose the same series for topk as one evaluator does, and more values than a selector may give', async () => {
+  const start = 1_700_000_000;
+  const cluster = await started({ brokers: 2, shards: 4, replicas: 1, startMs: 1000 * start });
+  const random = createRandom('ranks');
+  const values = [0, 1, 2, 3, 4, 5, 6, 7, Number.NaN, Number.POSITIVE_INFINITY, STALE];
+  const page = (metric: string, length: number) =>
+    Array.from(
+      { length },
+      (_, at) => [`${metric}{n=${at},odd=${at % 2}}`, values[random.integer(0, 10)] ?? 0] as const,
+    );
+  for (let second = -8; second <= 0; second++)
+    for (const host of HOSTS) await write(cluster, host, 1000 * (start + second), page('x', 8));
+  const range = (query: string, step = '1') =>
+    ask(cluster, cluster.ids[0] as BrokerId, 'query_range', { query, step, start: `${start - 10}`, end: `${start}` });
+  for (const op of ['topk', 'bottomk', 'limitk', 'topk by (odd)', 'bottomk without (n)'])
+    for (const k of ['1', '2.5', '11', '100', 'time() % 4'])
+      for (const inner of ['x', 'sum_over_time(x[2s])']) {
+        const { data } = await range(`${op} (${k}, ${inner})`);
+        assert.ok(data?.result.length);
+        // A sign keeps the brokers from choosing.
+        assert.equal(data, (await range(`${op} (${k}, +${inner})`)).data, `${op} (${k}, ${inner})`);
+      }
+
+  await write(cluster, 'a', 1000 * start, page('wide', 500));
+  assert.match((await range('wide', '0.001')).error ?? '', 'more than 4000000 values');
+  assert.is((await range('topk(150, wide)', '0.001')).data?.result.length, 150);
 });
 
 test.run();

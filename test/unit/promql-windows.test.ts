@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert';
 import { firstAfter } from '../../src/core/promql/first-after.ts';
 import { type Selection, selectSteps } from '../../src/core/promql/select.ts';
 import { finish } from '../../src/core/work.ts';
+import { createRandom } from '../../src/streams/random.ts';
 
 const test = suite('windows of PromQL');
 const SCRAPE_MS = 15_000;
@@ -51,6 +52,21 @@ test('a window has the same rate whether or not it overlaps with others', () => 
     apart?.values,
     overlapping?.values.filter((_, step) => step % 10 === 0),
   );
+});
+
+test('a window has the same extremes alone and among others, also with NaN, both zeros and pauses', () => {
+  const random = createRandom('extremes');
+  const times = Float64Array.from({ length: 500 }, (_, at) => (at + 9 * Math.floor(at / 50)) * SCRAPE_MS);
+  const values = times.map(() => [0, -0, 1, -1, Number.NEGATIVE_INFINITY][random.integer(0, 8)] ?? Number.NaN);
+  for (const fn of ['min_over_time', 'max_over_time']) {
+    const selection = { ...rateOver(70_000, 10_000, 900), fn };
+    const all = finish(selectSteps({ times, values }, selection));
+    for (let step = 0; step < 900; step++) {
+      const steps = { startMs: 70_000 + 10_000 * step, stepMs: 1, count: 1 };
+      const alone = finish(selectSteps({ times, values }, { ...selection, steps }));
+      assert.ok(Object.is(all?.values[step], alone?.values[0] ?? 0), `${fn} at step ${step}`);
+    }
+  }
 });
 
 test.run();

@@ -25,12 +25,21 @@ const SLICE_SAMPLES = Math.ceil(SLICE / SAMPLE_UNITS);
 
 /** @throws VedetteError INVALID_ARGUMENT if the result has more values than an answer may have. */
 export function checkAnswerValues(value: QueryValue): void {
-  const all: readonly { values: Float64Array }[] = 'series' in value ? value.series : [];
-  const count = all.reduce((sum, series) => sum + series.values.length, 0);
+  const all: readonly Series[] = 'series' in value ? value.series : [];
+  if (all.reduce((sum, series) => sum + series.values.length, 0) <= answerValuesMax) return;
+  // The series of `topk` have values at only a few of their steps.
+  const count = all.reduce((sum, series) => sum + countOf(series), 0);
   if (count > answerValuesMax)
     throw tooManySteps(
       `the answer has ${count} values; at most ${answerValuesMax} are allowed: aggregate, add matchers, or use a longer step`,
     );
+}
+
+function countOf({ values, has }: Series): number {
+  if (has === undefined) return values.length;
+  let count = 0;
+  for (let step = 0; step < has.length; step++) count += has[step] as number;
+  return count;
 }
 
 /** @throws VedetteError INVALID_ARGUMENT */

@@ -11,7 +11,7 @@ import type { Selected } from '../../core/promql/select.ts';
 import { mapped, type Work } from '../../core/work.ts';
 
 export interface PartialAggregates {
-  /** @returns true if the series is the first of its group. */
+  /** @returns true if this takes the room of one more series. */
   add(host: HostId, labels: Labels, selected: Selected): boolean;
   series(): Work<SelectedSeries[]>;
 }
@@ -22,28 +22,37 @@ interface Group {
   readonly counts: Float64Array;
 }
 
-export function createPartialAggregates(grouping: Grouping, steps: number): PartialAggregates {
+/** @param create gets the labels of a new group. */
+export function createGroups<T>(grouping: Grouping, create: (labels: Labels) => T) {
   const keep = keptLabels(grouping);
   const keyOf = (labels: Labels) => labelKey(filterLabels(labels, keep));
   // Hosts share the labels of their series, so the keys of both are made apart.
   const [hostKeys, seriesKeys] = [new Map<HostId, string>(), new Map<Labels, string>()];
-  const byHost = new Map<string, Map<string, Group>>();
-  const groups: Group[] = [];
+  const byHost = new Map<string, Map<string, T>>();
+  const groups: T[] = [];
 
-  function addGroup(labels: Labels): Group {
-    const accumulator = ACCUMULATORS[grouping.op]?.(steps, new Float64Array(0));
-    const group = { labels: filterLabels(labels, keep), accumulator, counts: new Float64Array(steps) };
-    groups.push(group);
-    return group;
+  function groupOf(host: HostId, labels: Labels): T {
+    const hostKey = cached(hostKeys, host, () => keyOf(instanceOf(host)));
+    const ofHost = cached(byHost, hostKey, () => new Map<string, T>());
+    return cached(ofHost, cached(seriesKeys, labels, keyOf), () => {
+      const group = create(filterLabels({ ...labels, ...instanceOf(host) }, keep));
+      groups.push(group);
+      return group;
+    });
   }
+  return { groups, groupOf };
+}
 
+export function createPartialAggregates(grouping: Grouping, steps: number): PartialAggregates {
+  const { groups, groupOf } = createGroups<Group>(grouping, (labels) => ({
+    labels,
+    accumulator: ACCUMULATORS[grouping.op]?.(steps, new Float64Array(0)),
+    counts: new Float64Array(steps),
+  }));
   return {
     add(host, labels, { values, has }) {
       const before = groups.length;
-      const hostKey = cached(hostKeys, host, () => keyOf(instanceOf(host)));
-      const ofHost = cached(byHost, hostKey, () => new Map());
-      const key = cached(seriesKeys, labels, keyOf);
-      const { accumulator, counts } = cached(ofHost, key, () => addGroup({ ...labels, ...instanceOf(host) }));
+      const { accumulator, counts } = groupOf(host, labels);
       for (let step = has.indexOf(1), last = has.lastIndexOf(1); step <= last; step++) {
         if (has[step] !== 1) continue;
         counts[step] = (counts[step] ?? 0) + 1;

@@ -18,7 +18,8 @@ import type { HostSamples, HostSeries, ReadableShard, Reader } from '../reader/r
 import type { SampleSet, SeriesSet, SummarizedSamples } from '../reader/reader.ts';
 import { addHostSeries, matchesEither } from './host-series.ts';
 import { isLabelList, readLabelList } from './label-lists.ts';
-import { createPartialAggregates } from './partial-aggregates.ts';
+import { createPartialAggregates, type PartialAggregates } from './partial-aggregates.ts';
+import { createPartialRanks } from './partial-ranks.ts';
 import { GUESS_LEAD_MS, rangeOf, samplesFor, selectSummarized } from './thinning.ts';
 
 export interface ReadShardsPorts {
@@ -99,13 +100,21 @@ function lastRowOf(reader: Reader, shards: readonly ReadableShard[], host: HostI
   return Number.POSITIVE_INFINITY;
 }
 
+function groupsOf({ grouping, steps }: Selection): PartialAggregates | null {
+  if (grouping === undefined) return null;
+  const { k } = grouping;
+  return k === undefined
+    ? createPartialAggregates(grouping, steps.count)
+    : createPartialRanks(grouping, k, steps.count);
+}
+
 function createResults(
   selection: Selection,
   lastRowTime: (host: HostId) => Millis,
 ): Results & Pick<ShardsResult, 'cost'> & { series(): Work<SelectedSeries[]>; mayKeep(): boolean } {
   const found: SelectedSeries[] = [];
-  const { fn, grouping, steps } = selection;
-  const groups = grouping === undefined ? null : createPartialAggregates(grouping, steps.count);
+  const { fn, steps } = selection;
+  const groups = groupsOf(selection);
   const { startMs } = rangeOf(selection);
   let [series, values] = [0, 0];
   /** A group copies the values of a series, so all series are computed in the same arrays. */

@@ -1,6 +1,7 @@
 // Aggregations such as `sum by (job) (x)` combine the series of each group, step by step.
 import { ACCUMULATORS } from './accumulators.ts';
 import { invalidArgument } from '../errors.ts';
+import { limits } from '../limits.ts';
 import { each, mapped, sorted, type Work } from '../work.ts';
 import { numberText } from './literals.ts';
 import {
@@ -23,10 +24,21 @@ interface Group {
   readonly members: StepSeries[];
 }
 
-export type Grouping = Pick<Aggregation, 'op' | 'without' | 'labels'>;
+export interface Grouping extends Pick<Aggregation, 'op' | 'without' | 'labels'> {
+  /** The number of series that one of `SELECTING` keeps. */
+  readonly k?: number;
+}
 
 /** Aggregations that can be computed from their results for parts of a group, and the sizes of these parts. */
-export const IN_PARTS: ReadonlySet<string> = new Set(['sum', 'min', 'max', 'group', 'count', 'avg']);
+const IN_PARTS: ReadonlySet<string> = new Set(['sum', 'min', 'max', 'group', 'count', 'avg']);
+
+/** The part of an aggregation that each broker can do for its own series, if there is one. @param k 0 if it is not known. */
+export function partOf({ op, without, labels }: Grouping, k: number): Grouping | undefined {
+  if (IN_PARTS.has(op)) return { op, without, labels };
+  return SELECTING.has(op) && k >= 1 && k <= limits.promql.seriesMax
+    ? { op, without, labels, k: Math.floor(k) }
+    : undefined;
+}
 
 /** Returns a function that tells whether a label separates groups. */
 export function keptLabels({ without, labels }: Grouping): (name: string) => boolean {

@@ -7,7 +7,7 @@ import { vedette } from '../proto.ts';
 import { decodeInParts, encodeInParts } from '../proto-parts.ts';
 import { pack, unpack } from '../series-codec.ts';
 import type { Work } from '../work.ts';
-import { IN_PARTS } from './aggregate.ts';
+import { partOf } from './aggregate.ts';
 import type { SelectedSeries } from './evaluate.ts';
 import { seriesUnits } from './samples.ts';
 import type { Selection } from './select.ts';
@@ -37,6 +37,7 @@ export function encodeSelection({ request, shards, readFrom }: PartRequest<Selec
     shards: [...shards],
     readFrom: READ_FROM.indexOf(readFrom),
     ...(mayReuse && { mayReuse }),
+    ...(grouping?.k !== undefined && { k: grouping.k }),
     ...(grouping === undefined
       ? {}
       : { aggregation: grouping.op, groupsWithout: grouping.without, groupLabels: [...grouping.labels] }),
@@ -48,6 +49,7 @@ export function decodeSelection(bytes: Uint8Array): PartRequest<Selection> {
   const message = vedette.v1.SelectRequest.decode(bytes);
   const { fn, parameters, rangeMs, offsetMs, hasAt, atMs, startMs, stepMs, steps, shards, readFrom } = message;
   const { aggregation: op, groupsWithout: without, groupLabels: labels } = message;
+  const grouping = partOf({ op, without, labels }, message.k);
   const { subqueryStepsMax } = limits.promql;
   if (steps > subqueryStepsMax)
     throw invalidArgument('steps', `a selection has ${steps} steps; at most ${subqueryStepsMax} are allowed`);
@@ -63,7 +65,7 @@ export function decodeSelection(bytes: Uint8Array): PartRequest<Selection> {
       offsetMs,
       atMs: hasAt ? atMs : null,
       steps: { startMs, stepMs, count: steps },
-      ...(IN_PARTS.has(op) ? { grouping: { op, without, labels } } : {}),
+      ...(grouping && { grouping }),
       ...(message.mayReuse && { mayReuse: true }),
     },
     shards,

@@ -8,7 +8,7 @@ import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { each, mapped } from '../work.ts';
-import { aggregate, type Grouping, IN_PARTS } from './aggregate.ts';
+import { aggregate, type Grouping, partOf } from './aggregate.ts';
 import { combine, combineSets, scalarOperation, withScalar } from './binary.ts';
 import {
   absent,
@@ -267,11 +267,13 @@ function createEvaluator({ text, startMs, endMs, stepMs, lookbackMs = LOOKBACK_M
   }
 
   function* aggregation(expr: Aggregation, steps: Steps): Evaluation<StepSeries[]> {
-    const { op, param, without, labels } = expr;
+    const { op, param } = expr;
     const text = param !== null && op === 'count_values' ? stringOf(param) : '';
     const numbers = param === null || op === 'count_values' ? NONE : yield* scalar(param, steps);
     if (op === 'quantile' && param !== null) checkQuantiles(numbers, param, note);
-    const series = yield* vector(expr.expr, steps, IN_PARTS.has(op) ? { op, without, labels } : undefined);
+    // The series of a single step are not sorted by labels, so brokers could not decide their ties.
+    const k = steps.count > 1 ? numbers.reduce((most, number) => Math.max(most, number), 0) : 0;
+    const series = yield* vector(expr.expr, steps, partOf(expr, k));
     return yield* aggregate(series, expr, steps.count, numbers, text);
   }
 

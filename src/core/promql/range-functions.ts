@@ -14,6 +14,9 @@ export interface Window {
   evalTimeMs: Millis;
   /** Indexes of all samples that are lower than the one before. Null if each window is searched for them. */
   readonly drops: readonly number[] | null;
+  /** The index of the extreme of the window before, and the end of that window. Windows never move back. */
+  extremeAt: number;
+  searchedTo: number;
 }
 
 /** `parameter` and `second` are the scalar arguments, if there are any. @returns undefined if the window has too few samples. */
@@ -27,15 +30,18 @@ function extrapolated(window: Window, isCounter: boolean, isRate: boolean): numb
   const { times, values, from, to, startMs, endMs } = window;
   const last = to - 1;
   if (last - from < 1) return undefined;
-  let growth = at(values, last) - at(values, from);
-  if (isCounter) growth = withResets(window, growth);
-  const span = seconds(at(times, last) - at(times, from));
+  const first = values[from] as number;
+  const firstMs = times[from] as number;
+  const lastMs = times[last] as number;
+  let growth = (values[last] as number) - first;
+  if (isCounter && window.drops?.length !== 0) growth = withResets(window, growth);
+  const span = (lastMs - firstMs) / 1000;
   const between = span / (last - from);
-  let before = seconds(at(times, from) - startMs);
-  let after = seconds(endMs - at(times, last));
+  let before = (firstMs - startMs) / 1000;
+  let after = (endMs - lastMs) / 1000;
   if (before >= between * 1.1) before = between / 2;
   // A counter cannot have been below zero.
-  if (isCounter && growth > 0 && at(values, from) >= 0) before = Math.min(before, span * (at(values, from) / growth));
+  if (isCounter && growth > 0 && first >= 0) before = Math.min(before, span * (first / growth));
   if (after >= between * 1.1) after = between / 2;
   const factor = (span + before + after) / span;
   return growth * (isRate ? factor / seconds(endMs - startMs) : factor);
@@ -134,16 +140,21 @@ function extremeOf({ values, from, to }: Window, sign: number): number {
 }
 
 /** The highest value, or the lowest if `sign` is -1. It is NaN only if all values are. Of 0 and -0, the first one wins. */
-function extreme({ values, from, to }: Window, sign: number): number {
-  let i = from;
-  while (i < to - 1 && Number.isNaN(at(values, i))) i++;
-  let best = at(values, i);
-  if (sign > 0) {
-    for (; i < to; i++) if (at(values, i) > best) best = at(values, i);
-  } else {
-    for (; i < to; i++) if (at(values, i) < best) best = at(values, i);
+function extreme(window: Window, sign: number): number {
+  const { values, from, to, extremeAt } = window;
+  // While the last extreme is in the window, only new samples can beat it.
+  let found = Math.max(from, extremeAt);
+  while (found < to - 1 && Number.isNaN(values[found])) found++;
+  let best = sign * (values[found] as number);
+  for (let i = found === extremeAt ? window.searchedTo : found + 1; i < to; i++) {
+    const value = sign * (values[i] as number);
+    if (!(value > best)) continue;
+    best = value;
+    found = i;
   }
-  return best;
+  window.extremeAt = found;
+  window.searchedTo = to;
+  return values[found] as number;
 }
 
 function reduceWindow(name: string): WindowFunction {

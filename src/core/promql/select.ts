@@ -23,7 +23,7 @@ export interface Selection {
   /** The time to evaluate at, instead of each step. */
   readonly atMs: Millis | null;
   readonly steps: Steps;
-  /** The aggregation that takes the series. A broker may then answer with one series for each group. */
+  /** The aggregation that takes the series. A broker may then answer with one series for each group, or with its best k. */
   readonly grouping?: Grouping | undefined;
   /** True if a broker may answer with steps that it has kept from an earlier selection. */
   readonly mayReuse?: boolean;
@@ -103,7 +103,9 @@ export function* selectSteps(
     startMs: 0,
     endMs: 0,
     evalTimeMs: 0,
-    drops: COUNTER_FUNCTIONS.has(fn) && windowsOverlap(selection) ? dropsOf(values) : null,
+    drops: COUNTER_FUNCTIONS.has(fn) && windowsCoverAll(selection) ? dropsOf(values) : null,
+    extremeAt: -1,
+    searchedTo: 0,
   };
   const progress = { step: firstStepWith(times[0] ?? 0, selection), units: 0 };
   do {
@@ -129,24 +131,32 @@ function computeSteps(
   progress: { step: number; units: number },
 ): void {
   const { times, values } = window;
+  const { length } = times;
   const compute = RANGE_FUNCTIONS[fn];
   const perSample = unitsPerSample(fn) + (COUNTER_FUNCTIONS.has(fn) ? resetUnits(window) : 0);
+  const [first = Number.NaN, second = Number.NaN] = parameters;
+  const [firsts, seconds] = varying;
   let { step } = progress;
   let { from, to } = window;
   let stride = 0;
   let units = 0;
   for (; step < steps.count && units < SLICE; step++) {
-    const evalTimeMs = timeOf(steps, step);
-    const endMs = (atMs ?? evalTimeMs) - offsetMs;
+    const evalTimeMs = steps.startMs + step * steps.stepMs;
+    const endMs = atMs === null ? evalTimeMs - offsetMs : atMs - offsetMs;
     const startMs = endMs - rangeMs;
-    // A window usually moves as far as the one before did, and has as many samples.
-    const next = firstAfter(times, endMs, to + stride);
+    // A window usually moves as far as the one before did, and has as many samples. The guesses are tested here, because a broker
+    // inlines little (cli/common/inlining.ts), and a call would put its time on the heap.
+    let next = to + stride;
+    if (!(next > 0 && next < length && (times[next - 1] as number) <= endMs && (times[next] as number) > endMs))
+      next = firstAfter(times, endMs, next);
     stride = next - to;
-    from = Math.min(next, firstAfter(times, startMs, from + stride));
+    from += stride;
+    if (!(from > 0 && from < length && (times[from - 1] as number) <= startMs && (times[from] as number) > startMs))
+      from = Math.min(next, firstAfter(times, startMs, from));
     to = next;
     units += 3 + perSample * (to - from);
     // The windows of all later steps are empty, too.
-    if (from === times.length) step = steps.count - 1;
+    if (from === length) step = steps.count - 1;
     if (from === to) continue;
     window.evalTimeMs = evalTimeMs;
     window.startMs = startMs;
@@ -155,12 +165,7 @@ function computeSteps(
     window.to = to;
     const last = to - 1;
     let value: number | undefined;
-    if (compute !== undefined)
-      value = compute(
-        window,
-        varying[0]?.[step] ?? parameters[0] ?? Number.NaN,
-        varying[1]?.[step] ?? parameters[1] ?? Number.NaN,
-      );
+    if (compute !== undefined) value = compute(window, firsts?.[step] ?? first, seconds?.[step] ?? second);
     else if (ends === undefined || !hasEnded(ends, times[last] ?? 0, endMs))
       value = fn === 'timestamp' ? (times[last] ?? 0) / 1000 : values[last];
     if (value === undefined) continue;
@@ -176,17 +181,25 @@ function computeSteps(
 /** These make up for the resets of a counter. */
 const COUNTER_FUNCTIONS: ReadonlySet<string> = new Set(['rate', 'increase']);
 
-/** True if most samples are in several windows. One pass over all samples then finds the resets with less work than a pass over each window. */
-const windowsOverlap = ({ steps, atMs, rangeMs }: Selection): boolean =>
-  steps.count > 1 && (atMs !== null || rangeMs > 2 * steps.stepMs);
+/** True if no sample is between two windows. One pass over all samples then finds the resets with less work than a pass over each window. */
+const windowsCoverAll = ({ steps, atMs, rangeMs }: Selection): boolean =>
+  steps.count > 1 && (atMs !== null || rangeMs >= steps.stepMs);
 
 /** The units of work for each sample of a window, to find its resets. */
 const resetUnits = ({ drops, times }: Window): number => (drops === null ? 0.2 : drops.length / (times.length + 1));
 
 function dropsOf(values: Float64Array): number[] {
   const drops: number[] = [];
-  for (let i = 1; i < values.length; i++) if ((values[i] as number) < (values[i - 1] as number)) drops.push(i);
+  for (let at = nextDrop(values, 1); at < values.length; at = nextDrop(values, at + 1)) drops.push(at);
   return drops;
+}
+
+/** This loop has no call, so V8 checks the array only once. */
+function nextDrop(values: Float64Array, from: number): number {
+  const { length } = values;
+  let at = from;
+  while (at < length && !((values[at] as number) < (values[at - 1] as number))) at++;
+  return at;
 }
 
 /** True if the series ended after this sample. */
