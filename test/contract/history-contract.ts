@@ -231,6 +231,51 @@ async function listsOnlyItsRange({ store }: { store: HistoryStore }) {
   }
 }
 
+async function matches(store: HistoryStore, query: HistoryReduce, rows: readonly HostRows[]): Promise<void> {
+  const { request } = query;
+  const { groups } = finish(merge(request, [await store.reduce(query, AT_ONCE)]));
+  const metric = request.metrics[0] ?? '';
+  const selected = samplesOf(rows, request.by).filter(({ series: own }) => own.split('{')[0] === metric);
+  const expected = bruteForce(request, selected);
+  let found = 0;
+  for (const { key, values, samples } of groups) {
+    for (const [step, count] of samples.entries()) {
+      if (count === 0) continue;
+      found++;
+      const cell = expected.get(`${key.join()}/${step}`);
+      const where = `${request.fn.name} of ${metric}, ${key.join()}/${step}`;
+      assert.is(count, cell?.samples, `${where}: samples`);
+      const [value = 0, right = 0] = [values[step], cell?.value];
+      const allowed = request.fn.kind === 'quantile' ? 0.004 * Math.abs(right) : 1e-9 * Math.abs(right) + 1e-9;
+      const isSame = Number.isNaN(right) ? Number.isNaN(value) : Math.abs(value - right) <= allowed;
+      assert.ok(isSame, `${where}: ${value}, not ${right}`);
+    }
+  }
+  assert.is(found, expected.size, `${request.fn.name}: steps with samples`);
+}
+
+async function takesCorrections({ store }: HistoryUnderTest): Promise<void> {
+  const derived = series('io', { 'vedette.derived_from': 'node_exporter' }, 'counter');
+  const both = (second: number, value: number) => [
+    recordOf('a', derived, [second, value], [60, value]),
+    recordOf('b', series('io', {}, 'counter'), [60, value]),
+  ];
+  async function seen(recent: readonly HostEntry[]) {
+    const query = { ...queryFor({ fn: parseFunction('last') }), recent };
+    const { groups } = await store.reduce(query, AT_ONCE);
+    const range = { startMs: START, endMs: START + HOUR, maxRows: 9 };
+    const rows = await store.read({ shard: 0, host: 'a' as HostId, metrics: [], recent, ...range }, AT_ONCE);
+    return [...groups.map(({ key, cells }) => `${key?.join()} ${cells[1]}`).sort(), rows.columns[0]?.values.at(-1)];
+  }
+  await store.store(0, { first: 1, last: 1 }, oneChunk(both(0, 7)));
+  assert.equal(await seen(both(30, 8)), ['a 8', 'b 7', 8]);
+  await store.store(0, { first: 2, last: 2 }, oneChunk(both(30, 8)));
+  await store.store(0, { first: 3, last: 3 }, oneChunk(both(0, 9)));
+  assert.equal(await seen([]), ['a 9', 'b 7', 9]);
+  await store.tidy(START + 30 * HOUR);
+  assert.equal(await seen([]), ['a 9', 'b 7', 9]);
+}
+
 /** Creates the suite; call `.run()` on it. */
 export function historyContract(name: string, open: () => Promise<HistoryUnderTest>): Test {
   const test = suite(`HistoryStore: ${name}`);
@@ -244,29 +289,6 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
         await tested.close();
       }
     });
-  }
-
-  async function matches(store: HistoryStore, query: HistoryReduce, rows: readonly HostRows[]): Promise<void> {
-    const { request } = query;
-    const { groups } = finish(merge(request, [await store.reduce(query, AT_ONCE)]));
-    const metric = request.metrics[0] ?? '';
-    const selected = samplesOf(rows, request.by).filter(({ series: own }) => own.split('{')[0] === metric);
-    const expected = bruteForce(request, selected);
-    let found = 0;
-    for (const { key, values, samples } of groups) {
-      for (const [step, count] of samples.entries()) {
-        if (count === 0) continue;
-        found++;
-        const cell = expected.get(`${key.join()}/${step}`);
-        const where = `${request.fn.name} of ${metric}, ${key.join()}/${step}`;
-        assert.is(count, cell?.samples, `${where}: samples`);
-        const [value = 0, right = 0] = [values[step], cell?.value];
-        const allowed = request.fn.kind === 'quantile' ? 0.004 * Math.abs(right) : 1e-9 * Math.abs(right) + 1e-9;
-        const isSame = Number.isNaN(right) ? Number.isNaN(value) : Math.abs(value - right) <= allowed;
-        assert.ok(isSame, `${where}: ${value}, not ${right}`);
-      }
-    }
-    assert.is(found, expected.size, `${request.fn.name}: steps with samples`);
   }
 
   check('aggregates equal a direct computation over all samples', async ({ store }) => {
@@ -424,30 +446,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
     for (const fn of ['count', 'sum']) await matches(again, queryFor({ fn: parseFunction(fn) }), all);
   });
 
-  check(
-    'aggregates and rows take the later value of a derived series, and the first one of any other',
-    async ({ store }) => {
-      const derived = series('io', { 'vedette.derived_from': 'node_exporter' }, 'counter');
-      const both = (second: number, value: number) => [
-        recordOf('a', derived, [second, value], [60, value]),
-        recordOf('b', series('io', {}, 'counter'), [60, value]),
-      ];
-      async function seen(recent: readonly HostEntry[]) {
-        const query = { ...queryFor({ fn: parseFunction('last') }), recent };
-        const { groups } = await store.reduce(query, AT_ONCE);
-        const range = { startMs: START, endMs: START + HOUR, maxRows: 9 };
-        const rows = await store.read({ shard: 0, host: 'a' as HostId, metrics: [], recent, ...range }, AT_ONCE);
-        return [...groups.map(({ key, cells }) => `${key?.join()} ${cells[1]}`).sort(), rows.columns[0]?.values.at(-1)];
-      }
-      await store.store(0, { first: 1, last: 1 }, oneChunk(both(0, 7)));
-      assert.equal(await seen(both(30, 8)), ['a 8', 'b 7', 8]);
-      await store.store(0, { first: 2, last: 2 }, oneChunk(both(30, 8)));
-      await store.store(0, { first: 3, last: 3 }, oneChunk(both(0, 9)));
-      assert.equal(await seen([]), ['a 9', 'b 7', 9]);
-      await store.tidy(START + 30 * HOUR);
-      assert.equal(await seen([]), ['a 9', 'b 7', 9]);
-    },
-  );
+  check('a derived series takes its later value, and any other keeps its first one', takesCorrections);
 
   check('merging files changes no answer', async (tested) => {
     const { store } = tested;

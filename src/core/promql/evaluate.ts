@@ -271,9 +271,7 @@ function createEvaluator({ text, startMs, endMs, stepMs, lookbackMs = LOOKBACK_M
     const text = param !== null && op === 'count_values' ? stringOf(param) : '';
     const numbers = param === null || op === 'count_values' ? NONE : yield* scalar(param, steps);
     if (op === 'quantile' && param !== null) checkQuantiles(numbers, param, note);
-    // The series of a single step are not sorted by labels, so brokers could not decide their ties.
-    const k = steps.count > 1 ? numbers.reduce((most, number) => Math.max(most, number), 0) : 0;
-    const series = yield* vector(expr.expr, steps, partOf(expr, k));
+    const series = yield* vector(expr.expr, steps, partOf(expr, largestK(numbers)));
     return yield* aggregate(series, expr, steps.count, numbers, text);
   }
 
@@ -359,6 +357,10 @@ function groupingWithoutNames({ grouping, matchers }: Selection): Grouping | und
   const others = grouping.labels.filter((name) => !METADATA_LABELS.includes(name));
   return { ...grouping, labels: grouping.without ? [...others, ...METADATA_LABELS] : others };
 }
+
+/** 0 for a single step. Its series are not sorted by labels, so brokers could not decide their ties. */
+const largestK = (ofSteps: Float64Array): number =>
+  ofSteps.length > 1 ? ofSteps.reduce((most, k) => Math.max(most, k)) : 0;
 
 function stringOf(expr: Expr): string {
   const inner = withoutParens(expr);
