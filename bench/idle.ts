@@ -1,4 +1,4 @@
-// The cost of a small server that only watches itself, with the shards of `vedette install server` and with 16, and of two commands.
+// The cost of a small server that only watches itself, with the shards of `vedette install server` and with 4, and of two commands.
 // Another agent shows its bytes on the network and on disk. With --peers, Netdata runs beside it.
 //
 //   vedette bench idle [--seconds=120] [--peers] [--data=DIR] [--json]
@@ -26,7 +26,7 @@ const port = await freePortBase(10);
 
 const servers = new Map([
   [SERVER_SHARDS, await startServer(`${flags.directory}/default`, port + 1)],
-  ['16', await startServer(`${flags.directory}/16`, port + 5, ['--shards=16'])],
+  ['4', await startServer(`${flags.directory}/4`, port + 5, ['--shards=4'])],
 ]);
 const version = flags.peers ? netdataVersion() : null;
 if (flags.peers && version === null) report.row('Netdata', 'not installed (Debian: netdata-core)', null);

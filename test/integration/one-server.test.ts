@@ -134,7 +134,7 @@ async function untilStatus(what: string, isWanted: (status: Json<'ClusterStatus'
 }
 
 test('one command gives a dashboard, a token for it, and a host that reports', async () => {
-  const text = await one.installServer('--retention', '30d');
+  const text = await one.installServer('--shards', '4', '--retention', '30d');
   assert.ok(one.valuesOf('agent', {}).switch('run-checks'));
   assert.match(text, `https://${one.listen}/`);
   assert.match(text, /history may take 50% of the disk.*--retention-bytes/);

@@ -199,9 +199,9 @@ test('only a new server gets a limit on its history', () => {
   assert.is(limitOf({}, { identity: identityWith({ mon: '10.0.0.1:7411' }) }), undefined);
 });
 
-test('a new cluster gets four shards, and every other server keeps those of its cluster', () => {
+test('a new cluster gets 16 shards, and every other server keeps those of its cluster', () => {
   const shardsOf = (...given: Parameters<typeof server>) => server(...given).flags.broker['shards'];
-  assert.equal([shardsOf({}), shardsOf({ shards: '16' })], ['4', '16']);
+  assert.equal([shardsOf({}), shardsOf({ shards: '4' })], ['16', '4']);
   assert.is(shardsOf({ join: '10.0.0.7:7411' }), undefined);
   assert.is(shardsOf({}, { installed: { broker: flagsOf({ certs: '/etc/vedette/certs' }) } }), undefined);
   assert.is(shardsOf({}, { identity: identityWith({ mon: '10.0.0.1:7411' }) }), undefined);

@@ -23,7 +23,7 @@ type StoreQueries = Pick<HistoryStore, 'hasAll' | 'hosts' | 'read' | 'reduce' | 
 /** The blocks that may have times in the range, as in `ShardBlocks`. */
 export const blocksFor = (files: ShardFiles, { startMs, endMs }: Range): StoredFile[] =>
   LEVELS.flatMap((level) =>
-    [...files.filesOf(level), ...files[level].remains()]
+    [...files.filesOf(level), ...files[level].remains().filter(({ last }) => last <= files.storedThrough)]
       .sort((a, b) => a.first - b.first)
       .flatMap((file) => (mayHave(file, startMs, endMs + 1) ? (files[level].blockOf(file) ?? []) : [])),
   );

@@ -71,8 +71,8 @@ const HTTPS_PORT = 443;
 /** The share of the disk for the history of a new server. */
 export const HISTORY_SHARE = '50%';
 
-/** The shards of a new cluster. Each costs memory, and four are enough for the three brokers that a server can grow to. */
-export const SERVER_SHARDS = '4';
+/** The shards of a new cluster. Their number cannot change, so it leaves room to grow. Idle shards cost little. */
+export const SERVER_SHARDS = '16';
 
 export interface ServerFacts {
   readonly hostname: string;
