@@ -7,7 +7,7 @@ import { accessSync, constants, existsSync } from 'fs';
 import { delimiter, dirname, join } from 'path';
 import { fileURLToPath } from 'url';
 import { provideGrafana } from './grafana-libraries.mjs';
-import { provideCompose } from './compose-program.mjs';
+import { CONDA_PROGRAMS, provideProgram } from './conda-programs.mjs';
 import { provideKubernetes } from './kubernetes-programs.mjs';
 import { compileTests } from './setup.mjs';
 import { checkArguments, chooseTests } from './test-files.mjs';
@@ -144,7 +144,8 @@ function install(names) {
 checkArguments(root, join(root, 'test'), words);
 const needed = new Set(chooseTests(root, join(root, 'test'), words).flatMap((file) => file.needs));
 needed.delete('registry');
-if (needed.delete('compose')) process.env.VEDETTE_COMPOSE = provideCompose(root);
+for (const need of Object.keys(CONDA_PROGRAMS))
+  if (needed.delete(need)) process.env[CONDA_PROGRAMS[need].variable] = provideProgram(root, need);
 if (needed.delete('kubernetes')) process.env.VEDETTE_KUBERNETES = provideKubernetes(root);
 if (needed.delete('grafana')) provideGrafana(root);
 const missing = Array.from(needed).filter((name) => !locate(name));

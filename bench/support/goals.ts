@@ -2,6 +2,7 @@
 const GOALS: Readonly<Record<string, readonly string[]>> = {
   raft: ['compared with etcd: at most 1.2 × the latency, at least 2 × the rate, at most 0.5 × the CPU'],
   failover: ['median and worst: 150 and 600 ms after kill -9, 700 and 1,200 ms after SIGSTOP'],
+  backup: ['a second backup of an unchanged month uploads under a twentieth of the first'],
   steadiness: ['no election'],
   agents: [
     '300 agents out of phase: at most 2.5 × the CPU of VictoriaMetrics, and 25 syncs/s',

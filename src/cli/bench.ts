@@ -36,11 +36,12 @@ const BENCHES: Readonly<Record<string, string>> = {
   'small-fleet': 'memory of that server after two days with ten agents',
   'large-fleet': 'processor time of the rules, and bytes of the first page, with 10,000 hosts',
   culprits: 'whether Explain names real faults, and nothing on a quiet host',
-  // These are last, because they fail without root, and a failure stops the run.
+  // These are last, because they fail without root or a program, and a failure stops the run.
   containers: 'memory and processor time of an agent beside 30 containers',
   'log-counts': 'memory and processor time of counting requests in logs, also in a flood',
   outages: 'which outages of real servers are told, how soon, and in how many messages',
   'weak-network': 'live rows over a network that loses packets',
+  backup: 'bytes and memory of backups in S3; needs SeaweedFS',
 };
 
 /** The benchmarks that need V8 flags of their own. */
@@ -141,6 +142,7 @@ const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   },
   'small-fleet': { agents: AGENT_FLAGS.agents, days: EXPORTER_FLAGS.days },
   'large-fleet': { hosts: CLUSTER_FLAGS.hosts, port: EXPORTER_FLAGS.port },
+  backup: { port: EXPORTER_FLAGS.port },
   culprits: CULPRIT_FLAGS,
   containers: CONTAINER_FLAGS,
   outages: OUTAGE_FLAGS,

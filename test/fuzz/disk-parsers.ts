@@ -13,6 +13,9 @@ import { parseFileList } from '../../src/actors/history/file-list.ts';
 import { openSnapshots } from '../../src/actors/stores/snapshots.ts';
 import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
 import { readDocuments } from '../../src/actors/stores/yaml-documents.ts';
+import { parsePage } from '../../src/actors/transports/s3/answers.ts';
+import { accessOf, parseBucket, parseCredentials } from '../../src/cli/backup/bucket/access.ts';
+import { parseHead } from '../../src/cli/backup/bucket/archive.ts';
 import { parseManifest } from '../../src/cli/backup/manifest.ts';
 import { checkFormat } from '../../src/cli/checks/check-files.ts';
 import { readYaml as readConfig } from '../../src/cli/common/yaml.ts';
@@ -227,6 +230,20 @@ export const diskParsers: readonly Parser[] = [
     for (const { path } of parseManifest(found, '/d').files)
       if (!join('/d', path).startsWith('/d/')) throw new Error('a path leads out of the backup');
   }),
+  ofText('names of buckets', ['s3://backups/a b/c'], parseBucket),
+  ofText(
+    'credentials of a bucket',
+    ['export AWS_ACCESS_KEY_ID=a\nAWS_SECRET_ACCESS_KEY="b"\nAWS_ENDPOINT_URL=http://localhost:1\nAWS_REGION=auto'],
+    (lines) => accessOf('s3://b/p', parseCredentials(lines)),
+  ),
+  ofText('vedette.json in a bucket', ['{"format":1,"cluster":"c","check":"ab"}'], (head) => parseHead(head, 's3://b')),
+  ofText(
+    'lists of a bucket',
+    [
+      '<ListBucketResult><IsTruncated>false</IsTruncated><Contents><Key>a&amp;&#x41;</Key><Size>1</Size><LastModified>2027-01-15T08:00:00Z</LastModified></Contents></ListBucketResult>',
+    ],
+    parsePage,
+  ),
   ofValues('lists of history files', [{ through: 5, isCopying: false, raw: ['1-5.parquet'], minute: [] }], (found) =>
     parseFileList(JSON.stringify(found) ?? ''),
   ),

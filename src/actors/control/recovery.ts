@@ -13,14 +13,15 @@
 //   3. Every shard has a replica afterwards. A shard without any data on this broker starts empty. A person has to accept that risk.
 import { describeError, VedetteError } from '../../core/errors.ts';
 import { encodeControlEntry } from '../../core/control/control-state.ts';
-import { type BrokerId, type ClusterId, type GroupId, shardGroup } from '../../core/ids.ts';
+import { type BrokerId, type ClusterId, type GroupId, type Millis, shardGroup } from '../../core/ids.ts';
+import type { vedette } from '../../core/proto.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Random } from '../../streams/random.ts';
 import type { Crc32c } from '../../core/log/log-format.ts';
 import { type StoredGroup, type SoleVoter, soleVoter } from '../raft/sole-voter.ts';
 import type { Disk } from '../stores/disk.ts';
 import { openBrokerDirectory } from '../stores/broker-directory.ts';
-import { holdsIdentity, type RecoverableIdentity } from '../stores/identity.ts';
+import { type Founding, holdsIdentity, type RecoverableIdentity } from '../stores/identity.ts';
 import type { BrokerLog } from '../stores/log-store.ts';
 import { holdsLog } from '../stores/log/segment-files.ts';
 import { openSnapshots, type SnapshotStore, type StoredSnapshot } from '../stores/snapshots.ts';
@@ -36,8 +37,6 @@ export interface RecoveryPorts {
   readonly crc32c: Crc32c;
   /** Creates a random id for the new cluster. */
   readonly newClusterId: () => ClusterId;
-  /** The new gRPC address of the broker, if it changes. */
-  readonly address?: string;
   readonly warn: (message: string) => void;
 }
 
@@ -50,6 +49,8 @@ export interface RecoveryPlan {
   readonly addresses: Readonly<Record<string, string>>;
   /** The control group first, then every shard of the cluster. */
   readonly groups: readonly SoleVoter[];
+  /** The state of the control group at its `certainIndex`, if it has a snapshot. */
+  readonly controlSnapshot?: Uint8Array | undefined;
   /** True if this broker is already the only one. */
   readonly isSoleMember: boolean;
 }
@@ -115,7 +116,11 @@ function planFor(self: BrokerId, cluster: ClusterId, { identity, log, snapshots 
   const groups = [control, ...shards];
   const lost = (Object.keys(memberList.members) as BrokerId[]).filter((id) => id !== self).sort();
   const isSoleMember = recovering === '' && lost.length === 0 && groups.every(({ isAlone }) => isAlone);
-  return { cluster, lost, addresses: memberList.members, groups, isSoleMember };
+  const kept = snapshots.kept('control').find(({ meta }) => meta.index === control.certainIndex);
+  const reader = kept && snapshots.read(kept);
+  const controlSnapshot = reader?.readSync(0).payload;
+  reader?.close();
+  return { cluster, lost, addresses: memberList.members, groups, controlSnapshot, isSoleMember };
 }
 
 function soleVoterOf(stored: Omit<StoredGroup, 'snapshot'>, snapshots: SnapshotStore): SoleVoter {
@@ -142,24 +147,31 @@ function isIntact(snapshot: StoredSnapshot, snapshots: SnapshotStore): boolean {
   }
 }
 
+/** The entries that make one broker the only member of a new cluster. */
+export function recoveryEntries(
+  { members, shards, replicas }: Founding,
+  recovered: vedette.v1.IClusterRecovered & { readonly clusterId: ClusterId },
+  stampMs: Millis,
+): Uint8Array[] {
+  const brokerIds = Object.keys(members).sort();
+  const grpcAddresses = brokerIds.map((id) => members[id] ?? '');
+  const founded = { clusterId: recovered.clusterId, shards, replicas, brokerIds, grpcAddresses };
+  // The `founded` entry is usually in the log already, and is then ignored. If it was lost, the group would create another cluster id.
+  return [encodeControlEntry({ stampMs, founded }), encodeControlEntry({ stampMs, recovered })];
+}
+
 function write(
-  { self, clock, newClusterId, address: changed }: RecoveryPorts,
+  { self, clock, newClusterId }: RecoveryPorts,
   { groups }: RecoveryPlan,
   { identity, log }: Pick<Stores, 'identity' | 'log'>,
   done: (error: VedetteError | null, cluster: ClusterId) => void,
 ): void {
   const { recovering, memberList } = identity.identity;
   const newCluster = recovering === '' ? newClusterId() : recovering;
-  const address = changed ?? memberList.members[self] ?? '';
+  const address = memberList.members[self] ?? '';
   if (recovering === '') identity.beginRecovery(newCluster);
   const recovered = { clusterId: newCluster, brokerId: self, grpcAddress: address };
-  const { members, shards, replicas } = identity.identity.founding;
-  const brokerIds = Object.keys(members).sort();
-  const grpcAddresses = brokerIds.map((id) => members[id] ?? '');
-  const founded = { clusterId: newCluster, shards, replicas, brokerIds, grpcAddresses };
-  const stampMs = clock.now();
-  // The `founded` entry is usually in the log already, and is then ignored. If it was lost, the group would create another cluster id.
-  const controlEntries = [encodeControlEntry({ stampMs, founded }), encodeControlEntry({ stampMs, recovered })];
+  const controlEntries = recoveryEntries(identity.identity.founding, recovered, clock.now());
   // The control group is always written: even if this broker is its only voter, it may still list the others.
   const changing = groups.filter(({ group, isAlone }) => group === 'control' || !isAlone);
   for (const { group, mustDiscardLog } of changing) if (mustDiscardLog) log.write({ group, forget: true }, () => {});

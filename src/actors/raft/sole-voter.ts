@@ -59,8 +59,11 @@ export interface SoleVoter {
   readonly isAlone: boolean;
   /** True if the existing log must be discarded, in a write of its own, before `write`. */
   readonly mustDiscardLog: boolean;
-  /** @param added entries to add for the group to apply. */
-  write(added: readonly Uint8Array[]): LogWrite & { readonly entries: readonly LogEntry[] };
+  /** @param added entries to add for the group to apply. @param voters for a restore, which gives each of them this same log. */
+  write(
+    added: readonly Uint8Array[],
+    voters?: readonly BrokerId[],
+  ): LogWrite & { readonly entries: readonly LogEntry[] };
 }
 
 /** Returns a message if the group cannot be recovered. */
@@ -84,13 +87,13 @@ export function soleVoter(stored: StoredGroup): SoleVoter | string {
     risk,
     mustDiscardLog: false,
     isAlone: risk === null && membersOf(before).every((id) => id === self) && before.outgoing.length === 0,
-    write: (added) => ({
+    write: (added, voters = [self]) => ({
       group,
       hard: { term, votedFor: self },
       ...(recovered.intact ? {} : { intact: true }),
       ...(logContinues ? {} : { compactTo: { index: end.index, term: end.term } }),
       entries: [
-        { index: end.index + 1, term, kind: 'configuration', payload: encodeConfiguration(alone(self)) },
+        { index: end.index + 1, term, kind: 'configuration', payload: encodeConfiguration(only(voters)) },
         ...added.map((payload, at) => ({ index: end.index + 2 + at, term, kind: 'data' as const, payload })),
       ],
     }),
@@ -114,17 +117,17 @@ function fromSnapshotOnly({ self, group, founders, recovered, snapshot }: Stored
     risk: 'broken',
     isAlone: false,
     mustDiscardLog: true,
-    write: () => ({
+    write: (_, voters = [self]) => ({
       group,
       hard: { term, votedFor: self },
       intact: true,
       ...(snapshot === null ? {} : { compactTo: { index, term: snapshotTerm } }),
-      entries: [{ index: index + 1, term, kind: 'configuration', payload: encodeConfiguration(alone(self)) }],
+      entries: [{ index: index + 1, term, kind: 'configuration', payload: encodeConfiguration(only(voters)) }],
     }),
   };
 }
 
-const alone = (self: BrokerId): Configuration => ({ voters: [self], outgoing: [], learners: [], joining: [] });
+const only = (voters: readonly BrokerId[]): Configuration => ({ voters, outgoing: [], learners: [], joining: [] });
 
 function riskOf(self: BrokerId, before: Configuration, intact: boolean, last: LogIndex): Risk | null {
   if (last === 0) return 'nothing';

@@ -175,7 +175,7 @@ export function openIdentity(
       features: [],
       removed: false,
     };
-    save(disk, directory, created);
+    saveIdentity(disk, directory, created);
     return created;
   }
 
@@ -197,7 +197,7 @@ export function openIdentity(
 
   function update(change: Partial<Identity>): void {
     const next = { ...identity, ...change };
-    save(disk, directory, next);
+    saveIdentity(disk, directory, next);
     identity = next;
     isWaiting = false;
   }
@@ -246,7 +246,7 @@ export function openIdentity(
   };
 }
 
-function save(disk: Disk, directory: string, identity: Identity): void {
+export function saveIdentity(disk: Disk, directory: string, identity: Identity): void {
   const text = `${JSON.stringify(storedFrom(identity), null, 2)}\n`;
   const newPath = `${pathIn(directory)}.new`;
   if (disk.exists(newPath)) disk.remove(newPath);

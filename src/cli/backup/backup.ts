@@ -1,20 +1,29 @@
 // `vedette backup`: copies the data directory of a running broker (data-files.ts), checks the copy, and writes backup.json.
-import { readdirSync, statSync } from 'node:fs';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { type Identity, readIdentity } from '../../actors/stores/identity.ts';
 import { createNodeDisk } from '../../actors/stores/node-disk.ts';
 import { describeError, invalidArgument } from '../../core/errors.ts';
 import type { GroupId } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
 import { sizeText } from '../../core/units.ts';
+import { createRealClock } from '../../streams/real-clock.ts';
 import type { Command, Values } from '../common/flags.ts';
 import { jsonLine } from '../common/printable.ts';
 import { hint } from '../common/process.ts';
+import { openProgress } from '../common/progress.ts';
 import { brokerDataOf, installedBroker } from '../install/installed.ts';
-import { copyDataFile, isLog, openDataFiles } from './data-files.ts';
+import { bucketAt, isBucket, KEEP_PASSPHRASE, secretsOf } from './bucket/access.ts';
+import { archiveOf, claim } from './bucket/archive.ts';
+import { pruneBucket } from './bucket/prune.ts';
+import { withStaging } from './bucket/staging.ts';
+import { upload, type Uploaded } from './bucket/upload.ts';
+import { copyDataFile, isHistoryFile, isLog, openDataFiles, type OpenFile, openFile } from './data-files.ts';
+import { checkMounted, deviceOf } from './disks.ts';
 import { incompleteGroups, openCopy } from './open-copy.ts';
-import { type Manifest, writeManifest } from './manifest.ts';
+import { type About, bytesOf, type Manifest, pathsIn, writeManifest } from './manifest.ts';
 import { damagedFiles, type MissingHistory, missingHistory } from './missing-history.ts';
-import { nightlyFlags, runNightly } from './nightly.ts';
+import { type Nightly, nightlyFlags, runNightly, type Saved, saveInFolder } from './nightly.ts';
 import { saveSettings } from './settings.ts';
 import { checkEmpty, checkOutside, fillDirectory } from './target.ts';
 import { SUMMARIES } from '../summaries.ts';
@@ -36,22 +45,61 @@ const STALE_MS = 5 * 60_000;
 
 /** Backups that nobody watches must leave this much to a broker on the same disk. Below 1 GiB, it raises an alert. */
 const SPARE_BYTES = 2 * 1024 ** 3;
+/** The copy for a bucket is removed afterwards, so it must only let the broker go on writing. */
+const BRIEF_SPARE_BYTES = 2 * limits.log.reserveBytes;
 
 async function runBackup(values: Values): Promise<number> {
   const [target, extra] = values.words;
   const isNightly = values.optional('to') !== undefined;
   if ((target === undefined) !== isNightly || extra !== undefined || (!isNightly && values.optional('after')))
     throw invalidArgument('words', 'use: vedette backup DIR, or vedette backup --to DIR [--keep N] [--after COMMAND]');
-  const brokerOf = () => identityIn(brokerDataOf(values)).broker;
-  if (target === undefined) return runNightly(values, brokerOf, (folder) => save(values, folder, true));
-  const problems = await save(values, target, false);
+  if (target !== undefined && isBucket(target))
+    throw invalidArgument('words', 'for a bucket, use: vedette backup --to s3://BUCKET/PREFIX');
+  if (!isBucket(values.optional('to') ?? '') && values.isSet('passphrase-file'))
+    hint('warning: a backup in a directory is not encrypted. --passphrase-file is for s3://');
+  if (target === undefined)
+    return runNightly(values, (nightly) => (isBucket(nightly.directory) ? saveToBucket : saveToDisk)(values, nightly));
+  const problems = await save(values, target, target);
   // The copy is kept: it is better than none.
   for (const problem of problems) hint(`vedette: ${problem}`);
   return problems.length === 0 ? 0 : 1;
 }
 
-/** Resolves to the problems of the backup. */
-async function save(values: Values, target: string, isNightly: boolean): Promise<string[]> {
+async function saveToDisk(values: Values, nightly: Nightly): Promise<Saved> {
+  const source = brokerDataOf(values);
+  const { broker } = identityIn(source);
+  checkMounted(nightly.directory, source);
+  return saveInFolder(nightly, broker, (folder) => save(values, folder, nightly.directory));
+}
+
+async function saveToBucket(values: Values, { directory: place, keep }: Nightly): Promise<Saved> {
+  const owner = identityIn(brokerDataOf(values));
+  const secrets = secretsOf(values);
+  const ports = { ...archiveOf(bucketAt(place, secrets), secrets.passphrase, owner), owner, clock: createRealClock() };
+  if (await claim(ports, owner)) hint(KEEP_PASSPHRASE);
+  const send: Send = (about, files, problems) => {
+    const progress = openProgress();
+    progress.say(`listing ${place} …`);
+    return upload({ ...ports, progress: (text) => progress.say(text) }, about, files, problems).finally(() =>
+      progress.end(),
+    );
+  };
+  return withStaging(owner, place, async (staging) => {
+    const problems = [...(await save(values, staging, place, send))];
+    await pruneBucket(ports, keep).catch((error: unknown) =>
+      problems.push(`the new backup is saved, but old ones were not removed: ${describeError(error)}`),
+    );
+    return { place, problems };
+  });
+}
+
+type Send = (about: About, files: readonly OpenFile[], problems: readonly string[]) => Promise<Uploaded>;
+
+/**
+ * Resolves to the problems of the backup. @param shown the place that the user has named.
+ * @param send uploads the copy. Its history files are then empty stand-ins, because the check needs only their names.
+ */
+async function save(values: Values, target: string, shown: string, send?: Send): Promise<readonly string[]> {
   const source = brokerDataOf(values);
   const identity = identityIn(source);
   const { broker } = identity;
@@ -63,27 +111,31 @@ async function save(values: Values, target: string, isNightly: boolean): Promise
   const savedAt = new Date(lastWriteMs).toISOString();
   const isStale = Date.now() - lastWriteMs > STALE_MS;
   const problems = isStale ? [`the data is old: ${broker} has written nothing since ${savedAt}. Is it running?`] : [];
-  const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
-  process.stderr.write(`copying ${sizeText(bytes)} …\n`);
-  const spareBytes = isNightly && deviceOf(target) === deviceOf(source) ? SPARE_BYTES : 0;
-  // A nightly folder gets its name when it is whole.
-  const shown = isNightly ? dirname(target) : target;
-  await fillDirectory(target, bytes + spareBytes, async () => {
-    for (const file of files) await copyDataFile(file, join(target, file.path));
-    problems.push(...(await damagedFiles(target, files)));
+  const direct = new Map(send && files.filter(isHistoryFile).map((file) => [file.path, file]));
+  const copied = files.filter(({ path }) => !direct.has(path));
+  process.stderr.write(`copying ${sizeText(bytesOf(files))} …\n`);
+  const sharesDisk = values.isSet('to') && deviceOf(target) === deviceOf(source);
+  const spareBytes = send ? BRIEF_SPARE_BYTES : SPARE_BYTES;
+  return fillDirectory(target, bytesOf(copied) + (sharesDisk ? spareBytes : 0), async () => {
+    for (const file of copied) await copyDataFile(file, join(target, file.path));
+    for (const path of direct.keys()) {
+      mkdirSync(dirname(join(target, path)), { recursive: true });
+      writeFileSync(join(target, path), '');
+    }
+    problems.push(...(await damagedFiles(target, copied)));
     const copy = openCopy(target, broker);
     const history = missingHistory(target, copy, identity);
     await copy.close();
     problems.push(...history.problems);
     if (isInstalled(source)) problems.push(...saveSettings(target));
-    const manifest = await writeManifest(target, { savedAt, broker, cluster: copy.plan.cluster });
-    const found = { incomplete: incompleteGroups(copy.plan), problems, accepted: history.accepted };
-    process.stdout.write(values.switch('json') ? jsonLine({ ...manifest, ...found }) : textOf(shown, manifest, found));
+    const about = { savedAt, broker, cluster: copy.plan.cluster };
+    const opened = (path: string) => direct.get(path) ?? openFile(target, path);
+    const saved = await (send?.(about, pathsIn(target).map(opened), problems) ?? writeManifest(target, about));
+    const result = { problems, ...saved, incomplete: incompleteGroups(copy.plan), accepted: history.accepted };
+    process.stdout.write(values.switch('json') ? jsonLine(result) : textOf(shown, result));
+    return result.problems;
   });
-  return problems;
 }
-
-const deviceOf = (path: string): number => statSync(path, { throwIfNoEntry: false })?.dev ?? deviceOf(dirname(path));
 
 /** Only root may read all settings. */
 function isInstalled(data: string): boolean {
@@ -102,13 +154,16 @@ function identityIn(source: string): Identity {
   return identity;
 }
 
-function textOf(
-  target: string,
-  { broker, cluster, files }: Manifest,
-  { incomplete, problems, accepted }: MissingHistory & { readonly incomplete: readonly GroupId[] },
-): string {
+interface Result extends Manifest, MissingHistory {
+  readonly incomplete: readonly GroupId[];
+  readonly uploadedBytes?: number;
+}
+
+function textOf(target: string, result: Result): string {
+  const { broker, cluster, files, incomplete, problems, accepted, uploadedBytes } = result;
   const verdict = problems.length === 0 ? 'checked' : 'with problems';
-  const lines = [`saved ${broker} of cluster ${cluster} in ${target}: ${files.length} files, ${verdict}`];
+  const sent = uploadedBytes === undefined ? '' : `; uploaded ${sizeText(uploadedBytes)}`;
+  const lines = [`saved ${broker} of cluster ${cluster} in ${target}: ${files.length} files, ${verdict}${sent}`];
   if (incomplete.length > 0)
     lines.push(`This backup lacks all or part of ${incomplete.join(', ')}. Back up other brokers, too`);
   return `${[...lines, ...accepted].join('\n')}\n`;

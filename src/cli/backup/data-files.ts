@@ -17,13 +17,14 @@ import {
   readSync,
   statSync,
 } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { HISTORY_LEVELS } from '../../actors/history/history-store.ts';
 import { sidecarName } from '../../actors/history/level-directories.ts';
 import { VedetteError } from '../../core/errors.ts';
 import { copiesAmong, parseHistoryFile } from '../../core/history/files.ts';
 import { LOST_AND_FOUND } from '../common/names-in.ts';
+import { DISKS_NOTE } from './disks.ts';
 import { SETTINGS_FILE } from './settings.ts';
 
 export interface OpenFile {
@@ -43,6 +44,7 @@ const TRIES = 20;
 const PIECE_BYTES = 64 * 1024;
 
 export const isLog = ({ path }: Pick<OpenFile, 'path'>): boolean => /^log\/.*\.log$/.test(path);
+export const isHistoryFile = ({ path }: Pick<OpenFile, 'path'>): boolean => parseHistoryFile(basename(path)) !== null;
 
 /** @throws VedetteError UNAVAILABLE if the files keep changing. */
 export function openDataFiles(source: string): OpenFile[] {
@@ -50,7 +52,7 @@ export function openDataFiles(source: string): OpenFile[] {
     const files: OpenFile[] = [];
     try {
       const names = wanted(source);
-      for (const path of names) files.push(open(source, path));
+      for (const path of names) files.push(openFile(source, path));
       if (wanted(source).join() === names.join()) return files;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
@@ -88,13 +90,13 @@ function list(source: string, below = ''): string[] {
       .filter((name) => name !== 'lock' && name !== LOST_AND_FOUND && !/\.(part|tmp|new)$/.test(name))
       .map((name) => join(below, name))
       // An older release restores the settings into the data directory.
-      .filter((path) => path !== END_MARK && path !== SETTINGS_FILE)
+      .filter((path) => path !== END_MARK && path !== SETTINGS_FILE && path !== DISKS_NOTE)
       .flatMap((path) => (statSync(join(source, path)).isDirectory() ? list(source, path) : [path]))
       .sort()
   );
 }
 
-function open(source: string, path: string): OpenFile {
+export function openFile(source: string, path: string): OpenFile {
   const descriptor = openSync(join(source, path), 'r');
   const { size: bytes, mtimeMs: modifiedMs } = fstatSync(descriptor);
   return { path, descriptor, bytes, usedBytes: isLog({ path }) ? endOfData(descriptor, bytes) : bytes, modifiedMs };

@@ -1,6 +1,7 @@
 // backup.json: the files of a backup, with their checksums.
 import { createHash } from 'node:crypto';
 import { createReadStream, lstatSync, readdirSync, realpathSync, statSync, writeFileSync } from 'node:fs';
+import { chmod, copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { z } from 'zod';
@@ -20,6 +21,8 @@ const savedFile = z.object({
   path: z.string().refine(isInside, 'expected a path inside the backup'),
   bytes: z.int().min(0),
   sha256: z.string(),
+  /** Only in a bucket (bucket/archive.ts). */
+  pieces: z.array(z.string().regex(/^[\da-f]+$/)).exactOptional(),
 });
 
 const manifestShape = z.object({
@@ -32,16 +35,34 @@ const manifestShape = z.object({
 });
 
 export type Manifest = z.infer<typeof manifestShape>;
+export type SavedFile = z.infer<typeof savedFile>;
+export type About = Omit<Manifest, 'format' | 'files'>;
 
-export async function writeManifest(directory: string, about: Omit<Manifest, 'format' | 'files'>): Promise<Manifest> {
-  const paths = readdirSync(directory, { recursive: true, encoding: 'utf8' }).sort();
-  const files: Manifest['files'] = [];
-  for (const path of paths) {
-    const stats = statSync(join(directory, path));
-    if (!stats.isFile() || path === 'log/lock') continue;
-    files.push({ path, bytes: stats.size, sha256: await hashOf(join(directory, path)) });
-  }
-  const manifest: Manifest = { format: FORMAT, ...about, files };
+/** A backup to restore from, in a directory or in a bucket. */
+export interface Backup extends Manifest {
+  readonly place: string;
+  readonly hasProblems?: boolean;
+  copy(file: SavedFile, to: string): Promise<void>;
+}
+
+export const manifestOf = (about: About, files: SavedFile[]): Manifest => ({ format: FORMAT, ...about, files });
+
+export const bytesOf = (files: readonly Pick<SavedFile, 'bytes'>[]): number =>
+  files.reduce((sum, { bytes }) => sum + bytes, 0);
+
+/** The time in the name of a backup. */
+export const timeText = (ms = Date.now()): string => new Date(ms).toISOString().replace(/:|\.\d+/g, '');
+
+export const pathsIn = (directory: string): string[] =>
+  readdirSync(directory, { recursive: true, encoding: 'utf8' })
+    .filter((path) => path !== 'log/lock' && statSync(join(directory, path)).isFile())
+    .sort();
+
+export async function writeManifest(directory: string, about: About): Promise<Manifest> {
+  const files: SavedFile[] = [];
+  for (const path of pathsIn(directory))
+    files.push({ path, bytes: statSync(join(directory, path)).size, sha256: await hashOf(join(directory, path)) });
+  const manifest = manifestOf(about, files);
   writeFileSync(join(directory, NAME), `${JSON.stringify(manifest, null, 1)}\n`, { flush: true });
   return manifest;
 }
@@ -50,13 +71,18 @@ export async function writeManifest(directory: string, about: Omit<Manifest, 'fo
  * Reads backup.json, and checks all files that it lists.
  * @throws VedetteError DATA_LOSS if one is missing or has changed; FAILED_PRECONDITION if this is not a backup that this version can read.
  */
-export async function checkedManifest(directory: string): Promise<Manifest> {
+export async function checkedBackup(directory: string): Promise<Backup> {
   const manifest = readManifest(directory);
   for (const { path, sha256 } of manifest.files) {
     const problem = await problemOf(join(realpathSync(directory), path), sha256);
     if (problem !== null) throw damaged(join(directory, path), problem);
   }
-  return manifest;
+  async function copy({ path }: SavedFile, to: string): Promise<void> {
+    await copyFile(join(directory, path), to);
+    // The files of a backup may be read-only, or readable by everybody.
+    await chmod(to, 0o600);
+  }
+  return { ...manifest, place: directory, copy };
 }
 
 function readManifest(directory: string): Manifest {

@@ -1,5 +1,5 @@
 // Finds the history that the copy of a broker's data lacks.
-import { basename, join, relative } from 'node:path';
+import { join, relative } from 'node:path';
 import type { RecoveryPlan } from '../../actors/control/recovery.ts';
 import { checkFile } from '../../actors/history/parquet/check-files.ts';
 import { HISTORY_LEVELS } from '../../actors/history/history-store.ts';
@@ -8,11 +8,11 @@ import type { Disk } from '../../actors/stores/disk.ts';
 import type { Identity } from '../../actors/stores/identity.ts';
 import { createNodeDisk } from '../../actors/stores/node-disk.ts';
 import { describeError } from '../../core/errors.ts';
-import { type HistoryFile, parseHistoryFile } from '../../core/history/files.ts';
+import type { HistoryFile } from '../../core/history/files.ts';
 import { acceptAdvice, filesText, rangeText, timesOfFiles } from '../../core/history/gaps.ts';
 import { type GroupId, groupNumber } from '../../core/ids.ts';
 import { shortList } from '../../core/units.ts';
-import type { OpenFile } from './data-files.ts';
+import { isHistoryFile, type OpenFile } from './data-files.ts';
 import type { OpenCopy } from './open-copy.ts';
 
 export interface MissingHistory {
@@ -27,7 +27,7 @@ const NAMED_MAX = 8;
 /** Compares the history files with the checksums in their names. @returns a message for each damaged one. */
 export async function damagedFiles(target: string, files: readonly OpenFile[]): Promise<string[]> {
   const problems: string[] = [];
-  for (const { path } of files.filter((file) => parseHistoryFile(basename(file.path)) !== null))
+  for (const { path } of files.filter(isHistoryFile))
     await checkFile(join(target, path)).catch((error: unknown) =>
       problems.push(`${describeError(error)}. Back up another broker`),
     );

@@ -1,4 +1,5 @@
 // `vedette backup --to DIR`: one of a series of backups. Each gets a folder with its time and its broker, and the oldest are removed.
+// A bucket keeps them in its own way (bucket/archive.ts).
 // The run of `vedette install backup` also reports to the broker, which alerts if it fails or does not run.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -13,13 +14,16 @@ import type { Flags, Values } from '../common/flags.ts';
 import { hint } from '../common/process.ts';
 import { isInstalledAs } from '../install/paths.ts';
 import { reportBackup } from '../install/tell-brokers.ts';
+import { bucketFlags, isBucket, parseBucket } from './bucket/access.ts';
+import { timeText } from './manifest.ts';
 
 export const nightlyFlags: Flags = {
-  to: { value: 'DIR', help: 'make each backup in a new folder of this directory' },
+  to: { value: 'DIR', help: 'make each backup in a new folder of this directory, or in s3://BUCKET/PREFIX' },
+  ...bucketFlags,
   keep: { value: 'N', default: '7', help: 'with --to: the number of backups to keep there' },
   after: {
     value: 'COMMAND',
-    help: 'with --to: a shell command to run afterwards, such as rclone; $BACKUP is the new folder',
+    help: 'with --to: a shell command to run afterwards, such as rclone; $BACKUP is the new folder, or the bucket',
   },
   at: {
     value: 'HH:MM',
@@ -33,9 +37,8 @@ export const REPORTED_FAILURE = 4;
 
 const TIME = /^\d{4}-\d\d-\d\dT\d{6}Z-/;
 
-const timeText = (): string => new Date().toISOString().replace(/:|\.\d+/g, '');
-
 export interface Nightly {
+  /** An absolute path, or `s3://BUCKET/PREFIX`. */
   readonly directory: string;
   readonly keep: number;
   readonly command: string | undefined;
@@ -48,7 +51,8 @@ export function nightlyOf(values: Values): Nightly {
   if (!/^(?:[01]?\d|2[0-3]):[0-5]\d$/.test(at))
     throw invalidArgument('at', `--at ${JSON.stringify(at)} should be a time of day, such as 03:00`);
   const keep = parseCount(values.text('keep'), 'keep', 1, 10_000);
-  return { directory: resolve(values.text('to')), keep, command: values.optional('after'), at };
+  const to = values.text('to');
+  return { directory: isBucket(to) ? parseBucket(to).name : resolve(to), keep, command: values.optional('after'), at };
 }
 
 /** Removes the folders with this ending, except for `newest` and the latest `keep` others. Other files, and other brokers' backups, are not ours. */
@@ -83,12 +87,12 @@ async function runCommand(command: string, backup: string): Promise<string[]> {
 /** Makes a backup in `target`, and resolves to its problems. */
 type Save = (target: string) => Promise<readonly string[]>;
 
-async function saveNext(
-  { directory, keep, command }: Nightly,
-  brokerOf: () => string,
-  save: Save,
-): Promise<readonly string[]> {
-  const broker = brokerOf();
+export interface Saved {
+  readonly place: string;
+  readonly problems: readonly string[];
+}
+
+export async function saveInFolder({ directory, keep }: Nightly, broker: string, save: Save): Promise<Saved> {
   // Two small backups may begin within one second.
   if (existsSync(join(directory, `${timeText()}-${broker}`))) await sleep(1_000);
   const time = timeText();
@@ -105,15 +109,20 @@ async function saveNext(
   renameSync(folderOf(unfinished), folder);
   if (problems.length === 0) prune(directory, broker, keep - 1, folder);
   prune(directory, incomplete, 0, folder);
-  return [...problems, ...(command === undefined ? [] : await runCommand(command, folder))];
+  return { place: folder, problems };
 }
 
-export async function runNightly(values: Values, brokerOf: () => string, save: Save): Promise<number> {
+export async function runNightly(values: Values, saveNext: (nightly: Nightly) => Promise<Saved>): Promise<number> {
   const nightly = nightlyOf(values);
-  const { directory } = nightly;
+  const { directory, command } = nightly;
   const isWatched = isInstalledAs('backup', values);
   const hasAnswered = isWatched && (await reportBackup({ event: 'started', directory }));
-  const problems = await saveNext(nightly, brokerOf, save).catch((error: unknown) => [describeError(error)]);
+  const problems = await saveNext(nightly)
+    .then(async (saved) => [
+      ...saved.problems,
+      ...(command === undefined ? [] : await runCommand(command, saved.place)),
+    ])
+    .catch((error: unknown) => [describeError(error)]);
   for (const problem of problems) hint(`vedette: ${problem}`);
   const isReported =
     isWatched && (await reportBackup({ event: 'ended', directory, problem: problems.join('; ') }, hasAnswered));

@@ -9,9 +9,9 @@ export interface OpenCopy {
   close(): Promise<void>;
 }
 
-/** @param address the new gRPC address of the broker, if it changes. @throws VedetteError if the data cannot be recovered. */
-export function openCopy(directory: string, self: BrokerId, address?: string): OpenCopy {
-  const recovery = openDataDirectory(directory, self, address);
+/** @throws VedetteError if the data cannot be recovered. */
+export function openCopy(directory: string, self: BrokerId): OpenCopy {
+  const recovery = openDataDirectory(directory, self);
   const close = () => new Promise<void>((done) => recovery.close(done));
   try {
     return { recovery, plan: recovery.makePlan(), close };

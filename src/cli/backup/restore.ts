@@ -1,31 +1,32 @@
-// `vedette restore`: creates a new cluster of one broker from backups. Other brokers join it with empty directories.
-import { chmodSync, copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
-import { HISTORY_LEVELS } from '../../actors/history/history-store.ts';
-import { levelRoots } from '../../actors/history/level-directories.ts';
-import { historyDirectories } from '../../actors/history/shard-files.ts';
+// `vedette restore`: creates a broker of a new cluster from backups (rebuild.ts). It is the only one, or with --id one of several.
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
 import { openClockFile } from '../../actors/stores/clock-file.ts';
-import { readIdentity } from '../../actors/stores/identity.ts';
-import type { BrokerLog, LogWrite } from '../../actors/stores/log-store.ts';
+import { type Identity, openIdentity } from '../../actors/stores/identity.ts';
 import { createNodeDisk } from '../../actors/stores/node-disk.ts';
 import { invalidArgument } from '../../core/errors.ts';
-import type { BrokerId, ClusterId, GroupId, LogIndex } from '../../core/ids.ts';
-import { parseAddress } from '../../core/units.ts';
+import { parseBrokerId } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { parseAddress, parsePeers } from '../../core/units.ts';
 import { checkFree } from '../common/check-free.ts';
 import type { Command, Values } from '../common/flags.ts';
 import { flagsText, lastRetention } from '../common/last-retention.ts';
 import { keepOwner } from '../common/protect-data.ts';
 import { brokerDataOf, installedBroker } from '../install/installed.ts';
 import { dataDirectoryOf } from '../install/unit.ts';
-import { incompleteGroups, openCopy } from './open-copy.ts';
-import { checkedManifest, type Manifest } from './manifest.ts';
+import { bucketFlags } from './bucket/access.ts';
+import type { Backup } from './manifest.ts';
+import { type Rebuild, rebuild, type Rebuilt } from './rebuild.ts';
 import { checkNoOtherServer, restoreSettings, SETTINGS_FILE } from './settings.ts';
+import { backupsOf, copyFiles, extractFile, printBackups } from './sources.ts';
 import { checkEmpty, fillDirectory } from './target.ts';
 import { SUMMARIES } from '../summaries.ts';
 
 export const restoreCommand: Command = {
   name: 'restore',
   summary: SUMMARIES.restore,
+  details: 'DIR may be s3://BUCKET/PREFIX. The newest backups there are used.',
   words: 'DIR…',
   flags: {
     data: {
@@ -34,39 +35,112 @@ export const restoreCommand: Command = {
     },
     grpc: { value: 'ADDR', help: 'the gRPC address at which others reach it; by default the old one' },
     settings: { help: "restore the server's flags and certificates although --data is given" },
+    id: {
+      value: 'ID',
+      variable: 'VEDETTE_RESTORE_ID',
+      help: 'restore this broker of the cluster, with only its own shards; do the same for the others',
+    },
+    peers: {
+      value: 'ID=ADDR,…',
+      variable: 'VEDETTE_RESTORE_PEERS',
+      help: 'with --id: all brokers of the new cluster; by default the old ones',
+    },
+    ...bucketFlags,
+    'as-of': { value: 'TIME', help: 'for s3://: ignore the backups after this day, or this time of --list' },
+    'accept-loss': { help: 'for s3://: go on without history files that are damaged in the bucket' },
+    list: { help: 'for s3://: only list the backups' },
+    json: { help: 'with --list: print JSON' },
+    extract: { value: 'NAME', help: 'only write this file, such as a block, into the current directory' },
   },
   run: runRestore,
 };
 
-interface Backup extends Manifest {
-  readonly directory: string;
-}
-
 async function runRestore(values: Values): Promise<number> {
-  if (values.words.length === 0) throw invalidArgument('words', 'use: vedette restore DIR…');
-  const target = brokerDataOf(values);
-  const grpc = values.optional('grpc');
-  const address = grpc === undefined ? undefined : parseAddress(grpc, 'grpc');
-  if (values.optional('data') === undefined) checkNoOtherServer(values.words[0] ?? '');
-  checkEmpty(target);
-
-  process.stderr.write(`checking the backup${values.words.length === 1 ? '' : 's'} …\n`);
-  const backups: Backup[] = [];
-  for (const directory of values.words) backups.push({ directory, ...(await checkedManifest(directory)) });
-  const [first, ...others] = backups as [Backup, ...Backup[]];
-  const foreign = others.find(({ cluster }) => cluster !== first.cluster);
+  if (values.words.length === 0)
+    throw invalidArgument('words', 'use: vedette restore DIR…, or vedette restore s3://BUCKET/PREFIX');
+  if (values.switch('list')) return printBackups(values);
+  if (values.isSet('extract')) return extractFile(values);
+  if (values.isSet(values.isSet('id') ? 'grpc' : 'peers'))
+    throw invalidArgument('id', 'use --grpc for a single broker, or --id with --peers for one of several');
+  const backups = (await backupsOf(values)) as [Backup, ...Backup[]];
+  const [first] = backups;
+  const foreign = backups.find(({ cluster }) => cluster !== first.cluster);
   if (foreign !== undefined)
     throw invalidArgument(
       'words',
-      `${foreign.directory} belongs to cluster ${foreign.cluster}, but ${first.directory} belongs to ${first.cluster}`,
+      `${foreign.place} belongs to cluster ${foreign.cluster}, but ${first.place} belongs to ${first.cluster}`,
     );
-  if (address === undefined) await checkOldAddress(first);
-  const bytes = backups.flatMap(({ files }) => files).reduce((sum, file) => sum + file.bytes, 0);
-  // A broker must not start with half of the data.
-  await fillDirectory(target, bytes, () => restore(first, others, target, address));
-  for (const line of [retentionText(target), ...settingsLines(first, target, values)])
-    process.stdout.write(`${line}\n`);
+  const scratch = mkdtempSync(join(tmpdir(), 'vedette-restore-'));
+  const lines = await restore(values, backups, scratch).finally(() => rmSync(scratch, { recursive: true }));
+  process.stdout.write(`${lines.join('\n')}\n`);
   return 0;
+}
+
+/** @param scratch gets the files that are needed before anything is written. @returns lines for the user. */
+async function restore(values: Values, backups: Rebuild['backups'], scratch: string): Promise<string[]> {
+  const [first] = backups;
+  const target = brokerDataOf(values);
+  const self = parseBrokerId(values.optional('id') ?? first.broker, 'id');
+  const own = backups.find(({ broker }) => broker === self);
+  if (own !== undefined) await copyFiles(own, scratch, (path) => path === SETTINGS_FILE);
+  if (values.optional('data') === undefined) checkNoOtherServer(scratch);
+  checkEmpty(target);
+  await copyFiles(first, scratch, (path) => path === 'identity.json');
+  const { identity } = openIdentity(createNodeDisk(), scratch, first.broker, { mode: 'recover' }, () => '');
+  const order: Rebuild = {
+    backups,
+    identity,
+    self,
+    members: await membersOf(values, self, identity),
+    target,
+    copyFiles: (backup, directory, isWanted) => copyFiles(backup, directory, isWanted, values.switch('accept-loss')),
+  };
+  const rebuilt = await fillDirectory(target, 0, () => rebuild(order));
+  forgetLastRun(target);
+  keepOwner(target);
+  return [...resultLines(order, rebuilt), retentionText(target), ...settingsLines(scratch, target, values)];
+}
+
+/** An old address must be free on this host. It is stored in the restored data, and the broker cannot start with another. */
+async function membersOf(values: Values, self: string, { memberList }: Identity): Promise<Rebuild['members']> {
+  const grpc = values.optional('grpc');
+  if (grpc !== undefined) return { [self]: parseAddress(grpc, 'grpc') };
+  const peers = values.optional('peers');
+  const members = peers === undefined ? memberList.members : parsePeers(peers, 'peers');
+  const ids: string[] = Object.keys(members).map((id) => parseBrokerId(id, 'peers'));
+  if (!ids.includes(self)) throw invalidArgument('id', `${self} is not among the brokers: ${ids.join(', ')}`);
+  if (ids.length > limits.peers.brokersMax)
+    throw invalidArgument('peers', `--peers has ${ids.length} brokers, and ${limits.peers.brokersMax} is the maximum`);
+  const address = members[self] ?? '';
+  if (peers === undefined) await checkFree(address, values.isSet('id') ? 'peers' : 'grpc');
+  return values.isSet('id') ? members : { [self]: address };
+}
+
+function resultLines({ backups, self, members, target }: Rebuild, { cluster, sources, incomplete }: Rebuilt): string[] {
+  const [first] = backups;
+  const others = Object.keys(members).filter((id) => id !== self);
+  const isAlone = others.length === 0;
+  const lines = [
+    `restored ${self} as of ${first.savedAt} in ${target}. It is ${isAlone ? 'the only' : 'a'} broker of the new cluster ${cluster}`,
+  ];
+  for (const backup of new Set(sources.values())) {
+    const groups = [...sources.keys()].filter((group) => sources.get(group) === backup);
+    if (backup !== first)
+      lines.push(`From the backup of ${backup.broker}, as of ${backup.savedAt}: ${groups.join(', ')}`);
+    if (backup.hasProblems)
+      lines.push(`The backup of ${backup.broker} had problems. --list shows earlier ones, and --as-of takes one`);
+  }
+  if (incomplete.length > 0)
+    lines.push(
+      `Every backup lacks all or part of ${incomplete.join(', ')}. These shards have only the rows that ${first.broker} had`,
+    );
+  const next = isAlone
+    ? `Start the other brokers\nwith empty data directories and --join ${members[self]}`
+    : `\nRestore ${others.join(', ')} in the same way. Each must print the same cluster`;
+  return [
+    ...lines,
+    `Start it with --id ${self}, --grpc ${members[self]} and --data ${target}, without --peers.${isAlone ? ' ' : ''}${next}`,
+  ];
 }
 
 function retentionText(target: string): string {
@@ -77,9 +151,9 @@ function retentionText(target: string): string {
 }
 
 /** Restores the flags and certificates of an installed server, or says why not. A trial with --data changes nothing else on this host. */
-function settingsLines({ directory, files }: Backup, target: string, values: Values): string[] {
+function settingsLines(directory: string, target: string, values: Values): string[] {
   const unused = `The flags and certificates in ${SETTINGS_FILE} were not restored`;
-  if (!files.some(({ path }) => path === SETTINGS_FILE)) return [];
+  if (!existsSync(join(directory, SETTINGS_FILE))) return [];
   if (process.getuid?.() !== 0) return [`${unused}: only root can do that`];
   if (installedBroker() !== null)
     return [
@@ -94,98 +168,4 @@ function settingsLines({ directory, files }: Backup, target: string, values: Val
 function forgetLastRun(target: string): void {
   const { clockMs: _, ...time } = openClockFile(createNodeDisk(), target).read() ?? {};
   if ('countedMs' in time) writeFileSync(join(target, 'clock.json'), JSON.stringify(time));
-}
-
-/** Checks that the broker's old address is free on this host. It is stored in the restored data, and the broker cannot start with another. */
-async function checkOldAddress({ directory, broker }: Backup): Promise<void> {
-  const address = readIdentity(createNodeDisk(), directory)?.memberList.members[broker];
-  if (address !== undefined) await checkFree(address, 'grpc');
-}
-
-async function restore(
-  first: Backup,
-  others: readonly Backup[],
-  target: string,
-  newAddress: string | undefined,
-): Promise<void> {
-  copyFiles(first, target, (path) => path !== SETTINGS_FILE);
-  forgetLastRun(target);
-  const adopted = new Set<GroupId>();
-  for (const other of others)
-    for (const group of await adoptMissing(first.broker, target, other, adopted)) adopted.add(group);
-
-  const { recovery, plan, close } = openCopy(target, first.broker, newAddress);
-  const cluster = await new Promise<ClusterId>((done, reject) => {
-    recovery.carryOut(plan, (error, becomes) => (error === null ? done(becomes) : reject(error)));
-  });
-  await close();
-  keepOwner(target);
-  const { broker, savedAt } = first;
-  const address = newAddress ?? plan.addresses[broker];
-  const missing = incompleteGroups(plan).filter((group) => !adopted.has(group));
-  const warning = `Every backup lacks all or part of ${missing.join(', ')}. These shards have only the rows that ${broker} had\n`;
-  process.stdout.write(
-    `restored ${broker} as of ${savedAt} in ${target}. It is the only broker of the new cluster ${cluster}
-${missing.length === 0 ? '' : warning}Start it with --id ${broker}, --grpc ${address} and --data ${target}, without --peers. Start the other brokers
-with empty data directories and --join ${address}
-`,
-  );
-}
-
-function copyFiles({ directory, files }: Backup, target: string, isWanted: (path: string) => boolean): void {
-  for (const { path } of files) {
-    if (!isWanted(path)) continue;
-    mkdirSync(dirname(join(target, path)), { recursive: true });
-    copyFileSync(join(directory, path), join(target, path));
-    // The files of a backup may be read-only, or readable by everybody.
-    chmodSync(join(target, path), 0o600);
-  }
-}
-
-/** Copies the groups that are incomplete in `target`, complete in the backup `other`, and not `adopted` yet. Returns them. */
-async function adoptMissing(
-  self: BrokerId,
-  target: string,
-  other: Backup,
-  adopted: ReadonlySet<GroupId>,
-): Promise<GroupId[]> {
-  // Work on a copy: opening a log may change it, and a backup must stay as it is.
-  const copied = join(target, 'other.tmp');
-  copyFiles(other, copied, (path) => !path.startsWith('history/'));
-  const [mine, theirs] = [openCopy(target, self), openCopy(copied, other.broker)];
-  const completeGroups = new Set(theirs.plan.groups.filter(({ risk }) => risk === null).map(({ group }) => group));
-  const groups = incompleteGroups(mine.plan).filter((group) => completeGroups.has(group) && !adopted.has(group));
-  for (const group of groups) {
-    await adoptShard(group, theirs.recovery.log, mine.recovery.log);
-    // The markers and the list of an incomplete history would not fit the other broker's files.
-    const { directory, lists } = historyDirectories(target);
-    for (const folder of [lists, ...HISTORY_LEVELS.flatMap((level) => Object.values(levelRoots(directory, level)))])
-      rmSync(join(folder, group), { recursive: true, force: true });
-    copyFiles(other, target, (path) => path.startsWith(`snapshots/${group}-`) || path.includes(`/${group}/`));
-  }
-  await Promise.all([mine.close(), theirs.close()]);
-  rmSync(copied, { recursive: true });
-  return groups;
-}
-
-const PIECE_BYTES = 4 * 1024 * 1024;
-
-/** Replaces the shard's entries in `to` with those in `from`. The caller copies the snapshot. */
-async function adoptShard(group: GroupId, from: BrokerLog, to: BrokerLog): Promise<void> {
-  const { hard, firstIndex, previousTerm, lastIndex } = from.recovered(group);
-  const write = (change: LogWrite) => new Promise<void>((done) => to.write(change, done));
-  await write({ group, forget: true });
-  const compactTo = firstIndex === 1 ? {} : { compactTo: { index: firstIndex - 1, term: previousTerm } };
-  await write({ group, hard, intact: true, ...compactTo });
-  const read = (first: LogIndex) =>
-    new Promise<NonNullable<LogWrite['entries']>>((done, reject) => {
-      from.read(group, first, lastIndex, PIECE_BYTES, (error, entries) =>
-        error === null ? done(entries) : reject(error),
-      );
-    });
-  for (let next = firstIndex; next <= lastIndex; ) {
-    const entries = await read(next);
-    await write({ group, entries });
-    next += entries.length;
-  }
 }

@@ -21,20 +21,29 @@ export function checkOutside(target: string, data: string): void {
     throw invalidArgument('words', `${target} is inside the data directory ${data}. Choose a directory outside it`);
 }
 
+/** @throws VedetteError FAILED_PRECONDITION */
+export function checkRoom(directory: string, bytes: number): void {
+  const free = createNodeDisk().free(directory);
+  const [has, needed] = apart(free, bytes, finerSizeText);
+  if (free < bytes)
+    throw new VedetteError('FAILED_PRECONDITION', `${directory} has ${has} of free space, and ${needed} are needed`);
+}
+
 /** Creates the directory, and calls `write` to fill it. If that fails, the directory is emptied. @param bytes the space that is needed. */
-export async function fillDirectory(directory: string, bytes: number, write: () => Promise<void>): Promise<void> {
+export async function fillDirectory<Result>(
+  directory: string,
+  bytes: number,
+  write: () => Promise<Result>,
+): Promise<Result> {
   const disk = createNodeDisk();
   // A service must be able to pass through the parent. The directory itself is private: logs contain the passwords of receivers.
   process.umask(0o022);
   disk.makeDirectory(dirname(directory));
   process.umask(0o077);
   disk.makeDirectory(directory);
-  const free = disk.free(directory);
-  const [has, needed] = apart(free, bytes, finerSizeText);
-  if (free < bytes)
-    throw new VedetteError('FAILED_PRECONDITION', `${directory} has ${has} of free space, and ${needed} are needed`);
+  checkRoom(directory, bytes);
   try {
-    await write();
+    return await write();
   } catch (error) {
     for (const name of namesIn(directory)) rmSync(join(directory, name), { recursive: true });
     throw error;

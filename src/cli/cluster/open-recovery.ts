@@ -7,17 +7,20 @@ import { createRealClock } from '../../streams/real-clock.ts';
 import { warn } from '../common/log.ts';
 import { randomName } from '../common/process.ts';
 
-/** Opens the data directory of a stopped broker. @param address its new gRPC address, if that changes. */
-export function openDataDirectory(directory: string, self: BrokerId, address?: string): Recovery {
+export const diskPorts = () => ({
+  disk: createNodeDisk(),
+  clock: createRealClock(),
+  random: createRandom(randomName()),
+  crc32c,
+  warn,
+});
+
+/** Opens the data directory of a stopped broker. */
+export function openDataDirectory(directory: string, self: BrokerId): Recovery {
   return openRecovery({
-    disk: createNodeDisk(),
+    ...diskPorts(),
     directory,
     self,
-    clock: createRealClock(),
-    random: createRandom(randomName()),
-    crc32c,
     newClusterId: () => randomName(8) as ClusterId,
-    warn,
-    ...(address === undefined ? {} : { address }),
   });
 }

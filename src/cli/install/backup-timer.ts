@@ -1,15 +1,19 @@
 // `vedette install backup`: a timer of systemd that backs up the installed broker every night (backup/nightly.ts).
-import { accessSync, constants, existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { accessSync, chmodSync, constants, existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { readIdentity } from '../../actors/stores/identity.ts';
+import { createNodeDisk } from '../../actors/stores/node-disk.ts';
 import { isSystemdRunning } from '../../actors/transports/systemd.ts';
 import { describeFileError, invalidArgument, VedetteError } from '../../core/errors.ts';
 import { hideSecrets } from '../../core/secrets.ts';
+import { bucketAt, isBucket, KEEP_PASSPHRASE, secretsOf } from '../backup/bucket/access.ts';
+import { archiveOf, claim } from '../backup/bucket/archive.ts';
 import { type Nightly, nightlyFlags, nightlyOf, REPORTED_FAILURE } from '../backup/nightly.ts';
 import { checkOutside } from '../backup/target.ts';
 import type { Command, Values } from '../common/flags.ts';
 import { report } from './carry-out.ts';
-import { installedBroker } from './installed.ts';
+import { installedBroker, readSettings } from './installed.ts';
 import { dropKeptFlags, earlierFlags } from './kept.ts';
-import { configFile, TIMER_FILE, unitFile, unitName } from './paths.ts';
+import { configFile, CREDENTIALS_FILE, PASSPHRASE_FILE, TIMER_FILE, unitFile, unitName } from './paths.ts';
 import { homeOf, type PlannedFile, yamlOf } from './plan.ts';
 import { checkRoot } from './roles.ts';
 import { printFlag, runningProgram } from './service.ts';
@@ -30,7 +34,7 @@ export const backupTimerCommand = (): Command => ({
 const serviceText = ({ directory }: Nightly, program: string): string => `[Unit]
 Description=vedette backup
 After=vedette-broker.service network-online.target
-RequiresMountsFor=${quoted(directory)}
+${isBucket(directory) ? 'Wants=network-online.target' : `RequiresMountsFor=${quoted(directory)}`}
 
 [Service]
 Type=oneshot
@@ -53,9 +57,18 @@ Persistent=true
 WantedBy=timers.target
 `;
 
+/** They are among the settings in each backup, so a restored server goes on with them. */
+const SECRET_FLAGS = { 'passphrase-file': PASSPHRASE_FILE, 'credentials-file': CREDENTIALS_FILE };
+
 function filesOf(nightly: Nightly): PlannedFile[] {
   const { directory, keep, command, at } = nightly;
-  const flags = Object.entries({ to: directory, keep: String(keep), at, ...(command && { after: command }) });
+  const flags = Object.entries({
+    to: directory,
+    keep: String(keep),
+    at,
+    ...(isBucket(directory) && SECRET_FLAGS),
+    ...(command && { after: command }),
+  });
   const program = `${homeOf(runningProgram())}/bin/vedette`;
   return [
     { path: configFile('backup'), text: yamlOf(new Map(flags)), secret: true },
@@ -73,8 +86,25 @@ function checkWritable(directory: string): void {
   }
 }
 
+/** Tries the bucket, and returns the files with its secrets. Without a change it does neither: a restore must not depend on an old key. */
+async function prepareBucket(values: Values, place: string, data: string): Promise<PlannedFile[]> {
+  const { config } = earlierFlags('backup');
+  const hasSecrets = Object.entries(SECRET_FLAGS).every(([flag, path]) => values.optional(flag) === path);
+  if (hasSecrets && config !== undefined && readSettings(config)['to'] === place) return [];
+  const secrets = secretsOf(values);
+  const owner = readIdentity(createNodeDisk(), data);
+  if (owner === null) throw new VedetteError('FAILED_PRECONDITION', `${data} has no data yet. Start the broker first`);
+  await claim(archiveOf(bucketAt(place, secrets), secrets.passphrase, owner), owner);
+  const lines = Object.entries(secrets.variables).map(([name, value]) => `${name}='${value?.trim()}'\n`);
+  return [
+    { path: PASSPHRASE_FILE, text: `${secrets.passphrase}\n`, secret: true },
+    { path: CREDENTIALS_FILE, text: lines.join(''), secret: true },
+  ];
+}
+
 export async function installBackup(values: Values): Promise<number> {
-  if (values.optional('to') === undefined) throw invalidArgument('to', 'vedette install backup needs --to DIR');
+  if (values.optional('to') === undefined)
+    throw invalidArgument('to', 'vedette install backup needs --to DIR or --to s3://BUCKET/PREFIX');
   const nightly = nightlyOf(values);
   const { directory, keep, command, at } = nightly;
   const files = filesOf(nightly);
@@ -86,14 +116,20 @@ export async function installBackup(values: Values): Promise<number> {
   const broker = installedBroker();
   if (broker === null)
     throw new VedetteError('FAILED_PRECONDITION', 'no broker is installed here. First run: vedette install server');
-  checkOutside(directory, broker.data);
-  checkWritable(directory);
+  if (isBucket(directory)) files.unshift(...(await prepareBucket(values, directory, broker.data)));
+  else {
+    checkOutside(directory, broker.data);
+    checkWritable(directory);
+  }
   const isNew = !existsSync(TIMER_FILE);
   for (const { path, text, secret } of files) {
     writeFileSync(path, text, { mode: secret ? 0o600 : 0o644 });
+    if (secret) chmodSync(path, 0o600);
     report(`wrote ${path}`);
   }
   dropKeptFlags('backup');
+  if (isBucket(directory))
+    report(`Backups use the key in ${CREDENTIALS_FILE}; --credentials-file replaces it.\n${KEEP_PASSPHRASE}`);
   if (!isSystemdRunning()) {
     report(`systemd is not running, so run this every night:\n  vedette backup --config ${configFile('backup')}`);
     return 0;

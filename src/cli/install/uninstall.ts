@@ -70,6 +70,8 @@ async function uninstall(part: Part, keepsFlags: boolean): Promise<void> {
     isBackup ? `the backups in ${settings?.['to']}` : `the user ${serviceUser(part)}`,
     settings?.['data'],
     settings?.['certs'],
+    settings?.['passphrase-file'],
+    settings?.['credentials-file'],
     flags && `the flags in ${keptFile(part)}`,
   ];
   process.stdout.write(`removed ${[...existing, ...helpers].join(', ')}\nkept ${kept.filter(Boolean).join(', ')}\n`);

@@ -1,5 +1,5 @@
 // Limits of the watch over vedette itself: its dashboards, certificates, backups and processes. See limits.ts.
-import { MIB } from './units.ts';
+import { KIB, MIB } from './units.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
@@ -27,6 +27,27 @@ export const upkeep = {
   /** When a write of the log has taken `stalledMs`, messages use the addresses and authorities that are fetched every `prepareEveryMs`. */
   stalledMs: 5_000,
   prepareEveryMs: MINUTE,
+  bucket: {
+    /** A backup stores files in pieces of this size. Those of the log are smaller, because its last piece is uploaded again. */
+    pieceBytes: 4 * MIB,
+    logPieceBytes: 256 * KIB,
+    /** The list of a backup, which takes about 250 bytes a file. A backup with a longer one fails. */
+    objectBytesMax: 256 * MIB,
+    /** Requests that run at the same time. */
+    requestsAtOnce: 4,
+    /** A request may take this long, plus the time for its bytes at this speed. */
+    answerMs: 30_000,
+    slowestBytesPerSecond: 16 * KIB,
+    /** Attempts at a request that fails or is throttled. A store that has never answered gets fewer. */
+    attempts: 10,
+    firstAttempts: 4,
+    /** The first and the longest wait between them. */
+    backoff: { baseMs: 500, maxMs: 20_000 },
+    /** The lock of a killed backup ends after this time. A running one renews it, and a waiting one looks at it, at these intervals. */
+    lockMs: 15 * MINUTE,
+    renewEveryMs: MINUTE,
+    lookEveryMs: 2_000,
+  },
   acme: {
     /** The first and the longest wait after a failed order. Let's Encrypt allows five failed validations an hour. */
     retryLeastMs: 30_000,

@@ -124,7 +124,8 @@ export function backupFindings({ backups }: Json<'Upkeep'>, nowMs: number): Find
       {
         tone: 'note',
         text: 'No backups are scheduled',
-        detail: 'On an installed server, this makes one every night:',
+        detail:
+          'On an installed server, this makes one every night. With --to s3://BUCKET/PREFIX, they outlive the server.',
         command,
       },
     ];

@@ -1,0 +1,168 @@
+// The objects below one prefix of a bucket. It uses only what S3, R2, B2 and MinIO all have: PutObject, GetObject, DeleteObject and
+// ListObjectsV2, with no conditional writes and no uploads in parts.
+import { createHash } from 'node:crypto';
+import type { IncomingHttpHeaders } from 'node:http';
+import { AwsV4Signer } from 'aws4fetch';
+import { describeError, VedetteError } from '../../../core/errors.ts';
+import type { Millis } from '../../../core/ids.ts';
+import { limits } from '../../../core/limits.ts';
+import { toUrl } from '../../../core/url.ts';
+import { backoffDelay } from '../../../streams/backoff.ts';
+import type { Clock } from '../../../streams/clock.ts';
+import type { Random } from '../../../streams/random.ts';
+import { httpRequest } from '../outgoing/http-client.ts';
+import { elementText, type ListedObject, parsePage } from './answers.ts';
+
+/** Keys are relative to the prefix. A write is atomic, and the next list shows it. */
+export interface Bucket {
+  /** `s3://BUCKET/PREFIX` */
+  readonly name: string;
+  put(key: string, contents: Buffer): Promise<void>;
+  /** Null if there is no such object. */
+  get(key: string): Promise<Buffer | null>;
+  remove(key: string): Promise<void>;
+  list(start: string): AsyncIterable<ListedObject>;
+}
+
+export interface BucketAccess {
+  readonly name: string;
+  /** The URL of the bucket, without a slash at its end. */
+  readonly url: string;
+  /** Empty, or with a slash at its end. */
+  readonly prefix: string;
+  /** If it is empty, the signer takes it from the URL. */
+  readonly region: string;
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  readonly sessionToken: string;
+  readonly proxy: string;
+}
+
+interface Answer {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: Buffer;
+}
+
+const { attempts, firstAttempts, backoff, answerMs, slowestBytesPerSecond, pieceBytes, objectBytesMax } =
+  limits.upkeep.bucket;
+
+/** These come with the status 400 or 409, but another attempt may work. */
+const PASSING = ['RequestTimeout', 'BadDigest', 'IncompleteBody', 'XAmzContentSHA256Mismatch', 'OperationAborted'];
+const SKEW_MS = 60_000;
+const pool = { idleMs: limits.http.idleMs };
+
+const codeOf = ({ status, body }: Answer): string => (status < 300 ? '' : elementText(body.toString(), 'Code'));
+
+const isPassing = (answer: Answer): boolean =>
+  [408, 429, 500, 502, 503, 504].includes(answer.status) || PASSING.includes(codeOf(answer));
+
+/** Some stores repeat the key's id in their messages, and a user may have put the secret there. */
+function reasonOf(answer: Answer, action: string, access: BucketAccess): string {
+  const { status, headers, body } = answer;
+  const code = codeOf(answer);
+  const region = String(headers['x-amz-bucket-region'] ?? elementText(body.toString(), 'Region'));
+  if (code === 'NoSuchBucket') return 'there is no such bucket. Create it, or check its name and AWS_ENDPOINT_URL';
+  if (code === 'InvalidAccessKeyId' || status === 401) return 'the store does not know the key in AWS_ACCESS_KEY_ID';
+  if (code === 'SignatureDoesNotMatch') return 'AWS_SECRET_ACCESS_KEY is not the secret of this key';
+  if (code === 'ExpiredToken' || code === 'InvalidToken') return 'AWS_SESSION_TOKEN is wrong, or has expired';
+  if (code === 'AccessDenied') return `the key in AWS_ACCESS_KEY_ID may not ${action}`;
+  if (region !== '' && region !== access.region && (status === 301 || code === 'AuthorizationHeaderMalformed'))
+    return `the bucket is in another region. Set AWS_REGION=${region}`;
+  const message = [access.accessKeyId, access.secretAccessKey, access.sessionToken]
+    .filter(Boolean)
+    .reduce((text, secret) => text.replaceAll(secret, '…'), elementText(body.toString(), 'Message'));
+  const words = code === '' ? '. Does AWS_ENDPOINT_URL name an S3 API?' : ` ${code}: ${message}`;
+  return `cannot ${action}: the store answers ${status}${words.slice(0, limits.upkeep.problemLengthMax)}`;
+}
+
+async function send(access: BucketAccess, nowMs: Millis, method: string, path: string, body?: Buffer): Promise<Answer> {
+  const url = access.url + path;
+  const hashOf = (kind: string) => createHash(kind).update(body ?? '');
+  const signer = new AwsV4Signer({
+    ...access,
+    service: 's3',
+    method,
+    url,
+    datetime: new Date(nowMs).toISOString().replace(/[-:]|\.\d+/g, ''),
+    // Every store checks one of these. The newer checksums are not known to all, and a bucket with object lock requires MD5.
+    headers: {
+      'x-amz-content-sha256': hashOf('sha256').digest('hex'),
+      ...(body && { 'content-md5': hashOf('md5').digest('base64') }),
+    },
+  });
+  const headers: Record<string, string> = {};
+  (await signer.sign()).headers.forEach((value, name) => (headers[name] = value));
+  const expectedBytes = body?.length ?? (method === 'GET' && !path.startsWith('?') ? pieceBytes : 0);
+  const timeoutMs = answerMs + 1000 * Math.floor(expectedBytes / slowestBytesPerSecond);
+  const response = await httpRequest({ method, url, body }, { headers, timeoutMs, pool, proxy: access.proxy });
+  const pieces: Buffer[] = [];
+  let bytes = 0;
+  for await (const piece of response.body) {
+    bytes += piece.length;
+    if (bytes > objectBytesMax) throw new Error(`the answer has more than ${objectBytesMax} bytes`);
+    pieces.push(piece);
+  }
+  return { status: response.status, headers: response.headers, body: Buffer.concat(pieces) };
+}
+
+export function openBucket(access: BucketAccess, clock: Pick<Clock, 'now' | 'after'>, random: Random): Bucket {
+  const { name, prefix } = access;
+  const pathOf = (key: string) => `/${(prefix + key).split('/').map(encodeURIComponent).join('/')}`;
+  /** The store's clock is ahead by this much. It refuses a signature with a time that is 15 minutes off. */
+  let aheadMs = 0;
+  let hasAnswered = false;
+
+  /** Returns true if the request had the wrong time. @param usedMs its `aheadMs`. */
+  function followClock({ status, headers }: Answer, usedMs: Millis): boolean {
+    const foundMs = Date.parse(headers.date ?? '') - clock.now();
+    const isWrong = status >= 400 && Math.abs(foundMs - usedMs) > SKEW_MS;
+    if (isWrong) aheadMs = foundMs;
+    return isWrong;
+  }
+
+  /** Null if the object does not exist. */
+  async function request(action: string, method: string, path: string, body?: Buffer): Promise<Buffer | null> {
+    for (let attempt = 1; ; attempt++) {
+      const usedMs = aheadMs;
+      const answer = await send(access, clock.now() + usedMs, method, path, body).catch(describeError);
+      let waitMs = backoffDelay(attempt, backoff, random);
+      if (typeof answer === 'string') {
+        if (attempt >= (hasAnswered ? attempts : firstAttempts))
+          throw new VedetteError('UNAVAILABLE', `${name}: cannot reach ${toUrl(access.url).origin}: ${answer}`);
+      } else {
+        hasAnswered = true;
+        if (answer.status < 300) return answer.body;
+        if (codeOf(answer) === 'NoSuchKey' && method !== 'PUT') return null;
+        const mayPass = followClock(answer, usedMs) || isPassing(answer);
+        if (!mayPass || attempt >= attempts)
+          throw new VedetteError(
+            mayPass ? 'UNAVAILABLE' : 'FAILED_PRECONDITION',
+            `${name}: ${reasonOf(answer, action, access)}`,
+          );
+        waitMs = Math.max(waitMs, Math.min(backoff.maxMs, 1000 * Number(answer.headers['retry-after']) || 0));
+      }
+      await new Promise<void>((done) => clock.after(waitMs, done));
+    }
+  }
+
+  return {
+    name,
+    put: async (key, contents) => void (await request(`write ${key}`, 'PUT', pathOf(key), contents)),
+    get: (key) => request(`read ${key}`, 'GET', pathOf(key)),
+    remove: async (key) => void (await request(`delete ${key}`, 'DELETE', pathOf(key))),
+    async *list(start) {
+      const query = `?list-type=2&prefix=${encodeURIComponent(prefix + start)}`;
+      let token = '';
+      do {
+        const path = token === '' ? query : `${query}&continuation-token=${encodeURIComponent(token)}`;
+        const { objects, next } = parsePage(String(await request('list the bucket', 'GET', path)));
+        if (next !== '' && next === token) throw new VedetteError('DATA_LOSS', `${name}: the store repeats a page`);
+        // A slice of the page would keep all of it in memory.
+        for (const { key, ...facts } of objects)
+          if (key.startsWith(prefix + start)) yield { key: Buffer.from(key.slice(prefix.length)).toString(), ...facts };
+        token = next;
+      } while (token !== '');
+    },
+  };
+}

@@ -1,0 +1,105 @@
+// Reads the place of a bucket, its key and the passphrase. They come from the environment or from files, never from the command line or a
+// cloud's metadata service.
+import { proxyFor } from '../../../actors/transports/notifications/proxy.ts';
+import { type Bucket, type BucketAccess, openBucket } from '../../../actors/transports/s3/bucket.ts';
+import { invalidArgument } from '../../../core/errors.ts';
+import { parseUrl } from '../../../core/url.ts';
+import { createRandom } from '../../../streams/random.ts';
+import { createRealClock } from '../../../streams/real-clock.ts';
+import type { Flags, Values } from '../../common/flags.ts';
+import { randomName } from '../../common/process.ts';
+import { readTextFile } from '../../common/read-file.ts';
+
+export const bucketFlags: Flags = {
+  'passphrase-file': { value: 'FILE', help: 'for s3://: the passphrase with which the backups are encrypted' },
+  'credentials-file': {
+    value: 'FILE',
+    help: 'for s3://: lines that set AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and AWS_ENDPOINT_URL (default: the environment)',
+  },
+};
+
+export const KEEP_PASSPHRASE =
+  'Keep a copy of the passphrase away from this server, such as in a password manager. Without it, nobody can restore these backups.';
+
+type Variables = Readonly<Record<string, string | undefined>>;
+
+const USED =
+  /^(?:AWS_(?:ACCESS_KEY_ID|SECRET_ACCESS_KEY|SESSION_TOKEN|(?:DEFAULT_)?REGION|ENDPOINT_URL(?:_S3)?)|(?:HTTPS?|NO)_PROXY)$/i;
+
+/** True for any URL, so that `gs://backups` is refused, and does not become a directory. */
+export const isBucket = (place: string): boolean => /^(?:s3:\/|\w+:\/\/)/i.test(place);
+
+/** @throws VedetteError INVALID_ARGUMENT */
+export function parseBucket(place: string): Pick<BucketAccess, 'name' | 'prefix'> & { readonly bucket: string } {
+  const [bucket = '', ...folders] = place.slice('s3://'.length).split('/').filter(Boolean);
+  const isFolder = (name: string) => /^[^\p{C}]+$/u.test(name) && name !== '.' && name !== '..';
+  if (place.startsWith('s3://') && /^\w[\w.-]*$/.test(bucket) && folders.every(isFolder))
+    return { bucket, name: `s3://${[bucket, ...folders].join('/')}`, prefix: [...folders, ''].join('/') };
+  const shown = place.slice(place.lastIndexOf('@') + 1);
+  throw invalidArgument(
+    'to',
+    `${JSON.stringify(shown)} should be a directory or s3://BUCKET/PREFIX. The store's address belongs in AWS_ENDPOINT_URL`,
+  );
+}
+
+/** Takes lines as a shell or systemd would. @throws VedetteError INVALID_ARGUMENT, without the line: it may be a secret. */
+export function parseCredentials(text: string): Variables {
+  const entries = text.split('\n').flatMap((written, at) => {
+    const line = written.trim();
+    if (line === '' || line.startsWith('#')) return [];
+    const [, name, value = ''] = /^(?:export )?(\w+) *=(.*)$/.exec(line) ?? [];
+    if (name === undefined)
+      throw invalidArgument('credentials-file', `--credentials-file: line ${at + 1} should be NAME=VALUE`);
+    return [[name.toUpperCase(), value.trim().replace(/^(["'])(.*)\1$/, '$2')] as const];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** @throws VedetteError INVALID_ARGUMENT */
+export function accessOf(place: string, variables: Variables): BucketAccess {
+  const { bucket, name, prefix } = parseBucket(place);
+  function read(variable: string, shape = /^[!-~]*$/): string {
+    const value = variables[variable]?.trim() ?? '';
+    if (shape.test(value)) return value;
+    const missing = `${name} needs ${variable}, in --credentials-file or else in the environment. sudo drops the environment`;
+    throw invalidArgument(variable, value === '' ? missing : `${variable} has a character that cannot be part of it`);
+  }
+  const region = read('AWS_REGION', /^[\w-]*$/) || read('AWS_DEFAULT_REGION', /^[\w-]*$/);
+  const endpoint = read('AWS_ENDPOINT_URL_S3') || read('AWS_ENDPOINT_URL');
+  if (endpoint !== '' && (!/^https?:\/\/[^@?#]+$/.test(endpoint) || parseUrl(endpoint) === null))
+    throw invalidArgument('AWS_ENDPOINT_URL', 'AWS_ENDPOINT_URL should be a URL such as https://s3.example.com');
+  const amazon = `s3.${region || 'us-east-1'}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
+  // Amazon's certificate does not cover a bucket with a dot in its name.
+  const atAmazon = /^[a-z\d-]+$/.test(bucket) ? `https://${bucket}.${amazon}` : `https://${amazon}/${bucket}`;
+  const url = endpoint === '' ? atAmazon : `${endpoint.replace(/\/$/, '')}/${bucket}`;
+  return {
+    name,
+    url,
+    prefix,
+    region,
+    accessKeyId: read('AWS_ACCESS_KEY_ID', /^[!-~]+$/),
+    secretAccessKey: read('AWS_SECRET_ACCESS_KEY', /./),
+    sessionToken: read('AWS_SESSION_TOKEN'),
+    proxy: proxyFor({ url }, variables),
+  };
+}
+
+export interface Secrets {
+  readonly variables: Variables;
+  readonly passphrase: string;
+}
+
+/** A file replaces the whole environment, so that a key never goes to the endpoint of another one. */
+export function secretsOf(values: Values): Secrets {
+  const file = values.optional('passphrase-file');
+  if (file === undefined)
+    throw invalidArgument('passphrase-file', 'backups in a bucket are encrypted, so they need --passphrase-file FILE');
+  const passphrase = readTextFile(file, 'passphrase-file').trim();
+  if (passphrase === '') throw invalidArgument('passphrase-file', `--passphrase-file: ${file} is empty`);
+  const credentials = values.optional('credentials-file');
+  const all = credentials === undefined ? process.env : parseCredentials(readTextFile(credentials, 'credentials-file'));
+  return { passphrase, variables: Object.fromEntries(Object.entries(all).filter(([name]) => USED.test(name))) };
+}
+
+export const bucketAt = (place: string, { variables }: Secrets): Bucket =>
+  openBucket(accessOf(place, variables), createRealClock(), createRandom(randomName()));

@@ -1,0 +1,37 @@
+// The directory in which a backup for a bucket is checked. It has the log and the snapshots, but not the history. It is not in the data
+// directory, because the broker's user could redirect what root writes there.
+import { createHash } from 'node:crypto';
+import { existsSync, lstatSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { takeLock } from '../../../actors/stores/node-lock.ts';
+import { VedetteError } from '../../../core/errors.ts';
+import type { Owner } from './archive.ts';
+
+/** Removes what killed backups have left. @throws VedetteError FAILED_PRECONDITION if another one runs. */
+export async function withStaging<Result>(
+  { cluster, broker }: Owner,
+  place: string,
+  work: (directory: string) => Promise<Result>,
+): Promise<Result> {
+  // /tmp is often in memory.
+  const parent = process.env['TMPDIR'] || !existsSync('/var/tmp') ? tmpdir() : '/var/tmp';
+  const start = `vedette-backup-${createHash('sha256').update(`${cluster} ${broker} ${place}`).digest('hex').slice(0, 12)}-`;
+  const own = mkdtempSync(join(parent, start));
+  try {
+    takeLock(join(own, 'lock'));
+    for (const name of readdirSync(parent).filter((each) => each.startsWith(start))) {
+      const other = join(parent, name);
+      if (other === own || lstatSync(other, { throwIfNoEntry: false })?.uid !== process.getuid?.()) continue;
+      try {
+        takeLock(join(other, 'lock'));
+      } catch (cause) {
+        throw new VedetteError('FAILED_PRECONDITION', `another backup of ${broker} to ${place} is running`, { cause });
+      }
+      rmSync(other, { recursive: true });
+    }
+    return await work(join(own, 'copy'));
+  } finally {
+    rmSync(own, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,121 @@
+// The backups that `vedette restore` was given, in directories or in a bucket.
+import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { checksumOf } from '../../actors/history/parquet/check-files.ts';
+import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
+import { parseHistoryFile } from '../../core/history/files.ts';
+import { sizeText } from '../../core/units.ts';
+import type { Values } from '../common/flags.ts';
+import { jsonLine } from '../common/printable.ts';
+import { hint } from '../common/process.ts';
+import { openProgress } from '../common/progress.ts';
+import { bucketAt, isBucket, secretsOf } from './bucket/access.ts';
+import { listsIn, openArchive, transferEach } from './bucket/archive.ts';
+import { backupIn, newestBackups } from './bucket/download.ts';
+import { isHistoryFile } from './data-files.ts';
+import { type Backup, bytesOf, checkedBackup } from './manifest.ts';
+import { checkRoom } from './target.ts';
+
+const usesBucket = (values: Values): boolean => values.words.some(isBucket) || values.isSet('as-of');
+const isLoss = (error: unknown) => error instanceof VedetteError && ['DATA_LOSS', 'NOT_FOUND'].includes(error.code);
+
+async function openLists(values: Values) {
+  const [place = '', extra] = values.words;
+  if (!isBucket(place) || extra !== undefined)
+    throw invalidArgument(
+      'words',
+      'name one s3://BUCKET/PREFIX, or only directories. --list and --as-of need a bucket',
+    );
+  const asOf = values.optional('as-of')?.replaceAll(':', '') ?? '';
+  if (!/^(?:\d{4}-\d\d-\d\d(?:T\d{6}Z)?)?$/.test(asOf))
+    throw invalidArgument('as-of', `--as-of ${values.text('as-of')} should be like 2027-01-15 or 2027-01-15T030000Z`);
+  const secrets = secretsOf(values);
+  const archive = await openArchive(bucketAt(place, secrets), secrets.passphrase);
+  const all = await listsIn(archive.bucket);
+  const lists = all.filter(({ time }) => time.slice(0, asOf.length) <= asOf);
+  if (lists.length === 0)
+    throw invalidArgument('as-of', `--as-of ${asOf}: the oldest backup is of ${all.at(-1)?.time}`);
+  return { archive, lists };
+}
+
+/** In the order in which a restore uses them. */
+export async function backupsOf(values: Values): Promise<Backup[]> {
+  process.stderr.write(`checking the backup${values.words.length === 1 ? '' : 's'} …\n`);
+  if (usesBucket(values)) return openLists(values).then(({ archive, lists }) => newestBackups(archive, lists));
+  const backups: Backup[] = [];
+  for (const directory of values.words) backups.push(await checkedBackup(directory));
+  return backups;
+}
+
+export async function printBackups(values: Values): Promise<number> {
+  const { lists } = await openLists(values);
+  const lines = lists.map(
+    ({ time, broker, cluster, isComplete }) =>
+      `${time}  ${broker} of cluster ${cluster}${isComplete ? '' : ', with problems'}\n`,
+  );
+  process.stdout.write(values.switch('json') ? jsonLine({ backups: lists }) : lines.join(''));
+  return 0;
+}
+
+/** @param acceptsLoss leaves out history files that are lost. The broker misses them, and its answers say so. */
+export async function copyFiles(
+  backup: Backup,
+  directory: string,
+  isWanted: (path: string) => boolean,
+  acceptsLoss = false,
+): Promise<void> {
+  const files = backup.files.filter(({ path }) => isWanted(path));
+  const total = bytesOf(files);
+  mkdirSync(directory, { recursive: true });
+  checkRoom(directory, total);
+  const progress = openProgress();
+  let done = 0;
+  await transferEach(files, async (file) => {
+    const to = join(directory, file.path);
+    progress.say(`copied ${sizeText(done)} of ${sizeText(total)} from the backup of ${backup.broker}`);
+    mkdirSync(dirname(to), { recursive: true });
+    await backup.copy(file, to).catch((error: unknown) => {
+      if (!isLoss(error)) throw error;
+      const problem = `${file.path} is lost: ${describeError(error)}`;
+      if (!isHistoryFile(file)) throw new VedetteError('DATA_LOSS', `${problem}. Use an earlier backup, with --as-of`);
+      if (!acceptsLoss) throw new VedetteError('DATA_LOSS', `${problem}. To go on without it, add --accept-loss`);
+      rmSync(to, { force: true });
+      hint(`warning: ${problem}`);
+    });
+    done += file.bytes;
+  }).finally(() => progress.end());
+}
+
+async function* everyBackup(values: Values): AsyncIterable<Backup> {
+  if (!usesBucket(values)) return yield* await backupsOf(values);
+  const { archive, lists } = await openLists(values);
+  for (const list of lists) yield await backupIn(archive, list);
+}
+
+/** Writes one file into the current directory, from the newest backup that has it intact. */
+export async function extractFile(values: Values): Promise<number> {
+  const given = `/${values.text('extract').replace(/\.damaged$/, '')}`;
+  const name = basename(given);
+  if (existsSync(name)) throw invalidArgument('extract', `--extract: ${name} exists in this directory`);
+  const checksum = parseHistoryFile(name)?.checksum;
+  const draft = `${name}.part`;
+  for await (const backup of everyBackup(values)) {
+    const [file, other] = backup.files.filter(({ path }) => `/${path}`.endsWith(given) || given.endsWith(`/${path}`));
+    if (file === undefined) continue;
+    if (other !== undefined)
+      throw invalidArgument('extract', `--extract: several files have this name. Give a path, such as ${file.path}`);
+    try {
+      rmSync(draft, { force: true });
+      await backup.copy(file, draft);
+      if (checksum !== undefined && checksum !== (await checksumOf(draft))) continue;
+      renameSync(draft, name);
+      process.stdout.write(`wrote ${name}, which is ${file.path} in ${backup.place}\n`);
+      return 0;
+    } catch (error) {
+      if (!isLoss(error)) throw error;
+    } finally {
+      rmSync(draft, { force: true });
+    }
+  }
+  throw new VedetteError('NOT_FOUND', `no backup has an intact file ${name}`);
+}

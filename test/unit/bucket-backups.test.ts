@@ -1,0 +1,211 @@
+// level: full
+// Backups in a bucket in memory: what a killed one leaves, and what two brokers do to each other.
+import { once } from 'node:events';
+import { closeSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { crc32c } from '../../src/actors/stores/native-functions.ts';
+import { openBucket } from '../../src/actors/transports/s3/bucket.ts';
+import { accessOf, parseCredentials } from '../../src/cli/backup/bucket/access.ts';
+import { claim, listsIn, type Owner, pieceKey, readList, readObject } from '../../src/cli/backup/bucket/archive.ts';
+import { createCipher } from '../../src/cli/backup/bucket/cipher.ts';
+import { pruneBucket } from '../../src/cli/backup/bucket/prune.ts';
+import { upload } from '../../src/cli/backup/bucket/upload.ts';
+import { openFile } from '../../src/cli/backup/data-files.ts';
+import { historyFile } from '../../src/core/history/files.ts';
+import { limits } from '../../src/core/limits.ts';
+import { createRandom } from '../../src/streams/random.ts';
+import { createRealClock } from '../../src/streams/real-clock.ts';
+import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { failureOf, keysIn, memoryBucket, type Objects } from '../support/memory-bucket.ts';
+import { tempDirectory } from '../support/temp.ts';
+
+const directory = tempDirectory('bucket-backups');
+const cipher = createCipher('passphrase', 'c1');
+const clock = createVirtualClock();
+const objects: Objects = new Map();
+const bucket = memoryBucket(objects, clock);
+const keyOf = (text: string) => pieceKey(cipher.nameOf(Buffer.from(text)));
+const { lockMs, lookEveryMs } = limits.upkeep.bucket;
+test.before.each(() => objects.clear());
+
+interface Options {
+  readonly broker?: string;
+  readonly cluster?: string;
+  readonly formerly?: readonly string[];
+  readonly keep?: number;
+  readonly before?: (request: string) => unknown;
+  readonly progress?: (text: string) => void;
+}
+
+/** Each word becomes a block. The word `damaged` has a wrong checksum. */
+async function backUp(words: string, { keep = 1, before, progress = () => {}, ...who }: Options = {}) {
+  clock.advance(1_000);
+  const owner = { broker: 'b1', cluster: 'c1', formerly: [], ...who } as unknown as Owner;
+  const ports = { bucket: memoryBucket(objects, clock, before), cipher, owner, clock, progress };
+  const files = words.split(' ').map((word, at) => {
+    const checksum = word === 'damaged' ? 0 : crc32c(Buffer.from(word));
+    const { name } = historyFile({ first: at, last: at, fromMs: 0, toMs: 0, checksum, format: 'block' });
+    writeFileSync(`${directory}/${name}`, word);
+    return openFile(directory, name);
+  });
+  try {
+    await claim(ports, owner);
+    await upload(ports, { savedAt: '', broker: owner.broker, cluster: owner.cluster }, files, []);
+    await pruneBucket(ports, keep);
+  } finally {
+    for (const { descriptor } of files) closeSync(descriptor);
+  }
+}
+
+/** The words of each backup, the newest first. Fails if a piece is missing. */
+async function saved(): Promise<string[]> {
+  const archive = { bucket, cipher };
+  const texts: string[] = [];
+  for (const list of await listsIn(bucket)) {
+    const names = (await readList(archive, list)).files.flatMap(({ pieces = [] }) => pieces);
+    texts.push((await Promise.all(names.map((name) => readObject(archive, pieceKey(name))))).join(' '));
+  }
+  return texts;
+}
+
+test('a backup uploads only what the bucket lacks, whichever broker has put it there', async () => {
+  await backUp('kept lost short');
+  objects.delete(keyOf('lost'));
+  await bucket.put(keyOf('short'), Buffer.of(1));
+  const written: string[] = [];
+  const before = (request: string) => request.startsWith('put pieces/') && written.push(request.slice(4));
+  await backUp('kept lost short new', { before });
+  await backUp('kept new', { before, broker: 'b2' });
+  assert.equal(written, ['lost', 'short', 'new'].map(keyOf));
+  assert.equal(await saved(), ['kept new', 'kept lost short new']);
+});
+
+test('a backup that dies at any request leaves a whole one, and the next one cleans up', async () => {
+  for (let allowed = 0, hasDied = true; hasDied; allowed++) {
+    objects.clear();
+    await backUp('old both');
+    let requests = 0;
+    await failureOf(backUp('new both more', { before: () => assert.ok(++requests <= allowed) }));
+    hasDied = requests > allowed;
+    assert.match((await saved()).join(), /^(old both|new both more(,old both)?)$/);
+    await backUp('last both');
+    assert.equal(await saved(), ['last both']);
+    assert.equal(await keysIn(bucket, 'pieces/'), ['last', 'both'].map(keyOf).sort());
+    assert.equal(await keysIn(bucket, 'locks/'), []);
+  }
+});
+
+test('pruning keeps the backups of other brokers, and objects that are not ours', async () => {
+  const foreign = ['notes.txt', 'pieces/cat.jpg', 'lists/shopping', `pieces/${keyOf('of another prefix')}`];
+  for (const key of foreign) await bucket.put(key, Buffer.of(1));
+  await backUp('one', { broker: 'x-b1' });
+  for (const words of ['one', 'two', 'three', 'four']) await backUp(words, { keep: 2 });
+  assert.equal(await saved(), ['four', 'three', 'one']);
+  assert.not(objects.has(keyOf('two')));
+  assert.ok(foreign.every((key) => objects.has(key)));
+});
+
+test('a backup with problems pushes no good one out', async () => {
+  for (const words of ['good', 'one damaged', 'two damaged']) await backUp(words);
+  assert.equal(await saved(), ['two damaged', 'good']);
+});
+
+test('no piece is removed while a list cannot be read', async () => {
+  await backUp('other', { broker: 'b2' });
+  const [list = ''] = await keysIn(bucket, 'lists/');
+  await bucket.put(list, (await bucket.get(keyOf('other'))) as Buffer);
+  assert.match(await failureOf(backUp('own')), `${list} is damaged`);
+  assert.ok(objects.has(keyOf('other')));
+});
+
+test('a broker prunes nothing that the unfinished backup of another relies on', async () => {
+  await backUp('shared');
+  await backUp('shared own', { broker: 'b2', before: (request) => request.startsWith('put lists/') && backUp('next') });
+  assert.equal(await saved(), ['next', 'shared own']);
+});
+
+test('a backup waits while another broker prunes', async () => {
+  await backUp('shared');
+  let second = Promise.resolve();
+  const beginSecond = () => new Promise((progress) => (second = backUp('shared', { broker: 'b2', progress })));
+  await backUp('next', { before: (request) => request.startsWith('remove pieces/') && beginSecond() });
+  clock.advance(lookEveryMs);
+  await second;
+  assert.equal(await saved(), ['shared', 'next']);
+});
+
+test('a backup that was suspended until its lock ended writes no list', async () => {
+  await backUp('shared');
+  async function before(request: string): Promise<void> {
+    if (!request.startsWith('put pieces/')) return;
+    clock.jump(lockMs);
+    await backUp('next');
+  }
+  assert.match(await failureOf(backUp('shared own', { broker: 'b2', before })), 'has ended early');
+  assert.not(objects.has(keyOf('shared')));
+  assert.equal(await saved(), ['next']);
+});
+
+test('another cluster is refused, and so is a restored one while the original goes on', async () => {
+  await backUp('real');
+  assert.match(await failureOf(backUp('x', { cluster: 'c9' })), 'has the backups of another cluster, c1');
+  const restored = { cluster: 'c2', formerly: ['c1'] };
+  await backUp('trial', restored);
+  await backUp('real');
+  assert.match(await failureOf(backUp('trial', restored)), 'this cluster was restored from c1');
+  assert.equal(await saved(), ['real', 'trial']);
+});
+
+test('the objects of format 1 stay readable', () => {
+  assert.is(
+    String(cipher.decrypt(keyOf('rows'), Buffer.from('CJ0DLpI+TuliwiZCVjulV1In7NxlL7N54pfO5V8oboH+UWU=', 'base64'))),
+    'rows',
+  );
+});
+
+const KEY = parseCredentials('# a comment\nexport AWS_ACCESS_KEY_ID="id"\naws_secret_access_key = hunter2\n');
+
+test('the address follows from the region, and a wrong place is refused without its secret', () => {
+  const urlOf = (place: string) => accessOf(place, { ...KEY, AWS_REGION: 'eu-west-1' }).url;
+  assert.is(urlOf('s3://plain/p'), 'https://plain.s3.eu-west-1.amazonaws.com');
+  assert.is(urlOf('s3://with.dot'), 'https://s3.eu-west-1.amazonaws.com/with.dot');
+  for (const place of ['gs://b', 's3://', 's3:/bucket', 's3://b/../c', 's3://id:hunter2@b/p'])
+    assert.throws(() => urlOf(place), /^(?!.*hunter2).*should be a directory or s3:/);
+  assert.throws(() => accessOf('s3://b', {}), /needs AWS_ACCESS_KEY_ID/);
+});
+
+test('requests that are throttled or cut off are repeated, and a web page is no empty list', async () => {
+  const answers: (readonly [number, string] | null)[] = [
+    [503, '<Code>SlowDown</Code>'],
+    [429, ''],
+    null,
+    [400, '<Code>RequestTimeout</Code>'],
+    [200, 'contents'],
+    [200, '<html>Welcome</html>'],
+    [400, '<Code>AuthorizationHeaderMalformed</Code><Region>eu-west-1</Region>'],
+    [400, '<Code>Odd</Code><Message>hunter2 is odd</Message>'],
+  ];
+  const server = createServer((_, response) => {
+    const answer = answers.shift();
+    if (answer) response.writeHead(answer[0], { connection: 'close' }).end(answer[1]);
+    else response.destroy();
+  });
+  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+  const access = accessOf('s3://b', {
+    ...KEY,
+    AWS_ENDPOINT_URL: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+  });
+  const real = createRealClock();
+  const remote = openBucket(access, { now: Date.now, after: (_, run) => real.after(0, run) }, createRandom('waits'));
+  assert.is(String(await remote.get('a')), 'contents');
+  assert.match(await failureOf(keysIn(remote)), 'not a list of objects');
+  assert.match(await failureOf(remote.get('a')), 'Set AWS_REGION=eu-west-1');
+  assert.match(await failureOf(remote.get('a')), '400 Odd: … is odd');
+  await once(server.close(), 'close');
+  assert.match(await failureOf(remote.get('a')), 'cannot reach http://127.0.0.1');
+});
+
+test.run();
