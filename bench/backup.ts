@@ -1,6 +1,6 @@
 // Backups in S3, with SeaweedFS on this host: `weed` on the PATH, or VEDETTE_SEAWEEDFS.
 //
-//   vedette bench backup [--port=17950] [--data=DIR] [--json]
+//   vedette bench backup [--port=19400] [--data=DIR] [--json]
 //
 //   bytes    three running brokers have a month of eight hosts, with 20 synthetic gauges every 15 s
 //   memory   files of random bytes are added to one broker's history, because a backup does not look into blocks
@@ -28,7 +28,7 @@ import { diskUsage } from './support/store.ts';
 
 const FILE_BYTES = 8 * 1024 ** 2;
 
-const flags = benchFlags('backup', { seconds: 0, port: 17_950 });
+const flags = benchFlags('backup', { seconds: 0, port: 19_400 });
 const { directory, port } = flags;
 const report = createReport('backup', flags);
 const store = await startSeaweed(`${directory}/store`, port + 6);

@@ -91,7 +91,7 @@ const EXPORTER_FLAGS = {
   record: { value: 'S', help: 'exporters: time for which this machine is recorded for the month (default 300)' },
   port: {
     value: 'N',
-    help: 'exporters, series, import, many-series: the first of the ports that it uses (default 19400)',
+    help: 'exporters, series, import, many-series, backup: the first of the ports that it uses (default 19400)',
   },
   churn: { value: 'PERCENT', help: 'exporters: series that get a new label every ten minutes (default 0)' },
 } satisfies Flags;

@@ -70,8 +70,10 @@ async function startBrokers(ids: readonly string[], port: number, ...flags: stri
   api = `http://127.0.0.1:${port + 1}/api/v1`;
   brokers = ids.map((id, number) => {
     const addresses = ['--grpc', `127.0.0.1:${port + 2 * number}`, '--http', `127.0.0.1:${port + 2 * number + 1}`];
-    return startVedette('broker', '--id', id, '--data', at(id), '--zone', `zone-${number % 3}`, ...addresses, ...flags);
+    return startVedette('broker', '--id', id, '--data', at(id), ...addresses, ...flags);
   });
+  for (const { child, closed, output } of brokers)
+    void closed.then(() => child.killed || process.stderr.write(output()));
   await until('the brokers are ready', () => brokers.every(({ output }) => /\bready/.test(output())), WAIT_MS);
 }
 

@@ -67,10 +67,13 @@ export async function rebuild(order: Rebuild): Promise<Rebuilt> {
   const { index, ...rebuilt } = await withCopy(order, 0, (first) => writeGroups(order, first, write)).finally(
     () => new Promise<void>((done) => log.close(done)),
   );
-  for (const backup of backups)
-    await copyFiles(backup, target, (path) =>
-      isOfBroker(path) ? backup === backups[0] : rebuilt.sources.get(groupOf(path) as GroupId) === backup,
-    );
+  const own = backups.find(({ broker }) => broker === self);
+  function sourceOf(path: string): Backup | undefined {
+    // Another broker would report these samples as its own.
+    if (path.startsWith('own-rows/')) return own;
+    return isOfBroker(path) ? (own ?? backups[0]) : rebuilt.sources.get(groupOf(path) as GroupId);
+  }
+  for (const backup of backups) await copyFiles(backup, target, (path) => sourceOf(path) === backup);
   saveIdentity(ports.disk, target, {
     ...identity,
     broker: self,
