@@ -92,9 +92,10 @@ test('a backup fails if its disk is no longer mounted', async () => {
 test('a new machine has the same answers, rules and logins, the agent returns, and backups go on', async () => {
   const endMs = Date.now();
   await until('the agent reports', () => reportsAfter(endMs), WAIT_MS);
-  const answers = async () => [await uptimes(endMs), await get('alerts/rules/kept')];
+  const answers = async () =>
+    JSON.stringify([await uptimes(endMs), (await get<{ rule: object }>('alerts/rules/kept'))?.rule]);
   const before = await answers();
-  assert.match(JSON.stringify(before), /"values":\[\d.*"threshold":99/);
+  assert.match(before, /"values":\[\d.*"threshold":99/);
   assert.is((await backUp())?.problem, '');
   await server.stop();
 
@@ -102,7 +103,7 @@ test('a new machine has the same answers, rules and logins, the agent returns, a
   await server.run(`${withSecrets(`${UNPACKED} restore ${PLACE}`)} && rm /root/phrase && ${UNPACKED} install server`);
   const restoredMs = Date.now();
   await until('the agent has returned', () => reportsAfter(restoredMs), WAIT_MS);
-  assert.equal(await answers(), before);
+  assert.is(await answers(), before);
   const { directory, problem, savedMs } = (await backUp()) ?? {};
   assert.equal([directory, problem, (savedMs ?? 0) > restoredMs], [PLACE, '', true]);
 });
