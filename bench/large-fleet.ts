@@ -6,6 +6,8 @@ import { json } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../src/actors/stores/package-root.ts';
 import { createMonitorClients } from '../src/actors/transports/grpc/grpc-client.ts';
+import { limits } from '../src/core/limits.ts';
+import { forEachConcurrently } from '../src/streams/concurrency.ts';
 import { benchFlags } from './flags.ts';
 import { sleep, start, stop } from './support/children.ts';
 import { createReport, now } from './support/figures.ts';
@@ -14,8 +16,9 @@ import { ROW_EVERY_SECONDS, startSlowFleet } from './support/slow-fleet.ts';
 
 const RELEASE = '0.4.0';
 const PATIENCE_MS = 300_000;
-/** The lists that the first page asks for every five seconds. The release ignores the parameters, and its page does not send them. */
+/** The lists that the first page asks for every five seconds. */
 const FIRST_PAGE = ['hosts', 'alerts'];
+const POLLS = 3;
 
 const flags = benchFlags('large-fleet', { seconds: 60, hosts: 10_000, port: 19_400 });
 const report = createReport('large-fleet', flags);
@@ -46,9 +49,20 @@ async function until(what: string, isDone: () => unknown): Promise<number> {
   return (now() - began) / 1_000;
 }
 
-async function pageKilobytes(): Promise<number> {
-  const answers = await Promise.all(FIRST_PAGE.map((path) => ask(path)));
-  return Buffer.byteLength(answers.join('')) / 1_000;
+/** The first load, and the mean of the following ones. */
+async function reportPage(what: string): Promise<void> {
+  const first = await Promise.all(FIRST_PAGE.map((path) => ask(path)));
+  let answers = first;
+  let laterBytes = 0;
+  for (let poll = 0; poll < POLLS; poll++) {
+    await sleep(5_000);
+    const cursors = answers.map((text) => (JSON.parse(text) as { cursor?: string }).cursor ?? '');
+    answers = await Promise.all(FIRST_PAGE.map((path, at) => ask(`${path}?since=${cursors[at]}`)));
+    laterBytes += Buffer.byteLength(answers.join('')) / POLLS;
+  }
+  const firstBytes = Buffer.byteLength(first.join(''));
+  const text = `${(firstBytes / 1_000).toFixed(0)} KB, then ${(laterBytes / 1_000).toFixed(1)} KB every 5 s`;
+  report.row(what, text, { firstBytes, laterBytes });
 }
 
 async function measure(name: string, checkout: string): Promise<void> {
@@ -73,15 +87,18 @@ async function measure(name: string, checkout: string): Promise<void> {
   const fleet = startSlowFleet(clients.get(address(0)), flags.hosts);
   const without = await cores();
   row('cores without rules', without, 2);
-  for (const rule of rules) await ask(`alerts/rules/${rule.name}`, 'DELETE');
+  await forEachConcurrently(rules, 20, async (rule) => void (await ask(`alerts/rules/${rule.name}`, 'DELETE')));
   row('further cores for the rules', (await cores()) - without, 2);
-  row('first page, KB', await pageKilobytes());
+  await reportPage(`${name}: first page`);
 
   const half = Math.floor(flags.hosts / 2);
   fleet.keep(flags.hosts - half);
   row('half offline, all told after s', await until('all are told', () => offline.size === half));
+  const explained = sleep(limits.alerts.explanations.freshMs - 1_000 * ROW_EVERY_SECONDS);
   row('half offline, cores in all', await cores(), 2);
-  row('half offline, first page, KB', await pageKilobytes());
+  await explained;
+  row('the same after two minutes', await cores(), 2);
+  await reportPage(`${name}: half offline, first page`);
   if (offline.size !== half) throw new Error(`${half} hosts are offline, but the receiver knows of ${offline.size}`);
   fleet.stop();
   clients.close();

@@ -8,7 +8,9 @@ const KINDS = 8;
 const HOSTS_IN_HEARTBEAT = 1_000;
 
 export function startSlowFleet(client: MonitorClient, count: number) {
-  const { inbox, outbox } = client.reportMetrics();
+  let outbox: ReturnType<MonitorClient['reportMetrics']>['outbox'];
+  let close = () => {};
+  let second = 0;
   const kinds = createHosts(KINDS, 0);
   let ids = Array.from({ length: count }, (_, n) => `host-${n}`);
   let sequence = 0;
@@ -23,6 +25,7 @@ export function startSlowFleet(client: MonitorClient, count: number) {
 
   function send(): void {
     if (sequence >= allowed) return;
+    second++;
     const now = Date.now();
     const samples = kinds.map((kind) => kind.collect(now));
     const rows = samples.map(({ values }) => pack(values.slice()));
@@ -30,18 +33,32 @@ export function startSlowFleet(client: MonitorClient, count: number) {
     const schemas = announced.map(({ series }, n) => ({ schemaId: n + 1, series: series.map(seriesToProto) }));
     const frames = ids
       .map((hostId, n) => ({ hostId, timestampsMs: [now], schemaId: (n % KINDS) + 1, packed: rows[n % KINDS] ?? null }))
-      .filter((_, n) => (n - sequence) % ROW_EVERY_SECONDS === 0);
+      .filter((_, n) => (n - second) % ROW_EVERY_SECONDS === 0);
     outbox.next({ batch: { sequence, schemas, frames } });
   }
 
-  // An error of the session ends the benchmark.
-  const session = inbox.subscribe(({ ackedSequence, sendWindow, heartbeatIntervalMs, rejections: [rejection] }) => {
-    if (rejection !== undefined) throw new Error(`rows of ${rejection.hostId} were rejected: ${rejection.reason}`);
-    window = sendWindow || window;
-    allowed = ackedSequence + window;
-    heartbeats ??= setInterval(beat, heartbeatIntervalMs);
-  });
-  outbox.next({ hello: { agentId: 'slow-fleet', version: 'bench', intervalMs: 1_000 * ROW_EVERY_SECONDS } });
+  function connect(): void {
+    const session = client.reportMetrics();
+    outbox = session.outbox;
+    sequence = allowed = 0;
+    const subscription = session.inbox.subscribe({
+      next({ ackedSequence, sendWindow, heartbeatIntervalMs, rejections: [rejection] }) {
+        if (rejection !== undefined) throw new Error(`rows of ${rejection.hostId} were rejected: ${rejection.reason}`);
+        window = sendWindow || window;
+        allowed = ackedSequence + window;
+        heartbeats ??= setInterval(beat, heartbeatIntervalMs);
+      },
+      error(error: Error) {
+        process.stderr.write(`the forwarder connects again, and has lost rows: ${error.message}\n`);
+        const retry = setTimeout(connect, 1_000);
+        close = () => clearTimeout(retry);
+      },
+    });
+    close = () => subscription.unsubscribe();
+    outbox.next({ hello: { agentId: 'slow-fleet', version: 'bench', intervalMs: 1_000 * ROW_EVERY_SECONDS } });
+  }
+
+  connect();
   const timer = setInterval(send, 1_000);
   return {
     /** The other hosts fall silent. */
@@ -51,7 +68,7 @@ export function startSlowFleet(client: MonitorClient, count: number) {
     stop(): void {
       clearInterval(timer);
       clearInterval(heartbeats);
-      session.unsubscribe();
+      close();
     },
   };
 }

@@ -187,6 +187,18 @@ test('an acknowledgement takes a note, and after its undo reminders and escalati
   assert.equal((await done(alerts().acknowledge(id, 'Cem'))).acknowledged?.note, undefined);
 });
 
+test('one request acknowledges several alerts, and skips those that are gone', async () => {
+  const { cluster, alerts, done, putRule, active } = await alone({});
+  const rules = ['one', 'two', 'three'];
+  for (const rule of rules) await putRule(rule, { promql: 'vector(1)' });
+  await cluster.until('all fire', () => rules.every((rule) => active(rule)?.state === 'firing'));
+  await done(alerts().acknowledge(active('one')?.id ?? '', 'Anna', undefined, ['gone', active('two')?.id ?? '']));
+  assert.equal(
+    rules.map((rule) => active(rule)?.acknowledged?.by),
+    ['Anna', 'Anna', undefined],
+  );
+});
+
 test('a note and an undo are refused while their format is off', async () => {
   const { alerts, done } = await alone({}, { holdsFormats: true });
   await rejects(done(alerts().acknowledge('any', 'Anna', 'note')), /the format "release-0.4" is off/);

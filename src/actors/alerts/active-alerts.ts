@@ -15,15 +15,21 @@ import { fatesOf } from '../../core/alerts/fate.ts';
 import { metricsInQuery } from '../../core/alerts/parsed-query.ts';
 import { ruleJson } from '../../core/alerts/rule.ts';
 import { adviceOf } from '../../core/alerts/text.ts';
+import { remembered } from '../../core/cached.ts';
 import { needsFormat } from '../../core/control/features.ts';
 import { VedetteError } from '../../core/errors.ts';
 import type { vedette } from '../../core/proto.ts';
+import { forEachConcurrently } from '../../streams/concurrency.ts';
 import type { AlertJson, Alerts } from './alerts.ts';
 import type { AlertContext } from './context.ts';
+
+/** Only a few changes may wait in the control group, and the evaluator needs room for its own. */
+const CHANGES_AT_ONCE = 25;
 
 const newestFirst = (a: AgreedAlert, b: AgreedAlert): number => b.sinceMs - a.sinceMs;
 
 function describer(dispatch: Dispatch): (alert: AgreedAlert) => AlertJson {
+  const jsonOf = remembered(ruleJson);
   return (alert) => {
     const { host, severity, annotations, state, beganMs, sinceMs, firedMs, value, text, labels } = alert;
     const { to, notified, notifiedOfEnd, deliveries, acknowledged, unacknowledged, explanation, textNow } = alert;
@@ -32,7 +38,8 @@ function describer(dispatch: Dispatch): (alert: AgreedAlert) => AlertJson {
     const holding = isActive ? dispatch.inhibitor.holdOf(alert)?.cause : undefined;
     const nextOnDuty = state === 'firing' && acknowledged === null && to.length > 0 && dispatch.duty.nextFor(alert);
     return {
-      ...{ id: alertId(alert), hostId: hostOrSubject(alert), host, rule: alert.rule, severity, annotations },
+      id: alertId(alert),
+      ...{ hostId: hostOrSubject(alert), host, rule: alert.rule, severity, annotations },
       ...{ state, beganMs, sinceMs, firedMs, value, text, labels, to, notified, notifiedOfEnd },
       refusedBy: deliveries.flatMap(({ receiver, refusedVersion }) => (refusedVersion === 0 ? [] : receiver)),
       deliveries: deliveries.map(({ receiver, atMs }) => ({ receiver, atMs })),
@@ -55,7 +62,7 @@ function describer(dispatch: Dispatch): (alert: AgreedAlert) => AlertJson {
       why: adviceOf(rule, alert) || (annotations['description'] ?? ''),
       ...(rule?.service && { service: rule.service, serviceDown: isServiceDown(rule) }),
       ...(rule?.promql && { metrics: metricsInQuery(rule) }),
-      ruleNow: rule === undefined ? null : ruleJson(rule),
+      ruleNow: rule === undefined ? null : jsonOf(rule),
     };
   };
 }
@@ -83,6 +90,7 @@ export function createActiveAlerts(
   async function record(
     change: vedette.v1.IAlertAcknowledged & { id: string },
     isNeeded: (alert: AgreedAlert) => boolean,
+    also: readonly string[] = [],
   ) {
     const { id, setsNote, undoes } = change;
     await ports.caughtUp();
@@ -91,8 +99,12 @@ export function createActiveAlerts(
         ? needsFormat('release-0.4', 'id', 'undoing an acknowledgement')
         : needsFormat('release-0.4', 'note');
     const before = firedAlert(ports.dispatch(), id);
-    if (isNeeded(before)) {
-      await ports.change({ alertAcknowledged: change });
+    const others = also.flatMap((other) => activeAlert(ports.state.alerts, other) ?? []);
+    const ids = [before, ...others].filter((alert) => alert.firedMs > 0 && isNeeded(alert)).map(alertId);
+    if (ids.length > 0) {
+      await forEachConcurrently(ids, CHANGES_AT_ONCE, async (one) => {
+        await ports.change({ alertAcknowledged: { ...change, id: one } });
+      });
       await ports.caughtUp();
     }
     const dispatch = ports.dispatch();
@@ -134,10 +146,10 @@ export function createActiveAlerts(
       await ports.change({ alertsChanged: { alerts: [alertToProto(ended)] } });
       return describer(dispatch)(ended);
     },
-    acknowledge: (id, by, note) =>
+    acknowledge: (id, by, note, also) =>
       note === undefined
-        ? record({ id, by }, ({ acknowledged }) => acknowledged === null)
-        : record({ id, by, note, setsNote: true }, ({ acknowledged }) => acknowledged?.note !== note),
+        ? record({ id, by }, ({ acknowledged }) => acknowledged === null, also)
+        : record({ id, by, note, setsNote: true }, ({ acknowledged }) => acknowledged?.note !== note, also),
     unacknowledge: (id, by) => record({ id, by, undoes: true }, ({ acknowledged }) => acknowledged !== null),
   };
 }

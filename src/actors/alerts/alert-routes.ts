@@ -9,6 +9,7 @@ import { durationOf } from '../../core/units.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { asksForLogs, type Caller, localCaller } from '../api/caller.ts';
 import { changed, fieldsOf, optionalVersion, type Route } from '../api/http-route.ts';
+import { createListChanges } from '../api/list-changes.ts';
 import { documentRoutes, saveDocument } from '../control/document-routes.ts';
 import { withHealth } from '../promql/rule-errors.ts';
 import type { Alerts } from './alerts.ts';
@@ -16,6 +17,7 @@ import { route } from '../api/route.ts';
 
 export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
   const { completeness } = alerts;
+  const changesOf = createListChanges(({ id }: { readonly id: string }) => id, JSON.stringify);
   return [
     ...documentRoutes(ruleKind, {
       completeness,
@@ -42,17 +44,21 @@ export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
       const wanted = { id: query.get('id'), withLogLines: asksForLogs(query, caller) };
       // A broker that has just started knows a leader before it has applied the log.
       const confirmed = await completeness();
-      return { ...alerts.list(wanted), ...confirmed };
+      const list = alerts.list(wanted);
+      if (wanted.id || wanted.withLogLines) return { ...list, ...confirmed };
+      const { has, fields } = changesOf([...list.alerts, ...list.past], query.get('since'));
+      return { alerts: list.alerts.filter(has), past: list.past.filter(has), ...fields, ...confirmed };
     }),
     route('GET /api/v1/alerts/explain', async ({ query }) => {
       const confirmed = await completeness();
       return { ...alerts.explain(query.get('id') ?? ''), ...confirmed };
     }),
-    route('POST /api/v1/alerts/acknowledge', async ({ body: { id, by, note }, caller = localCaller }) => {
-      const alert = await alerts.acknowledge(id, nameOf(caller, by), note?.trim());
+    route('POST /api/v1/alerts/acknowledge', async ({ body: { id, by, note, also = [] }, caller = localCaller }) => {
+      const alert = await alerts.acknowledge(id, nameOf(caller, by), note?.trim(), also);
+      const others = also.length === 0 ? '' : ` and up to ${also.length} more`;
       return changed(
         alert,
-        `${ACKNOWLEDGED}${id}${note === undefined ? '' : ` with the note ${JSON.stringify(note)}`}`,
+        `${ACKNOWLEDGED}${id}${others}${note === undefined ? '' : ` with the note ${JSON.stringify(note)}`}`,
       );
     }),
     route('POST /api/v1/alerts/unacknowledge', async ({ body: { id, by }, caller = localCaller }) =>

@@ -34,7 +34,7 @@ export interface Alerts {
   /** Says for each receiver what was sent, or why not. @throws VedetteError NOT_FOUND */
   explain(id: string): Omit<Json<'AlertFate'>, keyof Completeness>;
   /** Stops the escalations and reminders of an alert that has fired, until it ends. A later call changes only the note. */
-  acknowledge(id: string, by: string, note?: string): Promise<AlertJson>;
+  acknowledge(id: string, by: string, note?: string, also?: readonly string[]): Promise<AlertJson>;
   unacknowledge(id: string, by: string): Promise<AlertJson>;
   /** Ends an alert that has fired. It begins again if its rule still finds the problem; `job-silent` does not. */
   end(id: string): Promise<AlertJson>;

@@ -1,5 +1,6 @@
 // The metrics about hosts, brokers, receivers, rules, checks and the cluster that the leader computes for alert rules (core/alerts/built-in.ts).
 import type { BuiltInMetric } from '../../core/alerts/built-in.ts';
+import { matters } from '../../core/alerts/level.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import type { ControlState } from '../../core/control/control-state.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
@@ -115,12 +116,16 @@ export function createBuiltInReading(
   const targets = createTargetReadings(ports, list);
   const blindReading = createBlindReading({ ...ports, list });
 
-  function hostReading(rule: Rule, valueOf: (host: HostAnswer) => number | null): Reading {
+  function hostReading(
+    rule: Rule,
+    alerted: ReadonlySet<string>,
+    valueOf: (host: HostAnswer) => number | null,
+  ): Reading {
     const isWanted = selectorOf(rule);
     const values = new Map<string, number>();
     for (const host of hosts().values()) {
       const value = host.current && isWanted(host) ? valueOf(host) : null;
-      if (value !== null) values.set(host.hostId, value);
+      if (value !== null && matters(rule, value, alerted, host.hostId)) values.set(host.hostId, value);
     }
     return {
       values,
@@ -167,11 +172,11 @@ export function createBuiltInReading(
     'vedette.machine.offline': targets.offline,
     'vedette.target.down': targets.down,
     'vedette.job.silent': targets.silent,
-    'vedette.host.clock_skew': (rule) => hostReading(rule, skewOf),
-    'vedette.host.agents': (rule) => hostReading(rule, agentsOf),
-    'vedette.host.rejected': (rule) => ({
-      ...hostReading(rule, rejectionOf),
-      reasons: new Map([...hosts()].flatMap(([id, { rejection }]) => (rejection ? [[id, rejection]] : []))),
+    'vedette.host.clock_skew': (rule, alerted) => hostReading(rule, alerted, skewOf),
+    'vedette.host.agents': (rule, alerted) => hostReading(rule, alerted, agentsOf),
+    'vedette.host.rejected': (rule, alerted) => ({
+      ...hostReading(rule, alerted, rejectionOf),
+      reasons: new Map([...hosts().values()].filter((one) => one.rejection).map((one) => [one.hostId, one.rejection])),
     }),
     'vedette.broker.down': brokerReading,
     'vedette.broker.clock_in_doubt': clockReading,

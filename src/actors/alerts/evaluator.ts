@@ -214,8 +214,9 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
     function finish(alert: WatchedAlert): void {
       const { machine } = alert;
       const at = clock.monotonic();
-      if (watched.get(alertKey(alert.facts)) !== alert) return;
-      const before = recorded().get(alertKey(alert.facts));
+      const key = alertKey(alert.facts);
+      if (watched.get(key) !== alert) return;
+      const before = recorded().get(key);
       const rule = rules.get(alert.facts.rule);
       if (rule?.off !== false || isEndedByPerson(alert, before)) machine.send({ type: 'gone', at });
       else settleTimes(alert, clock, applying.intervalOf(rule));
@@ -225,11 +226,11 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
       if (state === 'ended' && before === undefined) return forget(alert);
       isAnyWaiting ||= isWaiting(state);
       const change: Alert = {
+        state,
+        series: alert.failing.marks(),
         ...alert.facts,
         ...router.fieldsOf(alert.facts, state, before),
         ...(alert.unknown !== '' && ports.recordsUnknown?.() && { unknown: alert.unknown }),
-        state,
-        series: alert.failing.marks(),
       };
       if (before !== undefined && !differs(before, change)) {
         const isRefreshed = isOutdated(before, change, at - alert.savedAt);

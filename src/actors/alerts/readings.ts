@@ -60,6 +60,26 @@ const valuesFor =
   (entry: vedette.v1.IAggregateSeries): number | null =>
     aheadMs === 0 ? lastPoint(entry) : valueAhead(entry.timestampsMs ?? [], entry.values ?? [], windowMs, aheadMs);
 
+/** Call this before a query. A list that is fetched while it runs would vouch for rows that it has not seen. */
+function arrivalsBy(list: HostList, { clock, state }: BuiltInPorts) {
+  const hosts = list.hosts();
+  const isComplete = list.isComplete();
+  /** @param hasValue false if the rows have no value for the subject. */
+  return (subject: string, hasValue: boolean): Millis | string => {
+    const surelyArrived = clock.now() - rowsLateMs;
+    const isAway = state.events.observed?.away.some((id) => ownHostOf(id) === subject);
+    if (isOwnHost(subject)) return isAway ? `${shownName(subject)} does not answer` : surelyArrived;
+    const host = hosts.get(subject);
+    if (host === undefined) return isComplete ? surelyArrived : SHARD_MISSING;
+    if (!host.current) return SHARD_MISSING;
+    if (host.state === 'offline') return `${subject} is offline`;
+    // A host that has never sent a heartbeat is `unseen` even while it sends rows.
+    if (!['online', 'unseen'].includes(host.state) || host.lastSeen === null) return `${subject} does not report`;
+    // A heartbeat also counts as seen, and may arrive before the rows.
+    return hasValue ? host.lastSeen : Math.min(host.lastSeen, surelyArrived);
+  };
+}
+
 export function createReadings(ports: BuiltInPorts & EarlierPorts & Pick<AlertContext, 'externalLabels'>): Readings {
   const { pool, clock, state } = ports;
   const list = createHostList(ports);
@@ -67,24 +87,6 @@ export function createReadings(ports: BuiltInPorts & EarlierPorts & Pick<AlertCo
   const withDetails = createSeriesDetails(ports, list);
   const withoutEarlier = skipEarlierTroubles(ports);
   const prometheusReading = createPrometheusReading(ports);
-
-  /** Call this before a query. A list that is fetched while it runs would vouch for rows that it has not seen. */
-  const knownNow = () => ({ hosts: list.hosts(), isComplete: list.isComplete() });
-
-  /** @param hasValue false if the rows have no value for the subject. */
-  function arrivedUntil(known: ReturnType<typeof knownNow>, subject: string, hasValue: boolean): Millis | string {
-    const surelyArrived = clock.now() - rowsLateMs;
-    const isAway = state.events.observed?.away.some((id) => ownHostOf(id) === subject);
-    if (isOwnHost(subject)) return isAway ? `${shownName(subject)} does not answer` : surelyArrived;
-    const host = known.hosts.get(subject);
-    if (host === undefined) return known.isComplete ? surelyArrived : SHARD_MISSING;
-    if (!host.current) return SHARD_MISSING;
-    if (host.state === 'offline') return `${subject} is offline`;
-    // A host that has never sent a heartbeat is `unseen` even while it sends rows.
-    if (!['online', 'unseen'].includes(host.state) || host.lastSeen === null) return `${subject} does not report`;
-    // A heartbeat also counts as seen, and may arrive before the rows.
-    return hasValue ? host.lastSeen : Math.min(host.lastSeen, surelyArrived);
-  }
 
   const isDeleted = (subject: string): boolean =>
     isOwnHost(subject)
@@ -94,7 +96,7 @@ export function createReadings(ports: BuiltInPorts & EarlierPorts & Pick<AlertCo
 
   async function queryReading(rule: Rule): Promise<Reading> {
     const now = clock.now();
-    const known = knownNow();
+    const arrivedUntil = arrivalsBy(list, ports);
     const answer = await ports.promql.query(rule.promql, { startMs: now, endMs: now, stepMs: 1_000 }, { isRule: true });
     const { values, series, complete } = await runWork(promqlValues(answer, rule), clock);
     return {
@@ -103,7 +105,7 @@ export function createReadings(ports: BuiltInPorts & EarlierPorts & Pick<AlertCo
       isPartial: !complete,
       // Only a host can be gone. The other subjects are `cluster`, and sets of labels.
       isGone: (subject) => subject !== 'cluster' && !subject.includes('=') && isDeleted(subject),
-      arrivedUntil: (subject) => (complete ? arrivedUntil(known, subject, values.has(subject)) : SHARD_MISSING),
+      arrivedUntil: (subject) => (complete ? arrivedUntil(subject, values.has(subject)) : SHARD_MISSING),
     };
   }
 
@@ -114,7 +116,7 @@ export function createReadings(ports: BuiltInPorts & EarlierPorts & Pick<AlertCo
     const valueOf = valuesFor(rule);
     const isSuspect = (entry: vedette.v1.IAggregateSeries): boolean =>
       alerted.has(ownerOf(rule, entry)) || levelOf(rule, valueOf(entry) ?? rule.recover) !== 'normal';
-    const known = knownNow();
+    const arrivedUntil = arrivalsBy(list, ports);
     const screen = screenOf(rule, alerted);
     const { series, complete } = await screenedSamples(pool, rule, { screen, ...range }, isSuspect);
     const add = (entry: vedette.v1.IAggregateSeries) => {
@@ -143,7 +145,7 @@ export function createReadings(ports: BuiltInPorts & EarlierPorts & Pick<AlertCo
       isGone: (subject) => alerted.has(subject) && !withSamples.has(subject),
       arrivedUntil(subject) {
         if (isDeleted(subject) || !isNamed(subject)) return undefined;
-        return complete || values.has(subject) ? arrivedUntil(known, subject, values.has(subject)) : SHARD_MISSING;
+        return complete || values.has(subject) ? arrivedUntil(subject, values.has(subject)) : SHARD_MISSING;
       },
     };
   }

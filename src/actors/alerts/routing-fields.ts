@@ -1,5 +1,5 @@
 // The fields of an alert's record that say where it goes. The evaluator records them with the state of the alert.
-import type { AgreedAlert, Alert } from '../../core/alerts/alert-log.ts';
+import type { AgreedAlert, Alert, Ties } from '../../core/alerts/alert-log.ts';
 import type { Dispatch } from '../../core/alerts/dispatch.ts';
 import { isPartOfRoot } from '../../core/alerts/inhibitions/audience.ts';
 import { NO_TIES } from '../../core/alerts/inhibitions/ties.ts';
@@ -27,23 +27,47 @@ export interface RouterPorts {
   readonly alertTies?: Pick<AlertTies, 'tiesOf' | 'awaitedBy'> | undefined;
 }
 
+const sameTexts = (one: readonly string[], other: readonly string[]): boolean =>
+  one.length === other.length && one.every((text, at) => text === other[at]);
+
+function sameTies(one: Ties | undefined, other: Ties | undefined): boolean {
+  if (one === undefined || other === undefined) return one === other;
+  const isAlike = one.host === other.host && one.lagMs === other.lagMs && one.awaits === other.awaits;
+  return isAlike && sameTexts(one.things, other.things) && sameTexts(one.needs, other.needs);
+}
+
+const COMPARED = ['beganMs', 'sinceMs', 'firedMs', 'severity', 'host'] as const;
+
+const firesAsRecorded = (
+  alert: Watched,
+  { ties, seriesLabels, hostLabels }: { ties: Ties; seriesLabels: Labels; hostLabels: Labels },
+  record: AgreedAlert,
+): boolean =>
+  record.state === 'firing' &&
+  COMPARED.every((field) => alert[field] === record[field]) &&
+  sameLabels(alert.labels, record.labels) &&
+  sameLabels(seriesLabels, record.seriesLabels ?? {}) &&
+  sameLabels(hostLabels, record.hostLabels) &&
+  sameTies(ties, record.ties ?? NO_TIES);
+
 export function createRouter(dispatch: Dispatch, { labelsOf, alertTies }: RouterPorts): Router {
   function withHost(alert: Watched, before: AgreedAlert | undefined) {
     const ties = alertTies?.tiesOf(alert, before) ?? before?.ties ?? NO_TIES;
     const isSameHost = ties.host === (before?.ties?.host ?? '');
+    const seriesLabels = alert.seriesLabels ?? {};
+    const hostLabels = labelsOf(alert.host || ties.host) ?? (isSameHost ? before?.hostLabels : undefined) ?? {};
+    const own = { ties, seriesLabels, hostLabels };
+    // Inhibitions and routes remember their answers about a record, so that stands in for an alert that has not changed.
     return {
-      ...alert,
-      ties,
-      seriesLabels: alert.seriesLabels ?? {},
-      hostLabels: labelsOf(alert.host || ties.host) ?? (isSameHost ? before?.hostLabels : undefined) ?? {},
+      alert: before !== undefined && firesAsRecorded(alert, own, before) ? before : { ...alert, ...own },
+      ...own,
     };
   }
 
   return {
-    isSilenced: (alert, before) => dispatch.isSilenced(withHost(alert, before)),
+    isSilenced: (alert, before) => dispatch.silences.size > 0 && dispatch.isSilenced(withHost(alert, before).alert),
     fieldsOf(watched, state, before) {
-      const alert = withHost(watched, before);
-      const { hostLabels, seriesLabels } = alert;
+      const { alert, ties, hostLabels, seriesLabels } = withHost(watched, before);
       const same = before?.beganMs === watched.beganMs ? before : undefined;
       const { to = [], notified = [], deliveries = [], raisedMs: raisedBefore = 0, acknowledged = null } = same ?? {};
       const hold = dispatch.inhibitor.holdOf(alert);
@@ -52,7 +76,7 @@ export function createRouter(dispatch: Dispatch, { labelsOf, alertTies }: Router
       const isSent = state === 'firing' && hold === undefined;
       const mayWait = isSent && deliveries.length === 0 && (!same?.firedMs || Boolean(same.ties?.awaits));
       const awaits = (mayWait && alertTies?.awaitedBy(alert)) || '';
-      const isTied = alert.ties !== NO_TIES || awaits !== '';
+      const isTied = ties !== NO_TIES || awaits !== '';
       // Like the ties, it needs the format `release-0.4`.
       const textNow = (alertTies && watched.textNow) ?? '';
       const fields = {
@@ -60,7 +84,7 @@ export function createRouter(dispatch: Dispatch, { labelsOf, alertTies }: Router
         seriesLabels,
         waitsUntilMs,
         textNow,
-        ...(isTied && { ties: { ...alert.ties, awaits } }),
+        ...(isTied && { ties: { ...ties, awaits } }),
       };
       if (state === 'recovering') return { ...fields, to, raisedMs: raisedBefore };
       const isRaised = state === 'firing' && !isPartOfRoot(alert, hold);
@@ -68,9 +92,12 @@ export function createRouter(dispatch: Dispatch, { labelsOf, alertTies }: Router
       // A clock that was ahead must not put the escalations off.
       const startMs = Math.min(raisedBefore || dispatch.now, dispatch.now);
       const raisedMs = isRaised ? startMs : notified.length > 0 ? raisedBefore : 0;
+      const isSame = alert === before && isRoutedAlike(before, { to, raisedMs, ...fields });
       const receivers =
         state === 'firing'
-          ? dispatch.receiversOf({ ...alert, ...fields, state, raisedMs, acknowledged, notified, deliveries })
+          ? dispatch.receiversOf(
+              isSame ? before : { ...alert, ...fields, state, raisedMs, acknowledged, notified, deliveries },
+            )
           : [];
       const isUnheard = state === 'firing' && receivers.length + notified.length === 0 && acknowledged === null;
       const next = isUnheard && replacing.length === 0 ? dispatch.duty.nextFor(alert) : undefined;
@@ -82,7 +109,7 @@ export function createRouter(dispatch: Dispatch, { labelsOf, alertTies }: Router
 
 export const isRoutedAlike = (one: RoutingFields, other: RoutingFields): boolean =>
   one.raisedMs === other.raisedMs &&
-  JSON.stringify(one.ties) === JSON.stringify(other.ties) &&
+  sameTies(one.ties, other.ties) &&
   one.to.join() === other.to.join() &&
   sameLabels(one.hostLabels, other.hostLabels) &&
   sameLabels(one.seriesLabels ?? {}, other.seriesLabels ?? {}) &&

@@ -150,8 +150,9 @@ export function createTargetReadings(ports: TargetReadingsPorts, list: HostList)
     const [hosts, isWanted, now] = [list.current(), selectorOf(rule), ports.clock.now()];
     const [values, series] = [new Map<string, number>(), new Map<string, SeriesValue[]>()];
     const labels = new Map<string, Labels>();
+    const isOfflineTold = isOn(watchesOffline);
     const isLeftToHost = (host: HostAnswer) =>
-      host.kind === 'host' && (host.state === 'offline' || isJustBack(host, now)) && isOn(watchesOffline);
+      host.kind === 'host' && (host.state === 'offline' || isJustBack(host, now)) && isOfflineTold;
     // Silence is no recovery, unless the job goes on without this instance, or another sender scrapes it.
     const counts = (job: HostJob, host: HostAnswer) =>
       isReporting(job) ||

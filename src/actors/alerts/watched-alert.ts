@@ -27,6 +27,8 @@ export interface WatchedAlert {
   readonly evidence: Running<EvidenceSnapshot, EvidenceEvent>;
   readonly failing: FailingSeries;
   facts: Facts;
+  /** Set while its facts follow from this rule and their value alone, as those about an offline host do. */
+  plainRule?: Rule | undefined;
   /** The value for `Alert.unknown`. */
   unknown: string;
   search: SourceSearch;
@@ -197,6 +199,11 @@ function seriesLabelsOf(series: readonly SeriesValue[]): Labels {
 
 /** Brings the facts of an alert up to date. Call it before the statechart gets the value. @param at monotonic. */
 export function updateAlert(alert: WatchedAlert, rule: Rule, finding: Finding, reading: Reading, at: Millis): void {
+  const hasDetails =
+    finding.series.length > 0 || reading.reasons || reading.checkOf || reading.labels?.has(finding.owner);
+  const isPlain = !hasDetails && hasFired(alert) && alert.failing.marks().length === 0;
+  if (isPlain && alert.plainRule === rule && alert.facts.value === finding.value) return;
+  alert.plainRule = isPlain ? rule : undefined;
   // Prometheus knows an alert by its labels. If those of the rule have changed, this is another alert.
   const [{ labels } = alert.facts] = finding.series;
   if (rule.prometheus !== null && isFromPrometheus(alert.facts) && !sameLabels(labels, alert.facts.labels))

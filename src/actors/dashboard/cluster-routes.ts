@@ -54,7 +54,7 @@ export function createAskBrokers(pool: BrokerPool, clock: Clock, fetchJson: Fetc
     let refusal: HttpReply | null = null;
     let unknown: VedetteError | null = null;
     async function askOne({ httpAddress }: { readonly httpAddress: string }): Promise<HttpReply> {
-      const answer = await fetchJson(httpAddress, path, change).catch((error: unknown) => {
+      const answer = await fetchJson(httpAddress, path, change, entryOf(key).waitMs).catch((error: unknown) => {
         unknown = unknownOutcome(key, error);
         throw unknown ?? error;
       });

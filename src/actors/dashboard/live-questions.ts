@@ -46,7 +46,8 @@ export function questionOf(request: LiveMessage, ports: QuestionPorts): Question
 
 async function askAlerts({ askBrokers }: QuestionPorts): Promise<string> {
   const { status, body } = await askBrokers('GET /api/v1/alerts', '/api/v1/alerts');
-  if (status === 200) return JSON.stringify(body);
+  // Brokers have different cursors for the same list.
+  if (status === 200) return JSON.stringify({ ...(body as object), cursor: undefined });
   throw unavailable((body as Partial<Json<'Failure'>> | null)?.error?.message ?? `a broker answers HTTP ${status}`);
 }
 

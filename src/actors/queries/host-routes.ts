@@ -1,13 +1,21 @@
 // GET /api/v1/hosts. docs/protocol.md describes the responses.
+import { remembered } from '../../core/cached.ts';
 import { VedetteError } from '../../core/errors.ts';
 import { parseHostId } from '../../core/ids.ts';
 import type { Route } from '../api/http-route.ts';
-import { createFetchHosts } from './fetch-hosts.ts';
+import { createListChanges } from '../api/list-changes.ts';
+import { createFetchHosts, type HostAnswer } from './fetch-hosts.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import { route } from '../api/route.ts';
 
+/** Otherwise every heartbeat would be a change. */
+const lastingText = remembered((host: HostAnswer): string =>
+  JSON.stringify({ ...host, lastSeen: 0, clockSkewMs: Math.round(host.clockSkewMs / 1_000) }),
+);
+
 export function hostRoutes(pool: QueryPool): Route[] {
   const listHosts = createFetchHosts(pool);
+  const changesOf = createListChanges(({ hostId }: HostAnswer) => hostId, lastingText);
 
   async function oneHost(id: string) {
     const { hosts, complete, reason } = await listHosts([parseHostId(id, 'id')]);
@@ -18,7 +26,11 @@ export function hostRoutes(pool: QueryPool): Route[] {
   }
 
   return [
-    route('GET /api/v1/hosts', () => listHosts([])),
+    route('GET /api/v1/hosts', async ({ query }) => {
+      const list = await listHosts([]);
+      const { has, fields } = changesOf(list.hosts, query.get('since'));
+      return { ...list, hosts: list.hosts.filter(has), ...fields };
+    }),
     route('GET /api/v1/hosts/{id}', ({ params }) => oneHost(params.id)),
   ];
 }

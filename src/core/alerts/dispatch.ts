@@ -67,7 +67,9 @@ export function createDispatch(state: DispatchState): Dispatch {
   const duty = createDuty(receivers, (rule) => rules.get(rule), now);
   const inhibitor = createInhibitor(state, isSilenced, duty.hasReceiver);
   const isAboutOffline = ({ rule }: Pick<AgreedAlert, 'rule'>): boolean => watchesOffline(rules.get(rule));
-  const offline = new Map([...alerts.active.values()].filter(isAboutOffline).map((alert) => [alert.host, alert]));
+  let offline: ReadonlyMap<string, AgreedAlert> | undefined;
+  const findOffline = () =>
+    new Map([...alerts.active.values()].filter(isAboutOffline).map((alert) => [alert.host, alert]));
   const audience = new Audience({ ...state, inhibitor, duty, isSilenced });
   const stageOf = (alert: Routable, name: string) => STAGES.find((stage) => stage.stops(alert, name, dispatch));
 
@@ -106,7 +108,7 @@ export function createDispatch(state: DispatchState): Dispatch {
     audience,
     duty,
     isAboutOffline,
-    offlineAlertOf: (host) => offline.get(host),
+    offlineAlertOf: (host) => (offline ??= findOffline()).get(host),
     stageOf,
     silencesOf: (alert) =>
       new Map([...state.silences].filter(([, one]) => isInEffect(one, now) && selectionOf(one)(alert))),

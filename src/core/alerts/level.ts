@@ -12,6 +12,10 @@ export function levelOf({ when, threshold, recover }: Rule, value: number): Leve
   return isBeyond(recover) ? 'near' : 'normal';
 }
 
+/** False for a value that neither begins nor ends an alert. Readings leave those out, because a fleet has thousands. */
+export const matters = (rule: Rule, value: number, alerted: ReadonlySet<string>, host: string): boolean =>
+  levelOf(rule, value) !== 'normal' || alerted.has(host);
+
 /** Of two values, returns the one that is nearer to an alert. */
 export const worseOf = ({ when }: Rule, value: number, other: number = value): number =>
   when === 'above' ? Math.max(value, other) : Math.min(value, other);

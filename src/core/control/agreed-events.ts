@@ -1,6 +1,7 @@
 // The events that subscribers get: what happened to the brokers, and alerts that fired, were acknowledged or ended. They are computed from the
 // state of the control group, so all brokers have the same ones.
 import { type AgreedAlert, alertId } from '../alerts/alert-log.ts';
+import { remembered } from '../cached.ts';
 import type { ClusterEvent } from './cluster-events.ts';
 import type { ControlState } from './control-state.ts';
 import type { LogIndex, Millis } from '../ids.ts';
@@ -50,6 +51,9 @@ function ofAlert(alert: AgreedAlert): AgreedEvent[] {
   return events;
 }
 
+/** The events are listed after each entry, which changes only a few alerts. */
+const eventsOf = remembered(ofAlert);
+
 /** Oldest first. */
 export function agreedEvents({ events, alerts }: Pick<ControlState, 'events' | 'alerts'>): AgreedEvent[] {
   const ofBrokers = events.all.map((event): AgreedEvent => {
@@ -58,6 +62,8 @@ export function agreedEvents({ events, alerts }: Pick<ControlState, 'events' | '
     const message = `${isStorage ? 'the storage of ' : ''}${broker} ${wordsOf(event)}${reason === '' ? '' : `: ${reason}`}`;
     return { index, atMs, kind: isStorage ? 'storage' : 'cluster', subject: broker, state, message };
   });
-  const ofAlerts = [...alerts.past, ...alerts.active.values()].flatMap(ofAlert);
+  const ofAlerts: AgreedEvent[] = [];
+  for (const alert of [...alerts.past, ...alerts.active.values()])
+    for (const event of eventsOf(alert)) ofAlerts.push(event);
   return [...ofBrokers, ...ofAlerts].sort((a, b) => a.index - b.index);
 }

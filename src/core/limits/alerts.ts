@@ -79,6 +79,8 @@ export const alerts = {
     /** The groups that an integration has got within this time are recorded together. */
     unrecordedMs: 2_000,
   },
+  /** The further alerts in one acknowledgement. More are refused. */
+  acknowledgedMax: 100,
   /** The labels in the `groupBy` of a receiver. More are refused. */
   groupByMax: 50,
   /** The active alerts that the answer names when a silence or a receiver is saved. */

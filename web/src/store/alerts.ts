@@ -1,8 +1,11 @@
 // The alerts of the cluster, from a stream. While that is silent, requests get them, or the reason. docs/alerts.md describes the responses.
+import { createMemo, createRoot } from 'solid-js';
 import { createStore, reconcile } from 'solid-js/store';
 import { rankOf } from '../../../src/core/alerts/severity.ts';
-import { client, type Json, request } from '../parts/api.ts';
+import { cached } from '../../../src/core/cached.ts';
+import { client, type Json } from '../parts/api.ts';
 import { createLoader } from '../parts/loader.ts';
+import { fetchAlerts } from './long-lists.ts';
 
 export type Rule = Json<'Rule'>;
 /** Pages show the current reason as `text`. `firstText` is that of the messages, if it differs. */
@@ -26,9 +29,12 @@ const [store, setStore] = createStore<Omit<Json<'AlertList'>, 'alerts'> & { aler
   complete: false,
 });
 export const alertsLoader = createLoader(
-  () => request('GET /api/v1/alerts'),
+  fetchAlerts,
   // Keeps the objects of alerts that have not changed, so that their rows and charts stay.
-  (answer) => setStore(reconcile({ ...answer, alerts: answer.alerts.map(withCurrentText) }, { key: 'id' })),
+  (answer) =>
+    setStore(
+      reconcile({ ...answer, alerts: answer.alerts.map(withCurrentText), past: [...answer.past] }, { key: 'id' }),
+    ),
 );
 export const isLoaded = (): boolean => alertsLoader.loadedMs() !== null;
 /** False until the alerts are loaded, and while the brokers are catching up or have no leader. */
@@ -37,10 +43,17 @@ export const isComplete = (): boolean => store.complete;
 export const activeAlerts = () => store.alerts;
 export const pastAlerts = () => store.past;
 /** The alerts that need attention. */
-export const firing = () => activeAlerts().filter(({ state }) => state === 'firing');
+export const firing = createRoot(() => createMemo(() => activeAlerts().filter(({ state }) => state === 'firing')));
+const firingByHost = createRoot(() =>
+  createMemo(() => {
+    const byHost = new Map<string, Alert[]>();
+    for (const alert of firing()) cached(byHost, alert.hostId, () => []).push(alert);
+    return byHost;
+  }),
+);
 /** True for the severities that are drawn in red. */
 export const isUrgent = ({ severity }: Alert): boolean => rankOf(severity) < rankOf('warning');
-export const alertsOf = (hostId: string) => firing().filter((alert) => alert.hostId === hostId);
+export const alertsOf = (hostId: string) => [...(firingByHost().get(hostId) ?? [])];
 
 let reloadedMs = 0;
 let streamedMs = 0;
@@ -52,22 +65,32 @@ export function reloadAlerts(): Promise<void> {
 }
 
 const onProblem = () => void (streamedMs = 0);
-const stream = client.watchAlerts({ everyMs: STREAM_EVERY_MS, repeats: true, onProblem }).subscribe({
-  next({ atMs, ...list }) {
-    streamedMs = Date.now();
-    if (list.alerts.length > STREAMED_MAX) stream.unsubscribe();
-    // A list from before the user's change would undo it.
-    if (client.serverNow() - atMs < Math.abs(streamedMs - reloadedMs)) alertsLoader.take(list);
-  },
-  error: onProblem,
-});
+
+function openStream(): void {
+  if (store.alerts.length > STREAMED_MAX) return;
+  const stream = client.watchAlerts({ everyMs: STREAM_EVERY_MS, repeats: true, onProblem }).subscribe({
+    next({ atMs, ...list }) {
+      streamedMs = Date.now();
+      if (list.alerts.length > STREAMED_MAX) stream.unsubscribe();
+      // A list from before the user's change would undo it.
+      if (client.serverNow() - atMs < Math.abs(streamedMs - reloadedMs)) alertsLoader.take(list);
+    },
+    error: onProblem,
+  });
+}
+
+const pause = () => new Promise((resume) => setTimeout(resume, EVERY_MS));
 
 async function watch(): Promise<void> {
-  for (let round = 0; ; round++) {
+  // The first answer tells whether the list is too long for the stream.
+  const first = alertsLoader.load();
+  void Promise.race([first, pause()]).then(openStream);
+  await first;
+  for (let round = 1; ; round++) {
+    await pause();
     const isSilent = Math.abs(Date.now() - streamedMs) > SILENT_MS;
     // The title of a hidden tab shows the number of alerts, too.
     if (isSilent && (!document.hidden || round % HIDDEN_EVERY === 0)) await alertsLoader.load();
-    await new Promise((resume) => setTimeout(resume, EVERY_MS));
   }
 }
 

@@ -2,6 +2,7 @@
 import { createSignal } from 'solid-js';
 import { type Json, ApiError, request } from '../parts/api.ts';
 import { isSubscribed, lastArrival } from '../stream/connection.ts';
+import { fetchHosts } from './long-lists.ts';
 
 export interface ClusterHealth {
   /**
@@ -83,7 +84,7 @@ async function ask(): Promise<ClusterHealth> {
     const isQuiet = isSubscribed() && Date.now() - Math.max(lastArrival(), openedAt) > SILENT_MS;
     if (health.state !== 'quorum' || health.overloaded.length > 0 || !isQuiet) return health;
     // A shard has a leader again, but may not be able to answer yet.
-    const { reason } = await request('GET /api/v1/hosts');
+    const { reason } = await fetchHosts();
     return { ...health, missing: reason };
   } catch (error) {
     // If the dashboard does not respond, the state of the brokers is unknown, and the page shows a lost connection instead. And brokers are not

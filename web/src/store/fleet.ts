@@ -2,11 +2,12 @@
 // from a subscription.
 import { type Accessor, batch, createEffect, createSignal, onCleanup, type Setter, untrack } from 'solid-js';
 import { createStore, reconcile } from 'solid-js/store';
-import { isTransient, messageOf, request } from '../parts/api.ts';
+import { isTransient, messageOf } from '../parts/api.ts';
 import { serverNow, subscribe, type SubscriptionHandlers } from '../stream/connection.ts';
 import { devicesOf, totalOf } from './agent-series.ts';
 import type { Host } from './host.ts';
 import { createHostRows, type HostRows } from './host-rows.ts';
+import { fetchHosts } from './long-lists.ts';
 
 export interface LiveRows {
   readonly rows: HostRows;
@@ -32,6 +33,10 @@ interface GrowingRows extends LiveRows {
 export const FLEET_SECONDS = 180;
 const RELOAD_MS = 5_000;
 const FEW_HOSTS = 12;
+/** A page streams the rows of at most so many hosts. */
+export const MANY_HOSTS = 1_000;
+/** The limit of one subscription. */
+const NAMES_MAX = 200;
 const DRAW_EVERY_MS = 400;
 const METRICS = [
   'system.cpu.utilization',
@@ -49,7 +54,7 @@ const [isLoaded, setLoaded] = createSignal(false);
 const live = new Map<string, GrowingRows>();
 
 /** @param streamed the hosts whose rows are wanted. */
-export function createFleet(streamed: Accessor<readonly string[]> = () => ['*']): Fleet {
+export function createFleet(streamed: Accessor<readonly string[]>): Fleet {
   const [answered, setAnswered] = createSignal<ReturnType<Fleet['answered']>>(null);
   const [problem, setProblem] = createSignal<string | null>(null);
   const undrawn = new Set<string>();
@@ -58,9 +63,9 @@ export function createFleet(streamed: Accessor<readonly string[]> = () => ['*'])
 
   async function load(): Promise<void> {
     try {
-      const answer = await request('GET /api/v1/hosts');
+      const answer = await fetchHosts();
       batch(() => {
-        setHosts(reconcile(answer.hosts, { key: 'hostId' }));
+        setHosts(reconcile([...answer.hosts], { key: 'hostId' }));
         // An incomplete, empty list does not mean that there are no hosts.
         if (answer.complete || answer.hosts.length > 0) setLoaded(true);
         setProblem(null);
@@ -82,7 +87,9 @@ export function createFleet(streamed: Accessor<readonly string[]> = () => ['*'])
   /** If an event arrives during a request, the list is requested once more. */
   function reload(): Promise<void> {
     isOutdated = loading !== null;
-    loading ??= load().finally(() => {
+    loading ??= load().finally(async () => {
+      // In a large fleet, events never stop.
+      if (hosts.length > MANY_HOSTS) await new Promise((resume) => setTimeout(resume, RELOAD_MS / 2));
       loading = null;
       if (isOutdated) void reload();
     });
@@ -127,7 +134,8 @@ export function createFleet(streamed: Accessor<readonly string[]> = () => ['*'])
   createEffect(() => {
     const wanted = [...streamed()];
     const options = { metrics: METRICS, delivery: 'latest', backfillMs: FLEET_SECONDS * 1000, events: true } as const;
-    if (wanted.length > 0) onCleanup(untrack(() => subscribe({ hosts: wanted, ...options }, handlers)));
+    while (wanted.length > 0)
+      onCleanup(untrack(() => subscribe({ hosts: wanted.splice(0, NAMES_MAX), ...options }, handlers)));
   });
   const timer = setInterval(() => void reload(), RELOAD_MS);
   void reload();

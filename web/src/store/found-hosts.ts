@@ -1,10 +1,11 @@
 // Keeps the result of a search for hosts up to date, on pages that do not follow the whole fleet.
 import { type Accessor, createEffect, createMemo, createSignal } from 'solid-js';
-import { messageOf, request } from '../parts/api.ts';
+import { messageOf } from '../parts/api.ts';
 import { poll } from '../parts/poll.ts';
 import type { Host } from './host.ts';
 import { searchHosts } from './host-search.ts';
 import { missingHosts, useTargetLabels } from './target-labels.ts';
+import { fetchHosts } from './long-lists.ts';
 
 const EVERY_MS = 15_000;
 
@@ -15,7 +16,7 @@ export function useFoundHosts(search: Accessor<string>, until: Accessor<number |
   const [problem, setProblem] = createSignal('');
   async function load(): Promise<void> {
     try {
-      const list = await request('GET /api/v1/hosts');
+      const list = await fetchHosts();
       setHosts(list.hosts);
       setProblem(list.complete ? '' : missingHosts(list.reason));
     } catch (error) {

@@ -5,7 +5,19 @@ import { RECEIVER_KINDS } from '../../../core/alerts/receivers/all.ts';
 import { DAYS } from '../../../core/alerts/weekly.ts';
 import { limits } from '../../../core/limits.ts';
 import { alertmanagerSchemas, grouping } from './alertmanager-schemas.ts';
-import { Change, completeness, count, labels, mayBeOld, text, texts, time, value, version } from './common-schemas.ts';
+import {
+  Change,
+  completeness,
+  count,
+  labels,
+  listChanges,
+  mayBeOld,
+  text,
+  texts,
+  time,
+  value,
+  version,
+} from './common-schemas.ts';
 import { answeredOnCall, onCallSchemas, writtenOnCall } from './on-call-schemas.ts';
 
 const duration = text.describe('A duration such as 30s, 2m or 6h.');
@@ -173,6 +185,7 @@ const Alert = z.object({
 const AlertList = z.object({
   alerts: z.array(Alert).describe('Newest first.'),
   past: z.array(Alert),
+  ...listChanges,
   ...completeness,
 });
 
@@ -182,6 +195,11 @@ const AlertToUnacknowledge = z.strictObject({
 });
 
 const AlertToAcknowledge = AlertToUnacknowledge.extend({
+  also: z
+    .array(text)
+    .max(limits.alerts.acknowledgedMax)
+    .exactOptional()
+    .describe('The ids of further alerts. Those that have ended or have not fired are skipped.'),
   note: text
     .max(limits.alerts.textMax)
     .exactOptional()

@@ -13,12 +13,15 @@ export const alerts = {
     ...read,
     query: {
       id: { about: 'Lists only the alert with this id.' },
+      since: { about: 'The `cursor` of an earlier answer.' },
       logLines: {
         about: "Adds the journal's lines to the alerts. Only admins and operators may ask for them.",
         type: 'boolean',
       },
     },
     answer: 'AlertList',
+    // Thousands of alerts take seconds on a busy broker.
+    waitMs: 8_000,
   },
   'GET /api/v1/alerts/explain': {
     summary: 'Says for each receiver what was sent of an alert, or which stage stops it and until when.',

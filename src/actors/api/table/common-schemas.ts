@@ -12,6 +12,11 @@ export const version = z.int({ error: 'the number that GET returned' }).min(0);
 /** A measured value. JSON has no NaN and no infinity. */
 export const value = z.number().nullable().describe('Null if there is no value, or it is not finite.');
 
+export const listChanges = {
+  cursor: text.exactOptional().describe('Only a long list has it. Pass it as `since` to get only the changes.'),
+  removed: texts.exactOptional().describe('Set if the answer has only changes: the ids that have left the list.'),
+};
+
 export const completeness = {
   complete: z.boolean().describe('False if some data is missing.'),
   incompleteReason: text.exactOptional().describe('Says what is missing, if `complete` is false.'),

@@ -1,6 +1,6 @@
 // The bodies and answers of hosts.ts.
 import { z } from 'zod';
-import { Change, completeness, count, error, labels, text, texts, time, value } from './common-schemas.ts';
+import { Change, completeness, count, error, labels, listChanges, text, texts, time, value } from './common-schemas.ts';
 
 const Host = z.object({
   hostId: text,
@@ -56,6 +56,7 @@ const Host = z.object({
 
 const HostList = z.object({
   hosts: z.array(Host),
+  ...listChanges,
   complete: z.boolean().describe('False if some hosts are missing or out of date.'),
   reason: text.describe('The reason why the list is incomplete; empty if it is complete.'),
 });

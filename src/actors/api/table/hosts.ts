@@ -19,7 +19,13 @@ const selection = {
 } as const satisfies Parameters;
 
 export const hosts = {
-  'GET /api/v1/hosts': { summary: 'Lists the hosts.', at: 'both', access: 'viewer', answer: 'HostList' },
+  'GET /api/v1/hosts': {
+    summary: 'Lists the hosts.',
+    at: 'both',
+    access: 'viewer',
+    query: { since: { about: 'The `cursor` of an earlier answer.' } },
+    answer: 'HostList',
+  },
   'GET /api/v1/hosts/{id}': { summary: 'Returns one host.', at: 'both', access: 'viewer', params, answer: 'Host' },
   'DELETE /api/v1/hosts/{id}': {
     summary: 'Deletes a host and its rows. Fails with 412 while the host is online.',

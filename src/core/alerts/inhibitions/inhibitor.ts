@@ -139,6 +139,27 @@ function lagAfter(ended: AgreedAlert, { host, firedMs, ties }: Timed): Millis {
   return host !== '' && firedMs > ended.sinceMs ? Math.min(ownMs, lagMs) : ownMs;
 }
 
+/** Finds the alerts that share a key with another one. This does not depend on the time. */
+function findMeetings(table: Table, all: readonly AgreedAlert[]) {
+  const sources = new Index(table, 'source', all);
+  const targets = new Index(table, 'target', all);
+  return {
+    all,
+    sources,
+    involved: all.filter((alert) => targets.mayMeet(alert, false) || sources.mayMeet(alert, false)),
+    replaceable: all.filter((alert) => alert.state !== 'ended' && sources.mayMeet(alert, true)),
+  };
+}
+
+const lastMeetings = new WeakMap<Table, ReturnType<typeof findMeetings>>();
+
+/** Thousands of alerts may stay the same for hours. One that changes is a new object. */
+function meetingsOf(table: Table, all: readonly AgreedAlert[]): ReturnType<typeof findMeetings> {
+  const last = lastMeetings.get(table)?.all;
+  if (last?.length !== all.length || last.some((alert, at) => alert !== all[at])) lastMeetings.delete(table);
+  return cached(lastMeetings, table, () => findMeetings(withoutIdleSources(table), all));
+}
+
 export function createInhibitor(
   state: InhibitorState,
   isSilenced: (alert: Timed) => boolean,
@@ -150,7 +171,7 @@ export function createInhibitor(
   const { isNamed, isRelapse, outageOf } = outagesIn(alerts.past, rules, now);
   const ageOf = ({ sinceMs }: AgreedAlert): Millis => Math.abs(now - sinceMs);
   const all = [...alerts.active.values(), ...alerts.past.filter((alert) => ageOf(alert) < graceMaxMs)];
-  const sources = new Index(table, 'source', all);
+  const { sources, involved, replaceable } = meetingsOf(wholeTable, all);
 
   function counts(source: AgreedAlert, target: Timed, row: Row): boolean {
     if ('shown' in row && isRelapse(target, source)) return false;
@@ -184,13 +205,12 @@ export function createInhibitor(
   const mayHide = (root: AgreedAlert, alert: Timed): boolean =>
     !isMute(root) || speakersOf(root).some((one) => one.deliveries.some((delivery) => isNamed(alert, one, delivery)));
 
-  const involved = all.filter((alert) => table(alert).source.length > 0 || sources.mayMeet(alert, false));
   const holds = growTrees(table, involved, { counts, mayHide });
   const under = new Map<string, AgreedAlert[]>();
   for (const [alert, { root }] of holds)
     if (root.state !== 'ended') cached(under, alertKey(root), () => []).push(alert);
   const replaced = new Map<string, AgreedAlert[]>();
-  for (const alert of alerts.active.values())
+  for (const alert of replaceable)
     for (const other of replacing(alert)) cached(replaced, alertKey(other), () => []).push(alert);
 
   return {
@@ -211,7 +231,7 @@ export function createInhibitor(
     },
     isInhibitedByFile: (alert) =>
       some(sources.meeting(alert), ([source, row]) => row.isFromFile === true && counts(source, alert, row)),
-    heldUnder: remembered((alert) => under.get(alertKey(alert)) ?? []),
-    replacedBy: (alert) => replaced.get(alertKey(alert)) ?? [],
+    heldUnder: under.size === 0 ? () => [] : remembered((alert) => under.get(alertKey(alert)) ?? []),
+    replacedBy: (alert) => (replaced.size === 0 ? [] : (replaced.get(alertKey(alert)) ?? [])),
   };
 }

@@ -8,6 +8,25 @@ import './alert-parts.css';
 
 /** A browser has six connections to a server, and the page needs some for itself. */
 const AT_ONCE = 4;
+/** Fewer alerts get a request each, and so a line each in the audit log. */
+const BATCH = 100;
+
+/** Returns a problem for each alert that was not acknowledged. */
+async function acknowledgeAll(ids: readonly string[], onProgress: (left: number) => void): Promise<string[]> {
+  const problems: string[] = [];
+  const send = ([id = '', ...also]: readonly string[]): Promise<string[]> =>
+    request('POST /api/v1/alerts/acknowledge', { body: { id, ...(also.length > 0 && { also }) } }).then(
+      () => [],
+      (error) => [messageOf(error)],
+    );
+  for (const left = [...ids]; left.length > 0; ) {
+    onProgress(left.length);
+    // A batch fails at an older broker, or if its first alert has ended.
+    if (ids.length > BATCH && (await send(left.slice(0, BATCH))).length === 0) left.splice(0, BATCH);
+    else problems.push(...(await Promise.all(left.splice(0, AT_ONCE).map((id) => send([id])))).flat());
+  }
+  return problems;
+}
 
 function NoteDialog(props: { alert: Alert; onClose: () => void }) {
   const [note, setNote] = createSignal(props.alert.acknowledged?.note ?? '');
@@ -42,13 +61,7 @@ export function Acknowledge(props: { alerts: readonly Alert[]; all?: boolean }) 
     const ids = waiting().map(({ id }) => id);
     if (props.all && !confirm(`Acknowledge ${ids.length} alerts?`)) return;
     setPressed(true);
-    const problems: string[] = [];
-    const send = (id: string) =>
-      request('POST /api/v1/alerts/acknowledge', { body: { id } }).catch((error) => problems.push(messageOf(error)));
-    for (let at = 0; at < ids.length; at += AT_ONCE) {
-      setLeft(ids.length - at);
-      await Promise.all(ids.slice(at, at + AT_ONCE).map(send));
-    }
+    const problems = await acknowledgeAll(ids, setLeft);
     await reloadAlerts();
     setLeft(0);
     // A notice at the top of the page may be off the screen, and the user would rely on the acknowledgement.

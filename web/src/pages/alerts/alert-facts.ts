@@ -17,7 +17,7 @@ export type Similar = readonly [Alert, ...Alert[]];
 
 /** Tells an alert from the others of its row: by its subject, and by the labels in which those of one subject differ. */
 export function memberName({ hostId, labels }: Alert, row: Similar, title: string | undefined): string {
-  const twins = row.filter((other) => other.hostId === hostId);
+  const twins = Object.keys(labels).length === 0 ? [] : row.filter((other) => other.hostId === hostId);
   const own = Object.entries(labels).filter(([name, value]) => twins.some((twin) => twin.labels[name] !== value));
   return [title ?? hostName(hostId), ...own.map(([, value]) => value)].join(' ');
 }

@@ -4,6 +4,7 @@ import { createStore, reconcile } from 'solid-js/store';
 import { type Json, isTransient, messageOf, request } from '../../parts/api.ts';
 import type { Host } from '../../store/host.ts';
 import { poll } from '../../parts/poll.ts';
+import { fetchHosts } from '../../store/long-lists.ts';
 
 export type Broker = Json<'NodeStatus'>;
 export type Shard = Json<'ShardStatus'>;
@@ -37,7 +38,7 @@ export function createClusterData() {
         request('GET /api/v1/cluster/status'),
         request('GET /api/v1/cluster/nodes'),
         request('GET /api/v1/cluster/links'),
-        request('GET /api/v1/hosts'),
+        fetchHosts(),
       ]);
       batch(() => {
         setData('status', reconcile(status));

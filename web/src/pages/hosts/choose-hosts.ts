@@ -15,7 +15,9 @@ export function sortHosts(
   figure: (host: Host, key: keyof Figures) => number | null,
   isReversed = false,
 ): Host[] {
-  const sorted = [...hosts].sort((a, b) => inOrder(a.hostId, b.hostId));
+  // Each read of a field in a store is tracked, so the ids are read only once.
+  const named = hosts.map((host) => ({ host, id: host.hostId }));
+  const sorted = named.sort((a, b) => inOrder(a.id, b.id)).map(({ host }) => host);
   if (key === 'name') return isReversed ? sorted.reverse() : sorted;
   const valueOf = (host: Host): number => {
     const value = figure(host, key);

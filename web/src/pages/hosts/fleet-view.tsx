@@ -4,7 +4,7 @@ import type { SparkData } from '../../charts/sparkline.tsx';
 import { DeleteHost } from '../../parts/delete-host.tsx';
 import { HostNotes, isOld, stateOf } from '../../parts/host-state.tsx';
 import { alertsOf } from '../../store/alerts.ts';
-import { createFleet, FLEET_SECONDS } from '../../store/fleet.ts';
+import { type Fleet, FLEET_SECONDS } from '../../store/fleet.ts';
 import type { Host } from '../../store/host.ts';
 import { newestMoment } from '../../store/newest-moment.ts';
 import { gauge, withValues } from '../../store/points.ts';
@@ -39,7 +39,7 @@ export interface FleetView {
 
 export const WITH_ALERTS = 'with alerts';
 
-export function createLiveFleet(fleet = createFleet()): FleetView {
+export function createLiveFleet(fleet: Fleet): FleetView {
   function show(host: Host): ShownHost {
     const { rows, version } = fleet.rowsOf(host.hostId);
     const figures = createMemo(() => {

@@ -1,11 +1,12 @@
 // The page "Hosts": cards for a few hosts, a table for many, or a heat map. It shows the present, or a moment of the past.
-import { createMemo, createSignal, For, Match, onMount, Show, Switch } from 'solid-js';
+import { createEffect, createMemo, createSignal, For, Match, onMount, Show, Switch } from 'solid-js';
 import './hosts.css';
 import { go, link, query, setQuery } from '../../frame/address.ts';
 import { count } from '../../parts/format.ts';
 import { StateMark } from '../../parts/host-state.tsx';
 import { Segmented } from '../../parts/segmented.tsx';
 import { MOMENT_KEYS, MomentChooser, MomentNotice } from '../../parts/moment-chooser.tsx';
+import { createFleet, MANY_HOSTS } from '../../store/fleet.ts';
 import type { Host } from '../../store/host.ts';
 import { searchHosts } from '../../store/host-search.ts';
 import { moment } from '../../store/moment.ts';
@@ -14,7 +15,7 @@ import type { Page } from '../page.ts';
 import { TargetViews } from '../targets/target-views.tsx';
 import { AddHostButton, AddHostSteps } from './add-host.tsx';
 import { commonLabels, type SortKey, sortHosts } from './choose-hosts.ts';
-import { createLiveFleet, WITH_ALERTS } from './fleet-view.tsx';
+import { createLiveFleet, type FleetView, WITH_ALERTS } from './fleet-view.tsx';
 import { HeatMap, heatWindow } from './heat-map.tsx';
 import { HostCard } from './host-card.tsx';
 import { COLUMNS, HostTable } from './host-table.tsx';
@@ -57,14 +58,50 @@ const Title = () => (
   </Show>
 );
 
+const Notices = (props: { text: string | undefined; listed: number; found: number }) => (
+  <>
+    <Show when={props.text}>
+      <p class="notice" role="status">
+        {props.text}
+      </p>
+    </Show>
+    <Show when={props.listed < props.found}>
+      <p class="notice">
+        Only the first {props.listed} of {count(props.found, 'host')} by name are shown and sorted. Search or filter to
+        see others. <a href={link('/top')}>Top</a> ranks them all.
+      </p>
+    </Show>
+  </>
+);
+
+type HostsOf = () => readonly Host[];
+
+/** A browser cannot follow the rows of a large fleet, so the page lists and streams only some of the hosts that were found. */
+function useListed(fleet: () => FleetView, all: HostsOf, found: HostsOf, stream: (ids: readonly string[]) => void) {
+  const byName = createMemo(() =>
+    sortHosts(found(), 'name', () => null).slice(0, kind() === 'host' && fleet().isLive ? MANY_HOSTS : undefined),
+  );
+  createEffect(() => {
+    if (fleet().hosts().length <= MANY_HOSTS) return stream(fleet().isLoaded() ? ['*'] : []);
+    const listed = byName().slice(0, MANY_HOSTS);
+    stream(listed.map(({ hostId }) => hostId));
+  });
+  const totals = createMemo(() => {
+    const { states, isIn } = fleet();
+    return new Map(states.map((name) => [name, all().filter((host) => isIn(host, name)).length]));
+  });
+  return { byName, inState: (name: string): number => totals().get(name) ?? 0 };
+}
+
 /** With `kind=target`, it is the view "All sources" of the page "Targets". */
 export function Hosts() {
   const at = createMemo(moment);
   // A phone shows the view and the moment only on request, to leave room for the hosts.
   const [showsOptions, setShowsOptions] = createSignal(at() !== null);
+  const [streamed, setStreamed] = createSignal<readonly string[]>([], { equals: (a, b) => a.join() === b.join() });
   const fleet = createMemo(() => {
     const time = at();
-    return time === null ? createLiveFleet() : createPastFleet(time);
+    return time === null ? createLiveFleet(createFleet(streamed)) : createPastFleet(time);
   });
   const hosts = createMemo(() => ofKind(fleet().hosts(), kind()));
   const search = () => query('q') ?? '';
@@ -83,8 +120,7 @@ export function Hosts() {
     const name = state();
     return name === null ? found().hosts : found().hosts.filter((host) => fleet().isIn(host, name));
   });
-  const byName = createMemo(() => sortHosts(shown(), 'name', () => null));
-  const inState = (name: string) => hosts().filter((host) => fleet().isIn(host, name)).length;
+  const { byName, inState } = useListed(fleet, hosts, shown, setStreamed);
 
   /** The filters that hide hosts, by their parameter in the address. */
   const filters = () => [
@@ -147,11 +183,7 @@ export function Hosts() {
         </Show>
       </div>
       <MomentNotice other={['Top', '/top']}>Alerts and heartbeats of that time are not shown.</MomentNotice>
-      <Show when={notice()}>
-        <p class="notice" role="status">
-          {notice()}
-        </p>
-      </Show>
+      <Notices text={notice()} listed={byName().length} found={shown().length} />
       <Show when={shown().length > 0 && found().unmatched.length > 0}>
         <p class="muted small unmatched">No host matches {found().unmatched.join(', ')}.</p>
       </Show>
@@ -207,7 +239,7 @@ export function Hosts() {
         <Match when={view() === 'table'}>
           <HostTable
             fleet={fleet()}
-            hosts={shown()}
+            hosts={byName()}
             sort={sort()}
             isReversed={isReversed()}
             onSort={(key) =>

@@ -11,6 +11,7 @@ import { createFaults } from './faults.ts';
 import { brokerPart, dashboardParts, flowsOf, type Part, type Reading, sharedParts, unknownPart } from './parts.ts';
 import { rateOf } from './rates.ts';
 import { scenarioText } from './scenario-text.ts';
+import { fetchHosts } from '../../store/long-lists.ts';
 
 const EVERY_MS = 1_000;
 /** Flows are averaged over this time. */
@@ -49,10 +50,7 @@ export function createSystem() {
     () => request('GET /api/v1/cluster/ring'),
     () => LAYOUT_MS,
   );
-  const hosts = createPolled(
-    () => request('GET /api/v1/hosts'),
-    (last) => HOSTS_MS + MS_PER_HOST * (last?.hosts.length ?? 0),
-  );
+  const hosts = createPolled(fetchHosts, (last) => HOSTS_MS + MS_PER_HOST * (last?.hosts.length ?? 0));
   const silences = () => pasts.answer()?.lanes.flatMap((one) => silencesOf(processOf(one.last.id), one, faults.acts()));
   /** The supervisor knows of a fault before a request to the broker has failed. */
   const brokers = createMemo(() =>

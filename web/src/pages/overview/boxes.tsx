@@ -23,7 +23,7 @@ const DEMO_BROKERS = 3;
 
 function Tile(props: { kind: Kind; isKnown: boolean }) {
   // What is paused or dismissed is not counted as long as there is something else.
-  const worst = () => props.kind.things.find((one) => !isSetAside(one)) ?? props.kind.things[0];
+  const worst = createMemo(() => props.kind.things.find((one) => !isSetAside(one)) ?? props.kind.things[0]);
   const alike = createMemo(() => props.kind.things.filter(({ state }) => state === worst()?.state));
   const tone = () => (props.isKnown ? (worst()?.tone ?? 'none') : 'none');
   const isOne = () => tone() !== 'ok' && alike().length === 1;
@@ -50,10 +50,11 @@ function Tile(props: { kind: Kind; isKnown: boolean }) {
 
 export function Tiles(props: { data: OverviewData }) {
   const { ofHosts, ofChecks, isKnown } = props.data;
+  const sites = createMemo(() => withSuffering(ofChecks().sites, activeAlerts()));
   return (
     <nav class="card tiles" aria-label="What is watched">
       <Tile kind={ofHosts().hosts} isKnown={isKnown('hosts')} />
-      <Tile kind={withSuffering(ofChecks().sites, activeAlerts())} isKnown={isKnown('checks')} />
+      <Tile kind={sites()} isKnown={isKnown('checks')} />
       <Tile kind={ofChecks().jobs} isKnown={isKnown('checks')} />
       <Tile kind={ofHosts().services} isKnown={isKnown('hosts')} />
       <Show when={ofHosts().targets.things.length > 0}>

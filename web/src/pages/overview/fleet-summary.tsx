@@ -67,7 +67,8 @@ export function FleetSummary(props: { shown: ReturnType<typeof createShownFleet>
   const { hosts, cards, isLarge, view } = props.shown;
   const isKnown = createMemo(() => props.isKnown);
   const toneOf = (host: Host) => (isKnown() ? props.shown.toneOf(host) : 'none');
-  const total = (tone: Tone) => hosts().filter((host) => toneOf(host) === tone).length;
+  const tones = createMemo(() => hosts().map(toneOf));
+  const total = (tone: Tone) => tones().filter((one) => one === tone).length;
   return (
     <>
       <Show when={isLarge()}>

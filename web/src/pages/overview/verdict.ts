@@ -56,7 +56,9 @@ export function problemsOf(alerts: readonly Alert[], openedMs: number): Alert[] 
   const isTaken = ({ acknowledged }: Alert) => Number(acknowledged !== null && acknowledged.atMs < openedMs);
   return firing
     .filter((alert) => !isHeld(alert))
-    .sort((a, b) => rankOf(a.severity) - rankOf(b.severity) || isTaken(a) - isTaken(b) || b.firedMs - a.firedMs);
+    .map((alert) => ({ alert, rank: rankOf(alert.severity), taken: isTaken(alert), firedMs: alert.firedMs }))
+    .sort((a, b) => a.rank - b.rank || a.taken - b.taken || b.firedMs - a.firedMs)
+    .map(({ alert }) => alert);
 }
 
 /** The receivers that get alerts in their own right. A heartbeat gets none. */
@@ -126,7 +128,7 @@ function decide(facts: Facts): Verdict {
   }
   const untold = isLoading || doubts.length > 0 ? '' : whyNobodyIsTold(facts);
   // Alerts of the severity `info` ask nothing of anybody. Some fire all the time, such as Prometheus's Watchdog.
-  const [alert] = problems.filter((problem) => urgencyOf(problem) !== 'info');
+  const alert = problems.find((problem) => urgencyOf(problem) !== 'info');
   if (alert !== undefined)
     return {
       tone: urgencyOf(alert) === 'warning' ? 'warn' : 'bad',

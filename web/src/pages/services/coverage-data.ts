@@ -16,8 +16,12 @@ export function createCoverage(fleet: Fleet) {
     () => request('GET /api/v1/services/dismissals'),
     () => EVERY_MS,
   );
+  // Each answer is a new object, and a large fleet takes long to go through.
+  const dismissals = createMemo(() => stored.answer()?.dismissals ?? [], [], {
+    equals: (a, b) => JSON.stringify(a) === JSON.stringify(b),
+  });
   return {
-    services: createMemo(() => coverageOf(fleet.hosts, stored.answer()?.dismissals, activeAlerts())),
+    services: createMemo(() => coverageOf(fleet.hosts, dismissals(), activeAlerts())),
     isLoading: (): boolean => stored.loadedMs() === null && stored.error() === null,
     /** Why the list is incomplete; '' if it is not. */
     lacking: (): string => fleet.problem() ?? fleet.answered()?.lacking ?? '',
