@@ -3,8 +3,6 @@
 //   vedette bench large-fleet [--hosts=10000] [--seconds=60] [--port=19400] [--peers] [--data=DIR] [--json]
 import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';
-import { fileURLToPath } from 'node:url';
-import { packageRoot } from '../src/actors/stores/package-root.ts';
 import { createMonitorClients } from '../src/actors/transports/grpc/grpc-client.ts';
 import { limits } from '../src/core/limits.ts';
 import { forEachConcurrently } from '../src/streams/concurrency.ts';
@@ -13,8 +11,8 @@ import { sleep, start, stop } from './support/children.ts';
 import { createReport, now } from './support/figures.ts';
 import { usageOf } from './support/process-usage.ts';
 import { ROW_EVERY_SECONDS, startSlowFleet } from './support/slow-fleet.ts';
+import { versionsToMeasure } from './support/versions.ts';
 
-const RELEASE = '0.4.0';
 const PATIENCE_MS = 300_000;
 /** The lists that the first page asks for every five seconds. */
 const FIRST_PAGE = ['hosts', 'alerts'];
@@ -106,11 +104,6 @@ async function measure(name: string, checkout: string): Promise<void> {
   offline.clear();
 }
 
-await measure('vedette', fileURLToPath(packageRoot));
-if (flags.peers) {
-  const builds = new URL('scripts/upgrade-build.mjs', packageRoot).href;
-  const { builtRelease } = (await import(builds)) as { builtRelease(name: string): Promise<string> };
-  await measure(RELEASE, await builtRelease(RELEASE));
-}
+for (const { name, directory } of await versionsToMeasure(flags.peers)) await measure(name, directory);
 report.end();
 process.exit(0);
