@@ -5,8 +5,7 @@
 //   --agents  report all the time
 //   --times   so many times as many report during the overload; with 1 there is none
 //   --cores   confines the brokers to these cores, and the agents to the others. Needs taskset
-import { type ChildProcess, execFileSync } from 'node:child_process';
-import { cpus } from 'node:os';
+import type { ChildProcess } from 'node:child_process';
 import { describeError } from '../src/core/errors.ts';
 import { createRealClock } from '../src/streams/real-clock.ts';
 import { startCluster } from './agents/cluster.ts';
@@ -15,6 +14,7 @@ import { Latencies, Tally } from './agents/target.ts';
 import { createTls } from './agents/tls.ts';
 import { benchFlags } from './flags.ts';
 import { cpuSeconds, sleep, start, stop } from './support/children.ts';
+import { confine } from './support/cores.ts';
 import { createReport, now } from './support/figures.ts';
 
 const SPREAD_MS = 30;
@@ -40,14 +40,6 @@ const whole = (value: number): string => Math.round(value).toLocaleString('en');
 const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
 const both = (of: (each: Tally) => number): number => of(tally) + of(addedTally);
 const httpPorts = brokers.map(({ spawnargs }) => Number(/--http=\S+:(\d+)/.exec(spawnargs.join(' '))?.[1]));
-
-function confine(): void {
-  if (flags.cores === '') return;
-  const others = cpus().flatMap((_, core) => (flags.cores.split(',').includes(String(core)) ? [] : [core]));
-  const pin = (cores: string, pid?: number) => execFileSync('taskset', ['-apc', cores, String(pid)]);
-  for (const { pid } of brokers) pin(flags.cores, pid);
-  if (others.length > 0) pin(others.join(), process.pid);
-}
 
 async function connect(from: number, to: number, into: Tally): Promise<void> {
   for (const [at, host] of hosts.slice(from, to).entries()) {
@@ -141,12 +133,12 @@ async function restart(): Promise<boolean> {
   brokers = brokers.map(({ spawnfile, spawnargs }, n) =>
     start(spawnfile, spawnargs.slice(1), `${flags.directory}/b${n + 1}.log`),
   );
-  confine();
+  confine(brokers, flags.cores);
   return awaitCurrent('all brokers are killed, and start again', began);
 }
 
 async function main(): Promise<boolean> {
-  confine();
+  confine(brokers, flags.cores);
   await hold(`${whole(flags.agents)} agents`, 0, flags.agents, tally);
   if (hosts.length > flags.agents) {
     await hold(`${whole(hosts.length)} agents`, flags.agents, hosts.length, addedTally);

@@ -7,7 +7,7 @@ import { describeError } from '../../src/core/errors.ts';
 import { sleep, start, stop } from '../support/children.ts';
 import { now } from '../support/figures.ts';
 import { startAgent } from './agent.ts';
-import type { Target } from './target.ts';
+import type { Tally, Target } from './target.ts';
 import { freePorts, launcher, type Tls } from './tls.ts';
 
 const READY_WITHIN_MS = 60_000;
@@ -15,7 +15,7 @@ const BALANCED_WITHIN_MS = 10_000;
 /** Each row has one sample of this metric. */
 const IN_EACH_ROW = 'system_uptime_seconds';
 
-const valuesOf = (metrics: string, name: string) =>
+export const valuesOf = (metrics: string, name: string) =>
   Array.from(metrics.matchAll(new RegExp(`^${name}(\\{.*\\})? (\\S+)$`, 'gm')), ([, labels = '', value]) => ({
     labels,
     value: Number(value),
@@ -50,7 +50,26 @@ async function whenBalanced(metrics: () => Promise<string[]>): Promise<void> {
   }
 }
 
-export async function startCluster(directory: string, tls: Tls, count: number, shards: number): Promise<Target> {
+export interface ClusterOptions {
+  /** The launcher of another release. */
+  readonly program?: string;
+  /** Further flags of the brokers. */
+  readonly more?: Readonly<Record<string, string>>;
+  readonly env?: Readonly<Record<string, string>>;
+}
+
+export interface Cluster extends Required<Target> {
+  /** The rows that a query finds. Rejects if the answer is partial. */
+  countRows(tally: Tally): Promise<number>;
+}
+
+export async function startCluster(
+  directory: string,
+  tls: Tls,
+  count: number,
+  shards: number,
+  { program = launcher, more = {}, env = {} }: ClusterOptions = {},
+): Promise<Cluster> {
   const ports = await freePorts(2 * count);
   const brokers = ports.slice(0, count).map((grpc, n) => ({
     id: `b${n + 1}`,
@@ -60,10 +79,16 @@ export async function startCluster(directory: string, tls: Tls, count: number, s
   }));
   const replicas = Math.min(3, count);
   const peers = brokers.map(({ id, address }) => `${id}=${address}`).join(',');
-  const common = { certs: tls.directory, peers, shards, replicas };
+  const common = { certs: tls.directory, peers, shards, replicas, ...more };
   const processes = brokers.map(({ id, address, http, data }) => {
     const flags = Object.entries({ id, grpc: address, http: `127.0.0.1:${http}`, data, ...common });
-    return start(launcher, ['broker', ...flags.map(([name, value]) => `--${name}=${value}`)], `${data}.log`);
+    return start(
+      program,
+      ['broker', ...flags.map(([name, value]) => `--${name}=${value}`)],
+      `${data}.log`,
+      undefined,
+      env,
+    );
   });
   const first = brokers[0]?.http ?? 0;
 
@@ -88,8 +113,19 @@ export async function startCluster(directory: string, tls: Tls, count: number, s
   const disk = createNodeDisk();
   await whenBalanced(metrics);
 
+  async function countRows({ beganAt }: Pick<Tally, 'beganAt'>): Promise<number> {
+    const query = `sum(count_over_time(${IN_EACH_ROW}[${Math.ceil((Date.now() - beganAt) / 1_000) + 10}s]))`;
+    const answer = JSON.parse(await tls.ask(first, `/prometheus/api/v1/query?query=${encodeURIComponent(query)}`)) as {
+      data: { result: { value: [number, string] }[] };
+      warnings?: string[];
+    };
+    if (answer.warnings?.length) throw new Error(`a query warns: ${answer.warnings.join('; ')}`);
+    return Number(answer.data.result[0]?.value[1] ?? 0);
+  }
+
   return {
     processes,
+    countRows,
     connect: (host, clock, tally) => startAgent(host, clock, tally, access),
     async counts() {
       // Each batch of the log is one sync, and has a running number.
@@ -108,13 +144,7 @@ export async function startCluster(directory: string, tls: Tls, count: number, s
       const applied = (await metrics()).reduce((sum, of) => sum + highest([of], 'vedette_samples_applied_total'), 0);
       // Brokers also store samples about themselves, which could hide a loss. So a query counts the rows, too.
       if (applied < replicas * ackedSamples) return `the replicas lack ${replicas * ackedSamples - applied} samples`;
-      const query = `sum(count_over_time(${IN_EACH_ROW}[${Math.ceil((Date.now() - beganAt) / 1_000) + 10}s]))`;
-      const answer = JSON.parse(
-        await tls.ask(first, `/prometheus/api/v1/query?query=${encodeURIComponent(query)}`),
-      ) as {
-        data: { result: { value: [number, string] }[] };
-      };
-      const rows = Number(answer.data.result[0]?.value[1] ?? 0);
+      const rows = await countRows({ beganAt });
       return rows === ackedRows ? '' : `a query finds ${rows} of ${ackedRows} rows`;
     },
     ask: (path, turn) => tls.ask(brokers[turn % count]?.http ?? 0, path),

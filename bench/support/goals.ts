@@ -15,6 +15,12 @@ const GOALS: Readonly<Record<string, readonly string[]>> = {
     'twice the agents that fit: 80 % of the best throughput, and no lost leader',
     '1,000 agents are current within a minute after the restart',
   ],
+  surge: [
+    '0.7 of the best rate, nothing lost, and whole queries within a minute',
+    'at most 1 GiB beside --memory, no crash, and no living host offline',
+  ],
+  link: ['less than 1 s'],
+  stalls: ['leads nothing after 10 s'],
   'ingest-history': ['beside files and queries, the p99 of acknowledgements is at most 1.5 × as long'],
   exporters: [
     'at most 2.0 × the CPU of VictoriaMetrics for each copy',

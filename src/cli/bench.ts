@@ -14,6 +14,9 @@ const BENCHES: Readonly<Record<string, string>> = {
   sim: 'messages per second in the simulator, with all invariants checked',
   agents: 'many agents with a TLS connection each',
   overload: 'more agents than the brokers can serve, and a restart of all brokers',
+  surge: '3,000 agents that join three brokers on one core',
+  link: 'delay between two brokers with long turns',
+  stalls: 'handover by a leader that keeps stalling',
   ingest: 'samples into three brokers',
   'ingest-history': 'the same while history files are written, merged and read',
   exporters: 'a fleet of node_exporters by remote write, and the queries of a dashboard',
@@ -62,18 +65,28 @@ const CLUSTER_FLAGS = {
   },
   shards: {
     value: 'N',
-    help: 'agents, overload, ingest, query, push, history, exporters, import: shards of the cluster (default 16)',
+    help: 'agents, overload, surge, ingest, query, push, history, exporters, import: shards of the cluster (default 16)',
   },
 } satisfies Flags;
 const AGENT_FLAGS = {
-  agents: { value: 'N', help: 'agents, overload, small-fleet: agents (default 300; overload 500; small-fleet 10)' },
+  agents: {
+    value: 'N',
+    help: 'agents, overload, surge, small-fleet: agents (default 300; overload 500; surge 3000; small-fleet 10)',
+  },
   brokers: { value: 'N', variable: 'VEDETTE_BROKER_COUNT', help: 'agents, import: brokers (default 3; import 1)' },
   phase: { value: 'in|out', help: 'agents: whether all hosts sample at the full second (default in)' },
   warm: { value: 'S', help: 'agents: duration of the warm-up (default 20)' },
 } satisfies Flags;
-const OVERLOAD_FLAGS: Flags = {
+const OVERLOAD_FLAGS = {
   times: { value: 'N', help: 'overload: so many times as many agents report for a while (default 2)' },
-  cores: { value: 'LIST', help: 'overload: the cores of the brokers, such as 0,1; the agents get the others' },
+  cores: { value: 'LIST', help: 'overload, surge: the cores of the brokers, such as 0,1; the agents get the others' },
+} satisfies Flags;
+const SURGE_FLAGS: Flags = {
+  memory: {
+    value: 'MIB',
+    variable: 'VEDETTE_SURGE_MEMORY',
+    help: 'surge: memory of each broker for rows (default 512)',
+  },
 };
 const INGEST_FLAGS: Flags = {
   subscribers: { value: 'N', help: 'ingest: subscribers that receive every row (default 0)' },
@@ -131,6 +144,7 @@ const NODE_FLAGS: Flags = {
 const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   agents: { shards: CLUSTER_FLAGS.shards, viewers: PUSH_FLAGS.viewers, ...AGENT_FLAGS },
   overload: { shards: CLUSTER_FLAGS.shards, agents: AGENT_FLAGS.agents, ...OVERLOAD_FLAGS },
+  surge: { shards: CLUSTER_FLAGS.shards, agents: AGENT_FLAGS.agents, cores: OVERLOAD_FLAGS.cores, ...SURGE_FLAGS },
   ingest: { ...CLUSTER_FLAGS, ...INGEST_FLAGS },
   'ingest-history': CLUSTER_FLAGS,
   exporters: { hosts: CLUSTER_FLAGS.hosts, shards: CLUSTER_FLAGS.shards, ...EXPORTER_FLAGS, ...DAY_FLAGS },
@@ -166,6 +180,7 @@ const SOME_FLAGS: Flags = {
   ...NUMBER_FLAGS,
   ...AGENT_FLAGS,
   ...OVERLOAD_FLAGS,
+  ...SURGE_FLAGS,
   ...EXPLAIN_FLAGS,
   ...DAY_FLAGS,
   ...CONTAINER_FLAGS,

@@ -2,7 +2,7 @@
 // that they fit together. The comments become docs/reference/limits.md: each describes the fields up to the next one.
 import { assert } from './assert.ts';
 import { alerts } from './limits/alerts.ts';
-import { health, memory, moving, overload, peers, supervisor, transport } from './limits/brokers.ts';
+import { health, memory, moving, overload, slowness, peers, supervisor, transport } from './limits/brokers.ts';
 import { checks } from './limits/checks.ts';
 import { connections } from './limits/connections.ts';
 import { containers } from './limits/containers.ts';
@@ -66,6 +66,7 @@ export const limits = {
   health,
   memory,
   overload,
+  slowness,
   peers,
   transport,
   http,

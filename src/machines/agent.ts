@@ -9,6 +9,7 @@
 //             └ liveness: beating ─────────────────────────┘
 //
 //   connecting ──queued──▶ inLine, which ends like connecting, but waits longer
+//   connecting ──reached, at the first attempt──▶ greeting, likewise
 //   streaming ──moved──▶ connecting        stop, in any state ──▶ stopped
 //
 // Invariants
@@ -49,6 +50,8 @@ export type AgentEvent = { readonly at: Millis } & (
   | { readonly type: 'retry.due' }
   /** A broker that refused the last attempt has taken the connection, which now waits for its handshake. */
   | { readonly type: 'queued' }
+  /** Any other broker has taken the connection. */
+  | { readonly type: 'reached' }
   /** The broker answered the Hello, the first message of a session. */
   | { readonly type: 'accepted'; readonly sendWindow: number; readonly heartbeatMs: Millis; readonly backlog: boolean }
   /** The broker sent a message, which acknowledges `acked` batches. The oldest of them was sent `tookMs` ago. */
@@ -87,8 +90,8 @@ const UNANSWERED_MAX = 2;
 const SLOWER_MAX = 8;
 /** An acknowledgement may take this many times as long as the last one. That covers an election, which takes three round trips. */
 const ACK_TIMES = 4;
-/** In turns, the wait is at least this many times the configured one: by default 8 s, which is more than a broker waits for another. */
-const IN_TURNS_TIMES = 4;
+/** In turns, the wait is at least this many times the configured one: by default 16 s, so the broker gives up a batch first. */
+const IN_TURNS_TIMES = 8;
 /** With each quick acknowledgement, the wait shrinks to this share. From the longest wait, it is back after eight. */
 const SHRINK = 0.75;
 /** The wait for a session doubles after this many failures: in a usual cluster, when each broker was tried. */
@@ -99,6 +102,8 @@ const FAILURES_PER_DOUBLING = 3;
  * the others, which have started at the same time, call the host offline after 15 s.
  */
 const IN_LINE_TIMES = 6;
+/** A new session takes about ten turns of the broker's event loop, which are seconds in a busy one. By default, the wait is 6 s. */
+const GREETING_TIMES = 3;
 
 const boundedAckWait = ({ ackTimeoutMs }: AgentContext, waitMs: Millis): Millis =>
   Math.min(SLOWER_MAX * ackTimeoutMs, Math.max(ackTimeoutMs, Math.floor(waitMs)));
@@ -127,6 +132,7 @@ export const agentMachine = setup({
     acknowledgesAll: ({ context, event }) => event.type === 'answered' && event.acked >= context.inflight,
     acknowledgesSome: ({ event }) => event.type === 'answered' && event.acked > 0,
     closesWindow: ({ context, event }) => event.type === 'answered' && event.sendWindow === 0 && context.sendWindow > 1,
+    isFirstAttempt: ({ context }) => context.failures === 0,
     sentSome: ({ event }) => event.type === 'sent' && event.batches > 0,
     unanswered: ({ context }) => context.unanswered >= UNANSWERED_MAX,
   },
@@ -134,6 +140,7 @@ export const agentMachine = setup({
     connectTimeout: ({ context }) =>
       context.connectTimeoutMs * Math.min(SLOWER_MAX / 2, 2 ** Math.floor(context.failures / FAILURES_PER_DOUBLING)),
     lineTimeout: ({ context }) => IN_LINE_TIMES * context.connectTimeoutMs,
+    greetingTimeout: ({ context }) => GREETING_TIMES * context.connectTimeoutMs,
     ackTimeout: ({ context }) => ackWait(context),
     heartbeatInterval: ({ context }) => context.heartbeatMs,
   },
@@ -204,6 +211,16 @@ export const agentMachine = setup({
       on: {
         accepted: { target: 'streaming', actions: 'accept' },
         queued: 'inLine',
+        reached: { guard: 'isFirstAttempt', target: 'greeting' },
+        lost: 'backingOff',
+        stop: 'stopped',
+      },
+    },
+    greeting: {
+      description: 'Waits for a broker that has taken the connection, and may be busy.',
+      after: { greetingTimeout: { target: 'backingOff', actions: 'disconnect' } },
+      on: {
+        accepted: { target: 'streaming', actions: 'accept' },
         lost: 'backingOff',
         stop: 'stopped',
       },

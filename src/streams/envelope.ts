@@ -165,6 +165,8 @@ export interface BrokerHeartbeat {
   readonly commits: readonly LogIndex[];
   /** True if the sender's disk has no space for proposals, so it should not lead. */
   readonly isFull?: boolean | undefined;
+  /** True if the sender has lately paused much, so it should be given no group. */
+  readonly isUnfit?: boolean | undefined;
   /**
    * The newest heartbeat from the receiver; null if there was none. `refused` has the groups in which the sender does not follow the
    * receiver.

@@ -30,20 +30,24 @@ function createTurns(clock: TurnClock): Turns {
   const waiting: (() => void)[] = [];
   const starting: (() => void)[] = [];
   let beganAt: Millis | null = null;
+  /** The time that work gets at least, because the last turn was long. */
+  let busyMs: Millis = 0;
 
   function begin(): Millis {
+    const at = clock.monotonic();
     clock.defer(() => {
       const resume = waiting.shift();
       beganAt = resume === undefined && starting.length === 0 ? null : begin();
+      busyMs = Math.min(limits.queries.busyTurnMs, limits.queries.busyShare * ((beganAt ?? at) - at));
       for (const start of starting.splice(0, limits.queries.startsPerTurn)) start();
       resume?.();
     });
-    return clock.monotonic();
+    return at;
   }
 
   function after(usedMs: Millis, line: (() => void)[]): Promise<void> | null {
     beganAt ??= begin();
-    return clock.monotonic() < beganAt + usedMs ? null : new Promise((resolve) => line.push(resolve));
+    return clock.monotonic() < beganAt + Math.max(usedMs, busyMs) ? null : new Promise((resolve) => line.push(resolve));
   }
 
   return {

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { connect, type Settings } from 'node:http2';
 import { createConnection, createServer, type Socket } from 'node:net';
 import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { Client, credentials, type ServiceError, status } from '@grpc/grpc-js';
 import { firstValueFrom, map, type Observable } from 'rxjs';
 import { suite } from 'uvu';
@@ -12,14 +13,18 @@ import { createGrpcPeers, type GrpcPeers } from '../../src/actors/transports/grp
 import { faultyClient } from '../../src/actors/faults/faulty-client.ts';
 import { createLinkFaults } from '../../src/actors/faults/link-faults.ts';
 import { createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
-import { healthDefinition } from '../../src/actors/transports/grpc/grpc-definitions.ts';
+import { isNative } from '../../src/actors/stores/native-functions.ts';
+import { noCredentials } from '../../src/actors/transports/credentials.ts';
+import { acceptMany } from '../../src/actors/transports/grpc/accept-many.ts';
+import { dialStream } from '../../src/actors/transports/grpc/grpc-wire.ts';
+import { healthDefinition, raftDefinition } from '../../src/actors/transports/grpc/grpc-definitions.ts';
 import { type GrpcServer, startGrpcServer } from '../../src/actors/transports/grpc/grpc-server.ts';
 import { createGrpcSnapshots, type GrpcSnapshots } from '../../src/actors/transports/grpc/grpc-snapshots.ts';
 import type { AdminService } from '../../src/actors/api/admin-service.ts';
 import type { MonitorService } from '../../src/actors/api/monitor-service.ts';
 import { VedetteError } from '../../src/core/errors.ts';
 import { limits } from '../../src/core/limits.ts';
-import { grpc } from '../../src/core/proto.ts';
+import { grpc, type vedette } from '../../src/core/proto.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { createClockView } from '../../src/streams/clock-view.ts';
 import type { PeerMessage } from '../../src/streams/envelope.ts';
@@ -63,6 +68,10 @@ async function cableTo(port: number) {
     cut: () => {
       for (const socket of sockets) socket.destroy();
     },
+    connections: () => [...sockets].filter(({ destroyed }) => !destroyed).length / 2,
+    /** The bytes that the dialler has sent on its second connection. */
+    secondBytes: () => [...sockets][2]?.bytesRead ?? 0,
+    cutOne: (number: number) => [...sockets][2 * number]?.destroy(),
     close: () => server.close(),
   };
 }
@@ -88,6 +97,7 @@ async function connected<Message>(
   return {
     a,
     b,
+    cable,
     breakLink: cable.cut,
     close: () =>
       new Promise<void>((done) => {
@@ -109,11 +119,34 @@ function connectedPeers() {
 }
 
 // Messages of this kind are never joined.
-wireContract<PeerMessage>('gRPC', connectedPeers, {
-  message: (count) => ({ kind: 'sessions', count }),
-  value: (message) => (message.kind === 'sessions' ? message.count : -1),
+const counts = {
+  message: (count: number): PeerMessage => ({ kind: 'sessions', count }),
+  value: (message: PeerMessage) => (message.kind === 'sessions' ? message.count : -1),
   until,
-}).run();
+};
+
+/** Both ends talk until the second connection is in use. No message may be lost or pass another one meanwhile. */
+async function connectedTwice() {
+  const link = await connectedPeers();
+  const ends = [link.a, link.b].map(({ inbox, outbox }) => {
+    const got: number[] = [];
+    return { outbox, got, reading: inbox.subscribe((message) => got.push(counts.value(message))) };
+  });
+  const sent: number[] = [];
+  for (; link.cable.secondBytes() < 2_000; await new Promise(setImmediate)) {
+    for (const { outbox } of ends) outbox.next(counts.message(sent.length));
+    sent.push(sent.length);
+  }
+  for (const { got, reading } of ends) {
+    await until('all have arrived', () => got.length === sent.length);
+    assert.equal(got, sent);
+    reading.unsubscribe();
+  }
+  return link;
+}
+
+wireContract('gRPC', connectedPeers, counts).run();
+wireContract('gRPC, with a connection for each direction', connectedTwice, counts).run();
 
 wireContract<SnapshotMessage>(
   'gRPC, snapshots',
@@ -197,6 +230,48 @@ server('a broker that sends many messages in each turn of its event loop builds 
   await close();
   assert.ok(arrived > 0.8 * sent, `only ${arrived} of ${sent} had arrived`);
   assert.ok(ids.every((id, at) => id === at + 1));
+});
+
+for (const number of [0, 1])
+  server(`a link ends at both brokers, and leaves nothing open, if its connection ${number + 1} breaks`, async () => {
+    const { a, b, cable, close } = await connectedTwice();
+    let ended = 0;
+    for (const { inbox } of [a, b]) inbox.subscribe({ error: () => ended++, complete: () => ended++ });
+    cable.cutOne(number);
+    await until('both have noticed', () => ended === 2);
+    await until('the other connection is closed', () => cable.connections() === 0);
+    await close();
+  });
+
+server('a broker of an earlier release gets each frame in a message of its own', async () => {
+  const peers = createGrpcPeers('b' as BrokerId);
+  const address = `127.0.0.1:${(await freePortBase(1)) + 1}`;
+  const begun = await startGrpcServer({ address, service, admin, peers });
+  const { stream, closed } = dialStream(address, noCredentials, raftDefinition.Peer);
+  const { outbox } = (await firstValueFrom(peers.accepted)).wire;
+  const got: unknown[] = [];
+  stream.on('data', (frame: vedette.v1.PeerFrame) => got.push(frame.sessions?.count));
+  const sent = [1, 2, 3, 4, 5, 6];
+  for (const count of sent) outbox.next(counts.message(count));
+  await until('all have arrived', () => got.length === sent.length);
+  assert.equal(got, sent);
+  await once(stream.end(), 'status');
+  closed();
+  await new Promise<void>((done) => begun.stop(done));
+});
+
+server('connections that wait are accepted in one turn of the event loop', async () => {
+  if (!isNative || process.platform !== 'linux') return;
+  let accepted = 0;
+  const listener = createServer((socket) => socket.end(String(++accepted)));
+  acceptMany(listener);
+  await once(listener.listen(0, '127.0.0.1'), 'listening');
+  const { port } = listener.address() as AddressInfo;
+  const answers = Array.from({ length: 10 }, () => text(createConnection(port, '127.0.0.1')));
+  await once(listener, 'connection');
+  assert.is(accepted, 10);
+  assert.is(new Set(await Promise.all(answers)).size, 10);
+  listener.close();
 });
 
 server('two brokers that send each other more than their sockets hold both keep reading', async () => {

@@ -73,6 +73,39 @@ test('one overloaded broker of three is named, and does not hide a dead host', a
   alive.agent.stop();
 });
 
+const ledBy = (cluster: World, id: BrokerId) =>
+  cluster.broker(id).groups.filter(({ status }) => status.role === 'leader').length;
+
+test('a leader that keeps stalling hands its groups over, and gets none back while it stalls', async () => {
+  const { cluster, first } = await withReceiver(3);
+  await cluster.advance(3_000);
+  const bad = cluster.broker(first).shards.get(0)?.raft.status.leader as BrokerId;
+  // Simulated brokers send no pulses. So the stalls grow slowly, and the others learn to bear them.
+  for (const stallMs of [150, 200, 260, 330]) await stall(cluster, bad, stallMs, 30, 3);
+  assert.ok(ledBy(cluster, bad) > 0);
+  await stall(cluster, bad, 420, 30, 15);
+  assert.is(ledBy(cluster, bad), 0);
+  assert.match(cluster.warnings.join('\n'), /hands shard\S+ over to \S+ because \S+ keeps stalling/);
+  const { term } = cluster.broker(first).shards.get(0)?.raft.status ?? {};
+  await stall(cluster, bad, 420, 30, 150);
+  assert.is(cluster.broker(first).shards.get(0)?.raft.status.term, term);
+});
+
+test('if all brokers keep stalling, no leader changes, even if one is silent for seconds', async () => {
+  const { cluster, first } = await withReceiver(3);
+  await cluster.advance(3_000);
+  const terms = () => cluster.broker(first).groups.map(({ status }) => status.term);
+  const before = terms();
+  for (let round = 0; round < 15; round++) {
+    for (const id of cluster.ids) cluster.pause(id);
+    await cluster.advance(700);
+    for (const id of cluster.ids) cluster.resume(id);
+    await cluster.advance(30);
+  }
+  for (const id of cluster.ids) await stall(cluster, id, 3_000, 100);
+  assert.equal(terms(), before);
+});
+
 test('an overload does not hide for long that the quorum is lost', async () => {
   const { cluster, fired, first } = await withReceiver(3);
   await stall(cluster, first, 2_500, 100, 20);

@@ -53,6 +53,7 @@ function world(wanted: BrokerId[][]) {
   const mover = createShardMover({
     say: (message) => void said.push(message),
     isLagging: () => false,
+    isFit: () => true,
     self: a,
     shards,
     layouts: {

@@ -186,9 +186,9 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
     const address = candidates.next();
     const hasRefused = attempts.begin(address);
     const wire = ports.clients(address).reportMetrics(() => {
-      if (!hasRefused || session?.wire !== wire) return;
-      attempts.queued();
-      machine.send({ type: 'queued', at: clock.monotonic() });
+      if (session?.wire !== wire) return;
+      if (hasRefused) attempts.queued();
+      machine.send({ type: hasRefused ? 'queued' : 'reached', at: clock.monotonic() });
     });
     const lost = (reason: string, error?: VedetteError) => {
       if (session?.wire !== wire) return;

@@ -17,6 +17,7 @@ import type { ShardReplicas } from '../shard/placement/shard-replicas.ts';
 import type { ShardLeaders } from '../shard/placement/shard-leaders.ts';
 import { createShardMover } from '../shard/placement/shard-mover.ts';
 import type { BrokerPorts } from './broker.ts';
+import { handOverWhenStalling } from './stalling-leader.ts';
 import type { Directory } from '../shard/directory.ts';
 
 export interface ClusterUpkeepPorts extends Pick<ClusterWatchPorts, 'storageProblems'> {
@@ -83,9 +84,11 @@ export function startClusterUpkeep({ broker, control, peers, leads, ...ports }: 
     isLayoutShared: () => leads.isLayoutShared(),
     loads: () => leads.loads(),
     isLagging: ports.isLagging,
+    isFit: raft.fitness.isFit,
     hasHistory: (shard, replica) => history?.hasHistory(shard, replica) ?? true,
   });
   stops.add(mover);
+  stops.add(handOverWhenStalling({ ...common, raft, warn }));
 
   return { removed: (reason) => membership.removed(reason) };
 }

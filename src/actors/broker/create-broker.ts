@@ -229,6 +229,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     clock,
     leaderOf,
     roundTripMs: raft.roundTripMs,
+    fitness: raft.fitness,
     handle: createRequestHandler({
       self: id,
       control,
@@ -332,7 +333,6 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     random: random.fork('admin'),
   });
   stops.add(admin);
-
   const clients = createControlClients({
     broker: ports,
     stops,

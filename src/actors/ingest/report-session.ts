@@ -304,7 +304,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
       waitingBytes -= first.bytes;
       ports.addWaitingBytes(-first.bytes);
       ports.acked(first.rows, tookMs);
-      seat?.acknowledged(isLarge(first));
+      seat?.acknowledged(isLarge(first), first.bytes);
       for (const rejection of first.rejections) rejections.push(rejection);
       for (const id of first.unknownSchemas) unknownSchemas.add(id);
       ackedBatches++;

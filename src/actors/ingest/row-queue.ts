@@ -27,7 +27,7 @@ interface Job {
   readonly work: () => void;
 }
 
-const { turnMs, longTurnMs, waitingBytesMax } = limits.rowQueue;
+const { turnMs, longTurnMs, busyShare, busyTurnMs, waitingBytesMax } = limits.rowQueue;
 
 export function createRowQueue(clock: Clock): RowQueue {
   /** In reverse order: the next job is the last element. */
@@ -47,7 +47,8 @@ export function createRowQueue(clock: Clock): RowQueue {
   function run(): void {
     doing('ingest');
     const began = clock.monotonic();
-    const until = began + Math.max(turnMs, Math.min(longTurnMs, began - scheduledAt));
+    const restMs = began - scheduledAt;
+    const until = began + Math.max(turnMs, Math.min(longTurnMs, restMs), Math.min(busyTurnMs, busyShare * restMs));
     while (urgent.length > 0 && clock.monotonic() < until) urgent.shift()?.();
     for (let job = takeNext(); job !== undefined; job = takeNext()) {
       waitingBytes -= job.bytes;

@@ -15,7 +15,10 @@ import { limits } from '../../core/limits.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Random } from '../../streams/random.ts';
 
-const { placesMin, placesShareMin, unusedTurnMs, turnMaxMs, strainedTimes, slowTurnMs, lateMs } = limits.pacing;
+const { placesMin, placesShareMin, placesBytesMax, unusedTurnMs, turnMaxMs, strainedTimes, slowTurnMs, lateMs } =
+  limits.pacing;
+/** The weight of each batch in the mean size. */
+const NEWEST_WEIGHT = 0.02;
 const SHRINK = 0.7;
 const GROW = 1.1;
 /** With fewer turns than this in progress, an agent gets its usual window for its turn. */
@@ -38,7 +41,7 @@ export interface Seat {
   heldMs(): Millis;
   arrived(): void;
   /** The oldest batch is acknowledged. @param hasMore true if it was so large that the agent is catching up. */
-  acknowledged(hasMore: boolean): void;
+  acknowledged(hasMore: boolean, bytes: number): void;
   leave(): void;
 }
 
@@ -63,6 +66,8 @@ export class Turns {
   /** Those with unacknowledged batches. */
   readonly #sending = new Set<Agent>();
   #placesMax: number = placesMin;
+  /** The mean size of recent batches. They grow with the time that agents wait. */
+  #batchBytes = 0;
   /** True while turns are slow for all agents, and not only for those of one shard. */
   #isStuck = false;
   #quickAt: Millis = Number.NEGATIVE_INFINITY;
@@ -85,7 +90,10 @@ export class Turns {
       window: (usual) => Math.min(usual, agent.windowMax),
       heldMs: () => Math.max(agent.lastHeldMs, agent.windowMax === 0 ? this.#now() - agent.heldSince : 0),
       arrived: () => this.#arrived(agent),
-      acknowledged: (hasMore) => this.#acknowledged(agent, hasMore),
+      acknowledged: (hasMore, bytes) => {
+        this.#batchBytes += NEWEST_WEIGHT * (bytes - this.#batchBytes);
+        this.#acknowledged(agent, hasMore);
+      },
       leave: () => {
         agent.rest?.cancel();
         for (const set of [this.#all, this.#line, this.#places, this.#sending]) set.delete(agent);
@@ -149,6 +157,7 @@ export class Turns {
     } else if (this.#line.size > 0 && (quick > 0 || this.countLate() === 0)) this.#placesMax *= GROW;
     const agents = this.#all.size;
     this.#placesMax = Math.max(placesMin, placesShareMin * agents, Math.min(this.#placesMax, agents));
+    if (isStrained) this.#placesMax = Math.min(this.#placesMax, placesBytesMax / this.#batchBytes);
     this.#serve();
   }
 

@@ -38,6 +38,17 @@ import { alignedDelay } from '../../streams/repeat.ts';
 import type { PeerState, RaftGroup } from '../raft/raft-group.ts';
 import { createProcessPauses } from './process-pauses.ts';
 import { createRoundTrip, type RoundTrip } from './round-trip.ts';
+import { Slowness } from './slowness.ts';
+
+/** What the pauses of the brokers say about them (slowness.ts). */
+export interface Fitness {
+  /** True if this broker keeps stalling. */
+  readonly isStalling: () => boolean;
+  /** True if another broker is heard, and may be given groups. */
+  readonly isFit: (peer: BrokerId) => boolean;
+  /** Silences of this length count as normal, because this broker is behind; 0 if it is not. */
+  readonly patienceMs: () => Millis;
+}
 
 export interface BrokerHeartbeats {
   /** Call this when the stream to a peer has opened. */
@@ -51,6 +62,7 @@ export interface BrokerHeartbeats {
   roundTripMs(): Millis;
   /** True if a peer is heard, and says that its disk is full. */
   isFull(peer: BrokerId): boolean;
+  readonly fitness: Fitness;
   stop(): void;
 }
 
@@ -92,6 +104,7 @@ interface Link {
   roundTrip: RoundTrip;
   // The heartbeats from the peer.
   isFull: boolean;
+  isUnfit: boolean;
   peerRunId: number;
   seq: number;
   heardVersion: number;
@@ -128,6 +141,7 @@ const newLink = (heartbeatMs: Millis): Link => ({
   answeredSeq: 0,
   roundTrip: createRoundTrip(heartbeatMs),
   isFull: false,
+  isUnfit: false,
   ...nothingHeard(),
   detector: newDetector,
 });
@@ -151,10 +165,44 @@ function notePulse(link: Link | undefined, at: Millis): void {
 const pulsedSilenceMs = ({ pulseAt, heardAt }: Link, electionMinMs: Millis): Millis =>
   pulseAt > heardAt ? electionMinMs + pulseAt - heardAt : 0;
 
+/** Brings the list of the groups that this broker leads up to date. @returns the commit index of each. */
+function updateList(link: Link, peer: BrokerId, groups: BrokerHeartbeatsPorts['groups']): LogIndex[] {
+  const ledGroups: LedGroup[] = [];
+  const commits: LogIndex[] = [];
+  for (const [group, member] of groups) {
+    const claim = member.claimTo(peer);
+    if (claim === null) continue;
+    ledGroups.push({ group, term: claim.term });
+    commits.push(claim.commit);
+  }
+  if (!areEqual(ledGroups, link.ledGroups)) {
+    link.ledGroups = ledGroups;
+    link.version++;
+  }
+  return commits;
+}
+
+function fitnessOf(
+  slowness: Slowness,
+  links: ReadonlyMap<BrokerId, Link>,
+  { clock, patienceMs }: BrokerHeartbeatsPorts,
+): Fitness {
+  return {
+    isStalling: () => slowness.isStalling(clock.monotonic()),
+    isFit(peer) {
+      const link = links.get(peer);
+      return link !== undefined && !link.silent && !link.isUnfit;
+    },
+    patienceMs: () => (slowness.isSlow(clock.monotonic()) ? limits.pacing.patienceMs : (patienceMs?.() ?? 0)),
+  };
+}
+
 export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHeartbeats {
   const { self, groups, clock, heartbeatMs, electionMinMs, electionMaxMs } = ports;
   const links = new Map<BrokerId, Link>();
   const pauses = createProcessPauses(heartbeatMs / 2);
+  const slowness = new Slowness();
+  const fitness = fitnessOf(slowness, links, ports);
   const runId = ports.random.integer(1, RUN_ID_MAX);
   const sentAt = new Float64Array(REMEMBERED);
   /** The other brokers at the last tick. */
@@ -172,10 +220,12 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
   function tick(): void {
     const at = clock.monotonic();
     const pausedMs = pauses.ticked(dueAt, at);
+    slowness.paused(pausedMs, at);
+    const patienceMs = fitness.patienceMs();
     const wait = nextWait();
     dueAt = at + wait;
     timer = clock.after(wait, tick);
-    let longestNormalSilenceMs = 0;
+    let longestNormalSilenceMs = links.size === 0 ? patienceMs : 0;
     longestRoundTripMs = 0;
     for (const [peer, link] of links) {
       if (!link.silent && isSilent(link, at)) fallSilent(peer, link);
@@ -188,6 +238,8 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
       group.beat({
         confirmation: (peer, term) => confirmation(peer, group.id, term, at),
         pausedMs,
+        pausedSince: (since) => pauses.within(since, at, dueAt),
+        isBehind: patienceMs > 0,
         normalSilenceMs: longestNormalSilenceMs,
         peers,
       });
@@ -209,7 +261,7 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
     const link = links.get(peer);
     if (link === undefined) return 0;
     const learnedMs = normalSilenceMs(link.detector, at) + roundTripTo(peer);
-    return link.open ? Math.max(learnedMs, ports.patienceMs?.() ?? 0, pulsedSilenceMs(link, electionMinMs)) : learnedMs;
+    return link.open ? Math.max(learnedMs, fitness.patienceMs(), pulsedSilenceMs(link, electionMinMs)) : learnedMs;
   }
 
   /** The broker whose timing this one follows; null for none. */
@@ -222,27 +274,17 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
   // ---------------------------------------------------------------- sending
 
   function heartbeatFor(peer: BrokerId, link: Link): BrokerHeartbeat {
-    const ledGroups: LedGroup[] = [];
-    const commits: LogIndex[] = [];
-    for (const [group, member] of groups) {
-      const claim = member.claimTo(peer);
-      if (claim === null) continue;
-      ledGroups.push({ group, term: claim.term });
-      commits.push(claim.commit);
-    }
-    if (!areEqual(ledGroups, link.ledGroups)) {
-      link.ledGroups = ledGroups;
-      link.version++;
-    }
+    const commits = updateList(link, peer, groups);
     const { version, acknowledged } = link;
     return {
       kind: 'brokerHeartbeat',
       runId,
       seq,
       version,
-      ledGroups: acknowledged === version ? null : ledGroups,
+      ledGroups: acknowledged === version ? null : link.ledGroups,
       commits,
       ...(ports.isFull?.() === true ? { isFull: true } : {}),
+      ...(slowness.isUnfit(clock.monotonic()) ? { isUnfit: true } : {}),
       ack:
         link.peerRunId === 0
           ? null
@@ -279,6 +321,7 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
     noteArrival(link, at);
     link.seq = heartbeat.seq;
     link.isFull = heartbeat.isFull === true;
+    link.isUnfit = heartbeat.isUnfit === true;
     if (heartbeat.ledGroups !== null) {
       link.heardVersion = heartbeat.version;
       link.heardGroups = heartbeat.ledGroups;
@@ -362,6 +405,7 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
       for (const [group, term] of link.heardTerms) groups.get(group)?.linkSilent(peer, term, until);
     },
     receive,
+    fitness,
     notePulse: (from) => notePulse(links.get(from), clock.monotonic()),
     linkState(leader, group, term, heardAt) {
       const at = clock.monotonic();

@@ -15,7 +15,7 @@ import type { RaftGroupOptions } from '../raft/options.ts';
 import { createRaftGroup } from '../raft/create-raft-group.ts';
 import type { SnapshotPorts } from '../raft/snapshots/group-snapshots.ts';
 import type { LogStore } from '../stores/log-store.ts';
-import { type BrokerHeartbeatsPorts, createBrokerHeartbeats } from './broker-heartbeats.ts';
+import { type BrokerHeartbeatsPorts, createBrokerHeartbeats, type Fitness } from './broker-heartbeats.ts';
 import type { FromPeer } from './peer-messages.ts';
 
 export interface RaftGroups {
@@ -29,6 +29,7 @@ export interface RaftGroups {
   readonly roundTripMs: () => Millis;
   /** True if the disk of a broker has no space for proposals, as far as this broker knows. */
   readonly isDiskFull: (broker: BrokerId) => boolean;
+  readonly fitness: Fitness;
   /** Stops the routing and the heartbeats, but not the groups. */
   stop(): void;
 }
@@ -74,12 +75,7 @@ function numberOf(message: RaftMessage): number {
   }
 }
 
-export function createRaftGroups(ports: RaftGroupsPorts): RaftGroups {
-  const { self, clock, random, log, inspector, options, failed } = ports;
-  const groups = new Map<GroupId, RaftGroup>();
-  /** The number of times that this broker has created a member of each group. Each member gets its own random numbers. */
-  const creations = new Map<GroupId, number>();
-
+function inspectorViews({ inspector, clock }: RaftGroupsPorts) {
   function showMessage(end: SeenMessage['end'], { group, message }: RaftEnvelope): void {
     const { messages } = inspector;
     if (group !== 'control' || !(messages.seen.observed || isVote(message))) return;
@@ -92,6 +88,16 @@ export function createRaftGroups(ports: RaftGroupsPorts): RaftGroups {
     if (seen.observed) seen.next({ end, from, to, type: 'heartbeat', term: 0, number: seq, at: clock.now() });
   }
 
+  return { showMessage, showHeartbeat };
+}
+
+export function createRaftGroups(ports: RaftGroupsPorts): RaftGroups {
+  const { self, clock, random, log, inspector, options, failed } = ports;
+  const groups = new Map<GroupId, RaftGroup>();
+  /** The number of times that this broker has created a member of each group. Each member gets its own random numbers. */
+  const creations = new Map<GroupId, number>();
+
+  const { showMessage, showHeartbeat } = inspectorViews(ports);
   const heartbeats = createBrokerHeartbeats({
     self,
     groups,
@@ -168,6 +174,7 @@ export function createRaftGroups(ports: RaftGroupsPorts): RaftGroups {
       heartbeats.closed(peer);
       for (const group of groups.values()) group.peerClosed(peer);
     },
+    fitness: heartbeats.fitness,
     roundTripMs: () => heartbeats.roundTripMs(),
     isDiskFull: (broker) => (broker === self ? log.full : heartbeats.isFull(broker)),
     stop() {

@@ -8,7 +8,8 @@
 //   2. `notDone` means that the request will never be carried out. If a request may have arrived, but got no response, its outcome is `unknown`.
 //   3. A response is sent only on the stream of its request. On a later stream it could be taken for the response to another request,
 //      because a restarted process starts with the same ids.
-//   4. On slow links, a request gets more time than its caller asked for (`REQUEST_ROUND_TRIPS`).
+//   4. On slow links, a request gets more time than its caller asked for (`REQUEST_ROUND_TRIPS`). So do rows while this broker is
+//      behind: they are most likely still on their way, and their caller would send them again.
 import type { ControlResult } from '../../core/control/control-sessions.ts';
 import { type BrokerId, type GroupId, type Millis, shardGroup } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -16,6 +17,7 @@ import { notDone } from '../../core/outcome.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { RequestMessage, RpcMessage, RpcOutcome, RpcRequest } from '../../streams/envelope.ts';
 import { createPending } from '../../streams/pending.ts';
+import type { Fitness } from './broker-heartbeats.ts';
 import type { Peers } from './peers.ts';
 import { isLinked, relayTo } from './relay.ts';
 
@@ -40,6 +42,7 @@ export interface RpcPorts {
   readonly handle: Handler;
   /** The longest round trip to another broker. Default: 0. */
   readonly roundTripMs?: () => Millis;
+  readonly fitness?: Pick<Fitness, 'patienceMs'>;
 }
 
 const { requestsMax, rowRequestsMax } = limits.peers;
@@ -47,7 +50,7 @@ const { requestsMax, rowRequestsMax } = limits.peers;
 /** One to the leader, one from there to a quorum, and one for a relay or a message that is sent again. */
 export const REQUEST_ROUND_TRIPS = 3;
 
-export function createRpc({ self, peers, clock, leaderOf, handle, roundTripMs = () => 0 }: RpcPorts): Rpc {
+export function createRpc({ self, peers, clock, leaderOf, handle, fitness, roundTripMs = () => 0 }: RpcPorts): Rpc {
   const pending = createPending<ControlResult>(clock);
   const sentRequests = new Map<number, { readonly via: BrokerId; readonly settle: Done }>();
   /** The number of streams to each peer that have ended. This number identifies the current stream. */
@@ -84,7 +87,9 @@ export function createRpc({ self, peers, clock, leaderOf, handle, roundTripMs = 
 
   return {
     ask(to, request, usualTimeoutMs, done) {
-      const timeoutMs = usualTimeoutMs + REQUEST_ROUND_TRIPS * roundTripMs();
+      const isPatient = request.what === 'rows' && (fitness?.patienceMs() ?? 0) > 0;
+      const patienceMs = isPatient ? limits.pacing.repeatAfterMs : 0;
+      const timeoutMs = usualTimeoutMs + patienceMs + REQUEST_ROUND_TRIPS * roundTripMs();
       if (stopped) return refuse(done, 'UNAVAILABLE', `${self} is stopping`);
       if (to === self) return clock.defer(() => handle(request, timeoutMs, done));
       if (to !== null && isLinked(peers.views, to)) return send(to, request, false, timeoutMs, done);

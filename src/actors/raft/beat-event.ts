@@ -15,7 +15,7 @@ export function beatEvent(
   if (links === undefined) return { type: 'beat', diskPendingMs: busyMs, at };
   const { pausedMs, normalSilenceMs } = links;
   // A paused process cannot see that its write has ended.
-  const diskPendingMs = Math.max(0, busyMs - pausedMs);
+  const diskPendingMs = busyMs === 0 ? 0 : Math.max(0, busyMs - (links.pausedSince?.(at - busyMs) ?? pausedMs));
   let isQuiet =
     pausedMs === 0 &&
     leadership?.reads.length === 0 &&

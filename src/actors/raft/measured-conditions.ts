@@ -33,9 +33,13 @@ export function createMeasuredConditions(): MeasuredConditions {
       const rounded = (ms: Millis): Millis => ms - (ms % options.heartbeatMs);
       const roundTripMs = rounded(longestRoundTripMs(peers, links));
       const writeMs = rounded(usualWriteMs);
+      const isBehind = links?.isBehind === true;
       const isKnown =
-        roundTripMs === conditions.roundTripMs && writeMs === conditions.writeMs && isFull === conditions.isFull;
-      return isKnown ? null : { roundTripMs, writeMs, isFull };
+        roundTripMs === conditions.roundTripMs &&
+        writeMs === conditions.writeMs &&
+        isFull === conditions.isFull &&
+        isBehind === (conditions.isBehind === true);
+      return isKnown ? null : { roundTripMs, writeMs, isFull, ...(isBehind && { isBehind }) };
     },
   };
 }

@@ -94,6 +94,10 @@ export interface BeatLinks {
   readonly confirmation: (peer: BrokerId, term: Term) => Confirmation | null;
   /** The time for which this process was paused since the last beat. */
   readonly pausedMs: Millis;
+  /** The same since any recent time. */
+  readonly pausedSince?: (since: Millis) => Millis;
+  /** True if this broker is slow, or slows its agents. */
+  readonly isBehind?: boolean;
   /** Silences up to this long are normal at the moment. */
   readonly normalSilenceMs: Millis;
   /** If omitted, links count as quick, and leadership stays with a full disk. */

@@ -70,6 +70,7 @@ interface Addon {
   /** Missing on systems other than Linux. */
   writeDurably?: NativeWriteDurably;
   readCached?: (descriptor: number, into: Uint8Array, position: number) => boolean;
+  accept?: (descriptor: number) => number;
   listSockets?: NativeListSockets;
   isClockSynchronized?: () => boolean | undefined;
   kernelClock?: () => KernelClock | undefined;
@@ -142,6 +143,9 @@ export const nativeIsClockSynchronized = (): boolean | undefined => addon?.isClo
 
 /** See native/clock.cc. Undefined without the addon. */
 export const nativeKernelClock = (): KernelClock | undefined => addon?.kernelClock?.();
+
+/** See native/accept.cc. Without the addon it finds no connection, and Node.js accepts them one by one. */
+export const nativeAccept = (descriptor: number): number => addon?.accept?.(descriptor) ?? -1;
 
 /** See native/trim_memory.cc. Without the addon, free memory stays with the process, which uses it again. */
 export const trimMemory = (): void => addon?.trimMemory?.();

@@ -99,6 +99,21 @@ export const overload = {
   reportValidMs: 30_000,
 } as const;
 
+/** What a broker concludes from its own pauses (actors/peers/slowness.ts). */
+export const slowness = {
+  /** The time over which pauses are added up, and the fewest that count. */
+  spanMs: 5_000,
+  pausesMin: 3,
+  /** A broker is slow if pauses take this share of the time, and for `slowForMs` after that. It then has `pacing.patienceMs` with the others. */
+  slowShare: 0.3,
+  slowForMs: 15_000,
+  /** A broker is stalling if pauses of at least `stallMs` take this share of the time. It then hands its groups over. */
+  stallMs: 300,
+  stallingShare: 0.6,
+  /** A broker that has been stalling is given no group for this time. */
+  unfitForMs: 30_000,
+} as const;
+
 /** Links between brokers. */
 export const peers = {
   /** A broker whose process lives keeps its groups while its heartbeats are up to this late. After that, the usual timeout begins. */
@@ -132,6 +147,9 @@ export const peers = {
    * single larger message is sent alone.
    */
   frameBytes: 1 * MIB,
+  /** Frames that have waited are sent in one gRPC message, up to about this payload and this number. */
+  bundleBytes: 4 * MIB,
+  bundleFramesMax: 32,
   /** Payload bytes for one peer in one turn of the event loop. More are dropped and counted. They will be sent again. */
   outboxBytesMax: 32 * MIB,
   /** Frames and payload bytes that wait for a slow peer. At the limit, further Raft messages and rows are dropped. */

@@ -80,6 +80,9 @@ export const queries = {
   readsMax: 16,
   /** Processing time in one turn of the event loop, for all queries together. */
   turnMs: 5,
+  /** After a long turn, they get this share of its length instead, up to `busyTurnMs`. Otherwise they would starve in a busy broker. */
+  busyShare: 0.15,
+  busyTurnMs: 50,
   /** Small queries go on beyond `turnMs`, until the turn has taken this long. */
   longTurnMs: 25,
   /** So many of those that have waited begin in each turn. Each may take a few milliseconds. */

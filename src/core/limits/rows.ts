@@ -85,6 +85,9 @@ export const rowQueue = {
   turnMs: 4,
   /** If the rest of the turn took longer, rows get as much time as that, up to this. It is a tenth of the election timeout. */
   longTurnMs: 25,
+  /** In still longer turns, rows get this share of the rest, up to `busyTurnMs`. */
+  busyShare: 0.5,
+  busyTurnMs: 200,
   /** More are refused with RESOURCE_EXHAUSTED. */
   waitingBytesMax: 64 * MIB,
 } as const;
@@ -173,13 +176,17 @@ export const pacing = {
   /** A broker that has slowed its agents for this time counts as overloaded. After a restart it has caught up sooner. */
   overloadedAfterMs: 60_000,
   /**
-   * While a broker slows its agents, no leader is replaced for a shorter silence or a shorter write. Three brokers that share one busy core
-   * are silent for up to 3 s, and an election would only add to their work.
+   * While a broker is slow, or slows its agents, no leader is replaced for a shorter silence or a shorter write. Three brokers that share
+   * one busy core are silent for up to 3 s, and an election would only add to their work.
    */
   patienceMs: 5_000,
+  /** Such a broker also waits this much longer before it sends rows or entries again on a link that has stayed open. */
+  repeatAfterMs: 10_000,
   /** At least so many agents, and this share of all, may have their turn at a time. The number grows while turns are quick. */
   placesMin: 32,
   placesShareMin: 0.1,
+  /** While a broker waits for its processor, there are only so many places that the usual batches add up to this size. */
+  placesBytesMax: 4 * MIB,
   /** The number shrinks when most batches take longer than this. Two ticks are usual. */
   slowTurnMs: 1_000,
   /** A turn frees its place after the first time if no batch has arrived, and else after the second. */
@@ -193,6 +200,10 @@ export const pacing = {
   /** TLS handshakes begin at once up to this number, and after that one at each interval. A handshake costs about half of it. */
   handshakeBurst: 20,
   handshakeEveryMs: 5,
+  /** However long the turns of the event loop are, a handshake begins for each such time, up to `handshakeBurst` in a turn. */
+  busyHandshakeEveryMs: 40,
+  /** Connections that are accepted in one turn of the event loop. Without the native addon, it is one. */
+  acceptsPerTurn: 64,
   /** Connections that wait for their handshake. More are closed. */
   handshakesWaitingMax: 2_000,
 } as const;
@@ -234,7 +245,7 @@ export const agent = {
   processFilesMax: 4_096,
   /** The file of schemas is written anew when it is this much larger than twice the schemas that rows still need. */
   unusedSchemaBytesMax: 256 * KIB,
-  /** If a broker has not responded to the Hello by then, the agent tries the next one. After failures, it waits up to six times as long. */
+  /** If a broker has not responded to the Hello by then, the agent tries the next one. For a busy broker, it waits up to six times as long. */
   connectTimeoutMs: 2_000,
   /** If a broker acknowledges nothing for this time while batches wait, the agent tries the next one. */
   ackTimeoutMs: 2_000,

@@ -14,6 +14,8 @@ export interface Conditions {
   readonly writeMs: Millis;
   /** True if the disk has no space for proposals. */
   readonly isFull: boolean;
+  /** True if the broker has more work than it can do. A message without a reply is then most likely still on its way. */
+  readonly isBehind?: boolean;
 }
 
 export const GOOD_CONDITIONS: Conditions = { roundTripMs: 0, writeMs: 0, isFull: false };

@@ -34,6 +34,8 @@ export interface ShardMoverPorts {
   readonly loads: () => ReadonlyMap<BrokerId, number>;
   /** True if a broker is behind. A change of leader would then only add to its work, unless it balances the load. */
   readonly isLagging: () => boolean;
+  /** False if another broker has lately paused much. */
+  readonly isFit: (broker: BrokerId) => boolean;
   /** True if the broker has copied and verified the history files of the shard. */
   readonly hasHistory: (shard: ShardId, broker: BrokerId) => boolean;
   readonly clock: Clock;
@@ -73,7 +75,7 @@ export function createShardMover(ports: ShardMoverPorts): { stop(): void } {
       led.set(shard, { term, since: at });
       return false;
     }
-    const linked = to === undefined ? undefined : linkedSince.get(to);
+    const linked = to === undefined || !ports.isFit(to) ? undefined : linkedSince.get(to);
     return linked !== undefined && at - Math.max(ledSince.since, linked) >= forMs;
   }
 

@@ -11,7 +11,7 @@
 //   2. Rows that a query may be reading are not overwritten. Slabs and host numbers are reused only when every query that started before
 //      they were freed has ended.
 import { packedLengthMax } from '../../../core/compute/packed-chunk.ts';
-import { chunkLength } from '../../../core/compute/slab.ts';
+import { CHUNK_ROWS, chunkLength } from '../../../core/compute/slab.ts';
 import type { Schema } from '../../../core/frame.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { HOUR_MS, MINUTE_MS } from '../../../core/units.ts';
@@ -28,8 +28,11 @@ const SLACK_SLABS = 4;
 const PACKED_SPAN_MS = 2 * HOUR_MS;
 /** This share of the limit stays plain, for the newest rows. Hosts that report rarely need it to fill their chunks. */
 const PLAIN_SHARE = 1 / 4;
-/** A chunk that is not full is packed only after this time, because a few rows pack badly. */
+/** A chunk with few rows is packed only after this time, because they pack badly. */
 const FILL_MS = MINUTE_MS;
+/** It need not wait while recent chunks had this many rows on average. Late rows and changing schemas leave chunks that never fill. */
+const USUAL_ROWS_MIN = 12;
+const NEWEST_WEIGHT = 0.01;
 /** The plain bytes that are packed for one new chunk, in a few milliseconds. If the limit has shrunk by more, chunks are evicted. */
 const PACK_BYTES_MAX = 1024 * 1024;
 /** The units of work for evicting a chunk. Packing one takes a unit for each of its values. */
@@ -111,6 +114,8 @@ class Tier {
   readonly slabs = new Set<SlabInUse>();
   newest: SlabInUse | null = null;
   bytes = 0;
+  /** The mean rows of the chunks that have lately left. */
+  usualRows: number = CHUNK_ROWS;
   /** The slots before `#head` are empty. */
   #oldestFirst: (Chunk | undefined)[] = [];
   #head = 0;
@@ -125,7 +130,8 @@ class Tier {
   }
 
   /** Hides the oldest chunk from later reads. */
-  shift({ slab, header }: Chunk): void {
+  shift({ slab, header, rows }: Chunk): void {
+    this.usualRows += NEWEST_WEIGHT * (rows - this.usualRows);
     slab.head = header + 1;
     // The reference would keep the slab from being collected.
     this.#oldestFirst[this.#head++] = undefined;
@@ -139,6 +145,9 @@ class Tier {
     this.#head = 0;
   }
 }
+
+const packsWell = (chunk: Chunk, { usualRows }: Tier, time: Millis): boolean =>
+  Math.max(chunk.rows, usualRows) >= USUAL_ROWS_MIN || Math.abs(time - chunk.time(0)) > FILL_MS;
 
 /** @param limit returns the limit in bytes. If the limit shrinks, chunks are evicted as new rows arrive. */
 export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): WindowBudget {
@@ -208,7 +217,7 @@ export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): 
       const oldest = packed.oldest ?? next;
       if (oldest === newest) return;
       const isRecent = time - oldest.lastTime() <= PACKED_SPAN_MS;
-      const isComplete = next !== newest && (next.room === 0 || Math.abs(time - next.time(0)) > FILL_MS);
+      const isComplete = next !== newest && packsWell(next, plain, time);
       if (toPack > 0 && isRecent && isComplete && plain.bytes > PLAIN_SHARE * limitBytes) {
         toPack -= next.bytes;
         pack(next);

@@ -10,6 +10,7 @@ export function encodeBrokerHeartbeat({
   ledGroups,
   commits,
   isFull,
+  isUnfit,
   ack,
 }: BrokerHeartbeat): vedette.v1.IBrokerHeartbeat {
   return {
@@ -21,6 +22,7 @@ export function encodeBrokerHeartbeat({
     terms: (ledGroups ?? []).map(({ term }) => term),
     commits: [...commits],
     ...(isFull === true ? { full: true } : {}),
+    ...(isUnfit === true ? { unfit: true } : {}),
     heard:
       ack === null
         ? null
@@ -29,7 +31,7 @@ export function encodeBrokerHeartbeat({
 }
 
 export function decodeBrokerHeartbeat(heartbeat: vedette.v1.IBrokerHeartbeat): BrokerHeartbeat {
-  const { session, seq, version, listed, groups, terms, commits, full, heard } = heartbeat;
+  const { session, seq, version, listed, groups, terms, commits, full, unfit, heard } = heartbeat;
   return {
     kind: 'brokerHeartbeat',
     runId: session ?? 0,
@@ -41,6 +43,7 @@ export function decodeBrokerHeartbeat(heartbeat: vedette.v1.IBrokerHeartbeat): B
         : null,
     commits: commits ?? [],
     ...(full === true ? { isFull: true } : {}),
+    ...(unfit === true ? { isUnfit: true } : {}),
     ack: heard
       ? {
           runId: heard.session ?? 0,

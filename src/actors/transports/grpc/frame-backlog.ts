@@ -33,3 +33,12 @@ export function addToBacklog(backlog: Waiting[], message: PeerMessage, bytes: nu
   if (last === undefined || both === null) backlog.push({ message, bytes });
   else Object.assign(last, { message: both, bytes: last.bytes + bytes });
 }
+
+/** Removes and returns the frames for one gRPC message. */
+export function takeBundle(backlog: Waiting[]): Waiting[] {
+  const { bundleBytes, bundleFramesMax } = limits.peers;
+  let count = 0;
+  for (let bytes = 0; count < Math.min(backlog.length, bundleFramesMax) && bytes < bundleBytes; count++)
+    bytes += backlog[count]?.bytes ?? 0;
+  return backlog.splice(0, count);
+}

@@ -1,9 +1,9 @@
-// Connects brokers over gRPC, with one bidirectional stream for each pair.
+// Connects brokers over gRPC, with one link for each pair (peer-lanes.ts).
 //
 // grpc-js buffers messages that the stream cannot send yet. Above a limit, Raft messages and rows are dropped, so that a peer that does not
 // read cannot use up the memory. The senders retry both.
 import { lookup } from 'node:dns';
-import type { ClientDuplexStream, ServerDuplexStream } from '@grpc/grpc-js';
+import type { ServerDuplexStream } from '@grpc/grpc-js';
 import { type Observable, Subject } from 'rxjs';
 import type { BrokerId } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
@@ -13,19 +13,17 @@ import { entryBytes, type PeerMessage, rowBytes } from '../../../streams/envelop
 import type { Wire } from '../../../streams/wire.ts';
 import type { AcceptedPeer, PeerTransport } from '../../peers/peers.ts';
 import { type Credentials, noCredentials } from '../credentials.ts';
-import { addToBacklog, type Waiting } from './frame-backlog.ts';
-import { raftDefinition } from './grpc-definitions.ts';
-import { dialStream, wireOverStream } from './grpc-wire.ts';
+import { addToBacklog, takeBundle, type Waiting } from './frame-backlog.ts';
+import { wireOverStream } from './grpc-wire.ts';
 import { decodePeerMessage, encodePeerMessage } from './peer-codec.ts';
+import { acceptLanes, dialLanes, type Lanes, type PeerServerStream } from './peer-lanes.ts';
 
-type Frame = vedette.v1.IPeerFrame;
 type FullFrame = vedette.v1.PeerFrame;
-export type PeerServerStream = ServerDuplexStream<Frame, Frame>;
 export type PulseStream = ServerDuplexStream<vedette.v1.IPulse, vedette.v1.IPulse>;
 
 const { waitingFramesMax, waitingBytesMax } = limits.peers;
 
-/** Frames that grpc-js is given at a time. Further messages wait in a backlog, where they are joined. */
+/** Frames that grpc-js is given at a time, if the peer reads no bundles. Further messages wait in a backlog, where they are joined. */
 const WRITING_MAX = 3;
 const LOOKUP_AGAIN_MS = 10_000;
 
@@ -62,6 +60,7 @@ export function createGrpcPeers(self: BrokerId, credentials: Credentials = noCre
   /** The IP addresses of each address that was dialled. */
   const ips = new Map<string, readonly string[]>();
   const lookedUpLately = new Set<string>();
+  const lanesOf = acceptLanes();
   let dropped = 0;
 
   function noteDialled(address: string): void {
@@ -77,10 +76,7 @@ export function createGrpcPeers(self: BrokerId, credentials: Credentials = noCre
     });
   }
 
-  function wireOver(
-    stream: ClientDuplexStream<Frame, FullFrame> | PeerServerStream,
-    closed: () => void,
-  ): Wire<PeerMessage> {
+  function wireOver(lanes: Lanes): Wire<PeerMessage> {
     let peer: BrokerId | '' = '';
     /** The bytes in the backlog, and those that grpc-js is buffering. */
     let waitingBytes = 0;
@@ -88,20 +84,21 @@ export function createGrpcPeers(self: BrokerId, credentials: Credentials = noCre
     const backlog: Waiting[] = [];
 
     function writeNext(): void {
-      const next = writing < WRITING_MAX && stream.writable ? backlog.shift() : undefined;
-      if (next === undefined) return;
+      if (writing >= (lanes.mayBundle ? 1 : WRITING_MAX) || backlog.length === 0 || !lanes.out.writable) return;
+      const taken = lanes.mayBundle ? takeBundle(backlog) : backlog.splice(0, 1);
+      const bundle = taken.map(({ message }) => encodePeerMessage(message));
       writing++;
-      stream.write(encodePeerMessage(next.message), () => {
+      lanes.out.write((bundle.length === 1 && bundle[0]) || { bundle }, () => {
         writing--;
-        waitingBytes -= next.bytes;
+        for (const { bytes } of taken) waitingBytes -= bytes;
         writeNext();
       });
     }
 
-    return wireOverStream<PeerMessage, FullFrame>(stream, {
-      closed,
+    return wireOverStream<PeerMessage, FullFrame>(lanes, {
+      closed: () => lanes.release(),
       flush() {
-        for (const { message } of backlog.splice(0)) stream.write(encodePeerMessage(message));
+        for (const { message } of backlog.splice(0)) lanes.out.write(encodePeerMessage(message));
       },
       decode(frame) {
         const message = decodePeerMessage(frame, peer, self);
@@ -130,13 +127,13 @@ export function createGrpcPeers(self: BrokerId, credentials: Credentials = noCre
       return dropped;
     },
     accept(stream) {
-      accepted.next({ remoteAddress: stream.getPeer(), wire: wireOver(stream, () => {}) });
+      const lanes = lanesOf(stream);
+      if (lanes !== null) accepted.next({ remoteAddress: stream.getPeer(), wire: wireOver(lanes) });
     },
     isBroker: (ip) => [...ips.values()].some((known) => known.includes(ip.replace(/^::ffff:/, ''))),
     dial(address) {
       noteDialled(address);
-      const { stream, closed } = dialStream(address, credentials, raftDefinition.Peer);
-      return wireOver(stream, closed);
+      return wireOver(dialLanes(address, credentials));
     },
   };
 }

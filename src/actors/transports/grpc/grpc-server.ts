@@ -31,6 +31,7 @@ import { otlpAnswer } from '../../protocols/protocol-routes.ts';
 import type { Caller } from '../../api/caller.ts';
 import { accessOfCall, type Audit, type Gate, openGate } from '../access.ts';
 import { runTransportWork } from '../transport-work.ts';
+import { acceptMany } from './accept-many.ts';
 import { encodeAggregate } from './aggregate-codec.ts';
 import { adminAnswers, adminChanges } from './admin-codec.ts';
 import { type Certificates, disconnectOnNewAuthority, roleIn } from '../certificates.ts';
@@ -44,13 +45,14 @@ import {
   streamDefinition,
 } from './grpc-definitions.ts';
 import { createHealthService } from './grpc-health.ts';
-import type { GrpcPeers, PeerServerStream, PulseStream } from './grpc-peers.ts';
+import type { GrpcPeers, PulseStream } from './grpc-peers.ts';
 import { addReflection } from './grpc-reflection.ts';
 import { sizeChecks } from './grpc-sizes.ts';
 import type { GrpcSnapshots, SnapshotServerStream } from './grpc-snapshots.ts';
 import { toStatus } from './grpc-status.ts';
 import { widenWindows } from './grpc-windows.ts';
 import { spaceHandshakes } from './handshake-line.ts';
+import type { PeerServerStream } from './peer-lanes.ts';
 
 export interface GrpcServer {
   /** Sets the status of the health service. */
@@ -122,9 +124,11 @@ export async function startGrpcServer({
       if (error === null) {
         for (const http2 of http2ServersOf(server)) {
           widenWindows(http2);
-          if (certificates === null) continue;
-          disconnectOnNewAuthority(http2, certificates);
-          closeLines.push(spaceHandshakes(http2, peers.isBroker));
+          if (certificates !== null) {
+            disconnectOnNewAuthority(http2, certificates);
+            closeLines.push(spaceHandshakes(http2, peers.isBroker));
+          }
+          acceptMany(http2);
         }
         resolve();
       } else reject(cannotListen(address, 'grpc', error));

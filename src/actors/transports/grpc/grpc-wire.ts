@@ -81,6 +81,7 @@ export function dialStream<Request, FullRequest extends Request, Response, FullR
   address: string,
   credentials: Credentials,
   { path, requestSerialize, responseDeserialize }: Method<Request, FullRequest, Response, FullResponse>,
+  headers: Readonly<Record<string, string>> = {},
 ): { readonly stream: ClientDuplexStream<Request, FullResponse>; readonly closed: () => void } {
   // Each attempt has a new channel, so that the backoff of grpc-js does not delay it.
   const { client, metadata } = createGrpcClient(address, credentials, {
@@ -90,8 +91,10 @@ export function dialStream<Request, FullRequest extends Request, Response, FullR
     // Otherwise grpc-js reports a megabyte of messages as written while they still wait.
     'grpc.per_rpc_retry_buffer_size': 0,
   });
+  const sent = metadata();
+  for (const [name, value] of Object.entries(headers)) sent.set(name, value);
   return {
-    stream: client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, metadata()),
+    stream: client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, sent),
     // The channel is closed after a delay, because closing it drops messages that are still being sent.
     closed: () => void setTimeout(() => client.close(), LINGER_MS).unref(),
   };

@@ -8,7 +8,7 @@ import type { Server, Socket } from 'node:net';
 import { cached } from '../../../core/cached.ts';
 import { limits } from '../../../core/limits.ts';
 
-const { handshakeBurst, handshakeEveryMs, handshakesWaitingMax } = limits.pacing;
+const { handshakeBurst, handshakeEveryMs, busyHandshakeEveryMs, handshakesWaitingMax } = limits.pacing;
 
 /** Takes over the listeners for 'connection' that the server has now. @returns a function that closes the connections that wait. */
 export function spaceHandshakes(server: Server, isBroker: (ip: string) => boolean): () => void {
@@ -34,16 +34,20 @@ export function spaceHandshakes(server: Server, isBroker: (ip: string) => boolea
     return sockets.shift();
   }
 
-  /** A busy event loop runs timers late, so the line is slower when the broker has more to do. */
+  /** A busy event loop runs timers late, so the line is slower when the broker has more to do. But it keeps a least pace. */
   function tickLater(): void {
     if (isTicking || allowed >= handshakeBurst) return;
     isTicking = true;
+    const setAt = performance.now();
     setTimeout(() => {
       isTicking = false;
-      allowed++;
-      const socket = takeNext();
-      if (socket?.destroyed === false) begin(socket);
-      else if (socket !== undefined) allowed--;
+      const due = Math.min(handshakeBurst, Math.ceil((performance.now() - setAt) / busyHandshakeEveryMs));
+      for (let count = 0; count < due && allowed < handshakeBurst; count++) {
+        allowed++;
+        const socket = takeNext();
+        if (socket?.destroyed === false) begin(socket);
+        else if (socket !== undefined) allowed--;
+      }
       tickLater();
     }, handshakeEveryMs).unref();
   }

@@ -11,6 +11,7 @@ type Entry = vedette.v1.IRaftEntry;
 const { PeerFrame, RaftMessage } = vedette.v1;
 /** The field numbers of proto/vedette/v1/peer.proto with their wire types. */
 const RAFT = (3 << 3) | 2;
+const BUNDLE = (17 << 3) | 2;
 const MESSAGE = (1 << 3) | 2;
 /** Fields 1 to 3 of any message, if they are integers. */
 const NUMBER = { first: 1 << 3, second: 2 << 3, third: 3 << 3 } as const;
@@ -56,7 +57,15 @@ function planOf(message: Message): Plan {
   return { bytes, encoded: null, message, append, appendBytes };
 }
 
+function encodeBundled(frame: vedette.v1.IPeerFrame): Buffer[] {
+  const encoded = encodePeerFrame(frame);
+  const head = Buffer.allocUnsafe(varintBytes(BUNDLE) + varintBytes(encoded.length));
+  writeVarint(head, writeVarint(head, 0, BUNDLE), encoded.length);
+  return [head, encoded];
+}
+
 export function encodePeerFrame(frame: vedette.v1.IPeerFrame): Buffer {
+  if (frame.bundle?.length) return Buffer.concat(frame.bundle.flatMap(encodeBundled));
   const messages = frame.raft?.messages;
   if (!messages?.some(({ appendEntries }) => (appendEntries?.entries?.length ?? 0) > 0)) {
     const plain = PeerFrame.encode(frame).finish(true);
