@@ -25,6 +25,7 @@ interface Turns {
 const turnsByClock = new WeakMap<TurnClock, Turns>();
 /** The units for a yield itself, which passes through every generator above it. */
 const YIELD = 50;
+const { busyShare, busyTurnMs } = limits.queries;
 
 function createTurns(clock: TurnClock): Turns {
   const waiting: (() => void)[] = [];
@@ -38,7 +39,8 @@ function createTurns(clock: TurnClock): Turns {
     clock.defer(() => {
       const resume = waiting.shift();
       beganAt = resume === undefined && starting.length === 0 ? null : begin();
-      busyMs = Math.min(limits.queries.busyTurnMs, limits.queries.busyShare * ((beganAt ?? at) - at));
+      const lastMs = (beganAt ?? at) - at;
+      busyMs = lastMs < limits.overload.pauseMs ? 0 : Math.min(busyTurnMs, busyShare * lastMs);
       for (const start of starting.splice(0, limits.queries.startsPerTurn)) start();
       resume?.();
     });

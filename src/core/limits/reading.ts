@@ -80,7 +80,7 @@ export const queries = {
   readsMax: 16,
   /** Processing time in one turn of the event loop, for all queries together. */
   turnMs: 5,
-  /** After a long turn, they get this share of its length instead, up to `busyTurnMs`. Otherwise they would starve in a busy broker. */
+  /** After a turn that counts as a pause, they get this share of its length instead, up to `busyTurnMs`. Otherwise they would starve in a busy broker. */
   busyShare: 0.15,
   busyTurnMs: 50,
   /** Small queries go on beyond `turnMs`, until the turn has taken this long. */
