@@ -1,4 +1,4 @@
-// Three brokers on one core, and more agents than they can serve. The agents are those of `bench agents`.
+// Three brokers on one core, and more agents than they can serve.
 //
 //   vedette bench surge [--agents=3000] [--seconds=180] [--memory=512] [--shards=16] [--cores=0] [--peers] [--data=DIR] [--json]
 //
@@ -9,8 +9,9 @@ import { mkdirSync } from 'node:fs';
 import type { HostsAnswer } from '../src/actors/queries/fetch-hosts.ts';
 import { describeError } from '../src/core/errors.ts';
 import { createRealClock } from '../src/streams/real-clock.ts';
-import { type Cluster, startCluster } from './agents/cluster.ts';
+import { type Cluster, startCluster, UNCOUNTED_HOST } from './agents/cluster.ts';
 import { type BenchHost, createHosts } from './agents/hosts.ts';
+import { startLazyAgent } from './agents/lazy-agent.ts';
 import { Tally } from './agents/target.ts';
 import { createTls } from './agents/tls.ts';
 import { benchFlags } from './flags.ts';
@@ -21,7 +22,6 @@ import { usageOf } from './support/process-usage.ts';
 import { type Version, versionsToMeasure } from './support/versions.ts';
 
 const JOIN_EVERY_MS = 40;
-const SPREAD_MS = 1_000;
 const READ_EVERY_MS = 5_000;
 /** A rate is taken over this many readings, because agents that take turns are acknowledged in waves. */
 const RATE_READINGS = 6;
@@ -62,11 +62,12 @@ async function play(cluster: Cluster, hosts: readonly BenchHost[], tally: Tally)
   const began = now();
   const agents = [];
   for (const host of hosts) {
-    const waitMs = began + agents.length * JOIN_EVERY_MS - now();
-    if (waitMs > 0) await sleep(waitMs);
-    agents.push(cluster.connect(host, { ...clock, now: () => clock.now() - host.lateMs }, tally));
+    // One agent joins in a turn. After a burst of handshakes, the agents would time out on their own thread.
+    await sleep(Math.max(0, began + agents.length * JOIN_EVERY_MS - now()));
+    agents.push(cluster.connect(host, clock, tally));
   }
   const joined = readings.length;
+  const joinSeconds = (now() - began) / 1_000;
   return {
     agents,
     end() {
@@ -74,7 +75,13 @@ async function play(cluster: Cluster, hosts: readonly BenchHost[], tally: Tally)
       tally.isSampling = false;
       const best = Math.max(...ratesOf(readings));
       const held = rateBetween(readings[joined], readings.at(-1));
-      return { best, held, share: held / best, worstShare: Math.min(held, ...ratesOf(readings.slice(joined))) / best };
+      return {
+        joinSeconds,
+        best,
+        held,
+        share: held / best,
+        worstShare: Math.min(held, ...ratesOf(readings.slice(joined))) / best,
+      };
     },
   };
 }
@@ -115,15 +122,18 @@ async function offlineHosts(cluster: Cluster): Promise<Map<string, number> | nul
 async function measure({ name, directory }: Version): Promise<boolean> {
   const data = `${flags.directory}/${name}`;
   mkdirSync(data);
-  const options = { program: `${directory}/bin/vedette`, more: { memory: `${flags.memory}MiB` } };
+  const options = {
+    program: `${directory}/bin/vedette`,
+    agent: startLazyAgent,
+    more: { memory: `${flags.memory}MiB` },
+  };
   const cluster = await startCluster(data, tls, 3, flags.shards, options);
   confine(cluster.processes, flags.cores);
   const terms = async () => (await cluster.counts().catch(() => null))?.terms ?? Number.NaN;
   const termsBefore = await terms();
   const tally = new Tally();
-  const [doomed, ...hosts] = createHosts(flags.agents + 1, SPREAD_MS) as [BenchHost, ...BenchHost[]];
-  // It sends only heartbeats, so that it leaves no rows in doubt.
-  const doomedAgent = cluster.connect(doomed, clock, Object.assign(new Tally(), { isSampling: false }));
+  const [doomed, ...hosts] = createHosts(flags.agents + 1, 0) as [BenchHost, ...BenchHost[]];
+  const doomedAgent = cluster.connect({ ...doomed, id: UNCOUNTED_HOST }, clock, new Tally());
   const load = await play(cluster, hosts, tally);
   doomedAgent.stop();
   const diedAtMs = Date.now();
@@ -136,8 +146,8 @@ async function measure({ name, directory }: Version): Promise<boolean> {
   const loss = await findLoss(cluster, tally);
   const answers = (await Promise.all(lists)).filter((list) => list !== null);
   const offline = new Map(answers.flatMap((list) => [...list]));
-  const foundAtMs = offline.get(doomed.id);
-  offline.delete(doomed.id);
+  const foundAtMs = offline.get(UNCOUNTED_HOST);
+  offline.delete(UNCOUNTED_HOST);
   const figures = {
     ...rates,
     offered: hosts.reduce((sum, { seriesCount }) => sum + seriesCount, 0),
@@ -155,6 +165,7 @@ async function measure({ name, directory }: Version): Promise<boolean> {
 
   const line = (what: string, text: string) => report.heading(`  ${what}`, text);
   report.row(name, `${whole(rates.held)} of ${whole(figures.offered)} samples/s`, figures);
+  line('all agents have started', after(rates.joinSeconds));
   line('best rate', `${whole(rates.best)} samples/s`);
   line('share of it; in the worst 30 s', `${rates.share.toFixed(2)}; ${rates.worstShare.toFixed(2)}`);
   line('queries are whole', after(wholeSeconds));

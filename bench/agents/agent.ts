@@ -49,7 +49,7 @@ export function startAgent(host: BenchHost, clock: Clock, tally: Tally, access: 
   };
 }
 
-function countSessions(clients: ReporterPorts['clients'], tally: Tally): ReporterPorts['clients'] {
+export function countSessions(clients: ReporterPorts['clients'], tally: Tally): ReporterPorts['clients'] {
   let last: 'unanswered' | 'accepted' | 'redirected' = 'unanswered';
   let wasAnswered = false;
   const answered = ({ moveTo }: vedette.v1.ReportResponse) => {

@@ -4,6 +4,7 @@ import { createSecureContext } from 'node:tls';
 import { openEndMark } from '../../src/actors/stores/log/end-mark.ts';
 import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
 import { describeError } from '../../src/core/errors.ts';
+import type { HostId } from '../../src/core/ids.ts';
 import { sleep, start, stop } from '../support/children.ts';
 import { now } from '../support/figures.ts';
 import { startAgent } from './agent.ts';
@@ -14,6 +15,8 @@ const READY_WITHIN_MS = 60_000;
 const BALANCED_WITHIN_MS = 10_000;
 /** Each row has one sample of this metric. */
 const IN_EACH_ROW = 'system_uptime_seconds';
+/** The name for a host whose agent is killed, which leaves its last rows in doubt. */
+export const UNCOUNTED_HOST = 'doomed' as HostId;
 
 export const valuesOf = (metrics: string, name: string) =>
   Array.from(metrics.matchAll(new RegExp(`^${name}(\\{.*\\})? (\\S+)$`, 'gm')), ([, labels = '', value]) => ({
@@ -55,6 +58,7 @@ export interface ClusterOptions {
   readonly program?: string;
   /** Further flags of the brokers. */
   readonly more?: Readonly<Record<string, string>>;
+  readonly agent?: typeof startAgent;
   readonly env?: Readonly<Record<string, string>>;
 }
 
@@ -68,7 +72,7 @@ export async function startCluster(
   tls: Tls,
   count: number,
   shards: number,
-  { program = launcher, more = {}, env = {} }: ClusterOptions = {},
+  { program = launcher, more = {}, env = {}, agent = startAgent }: ClusterOptions = {},
 ): Promise<Cluster> {
   const ports = await freePorts(2 * count);
   const brokers = ports.slice(0, count).map((grpc, n) => ({
@@ -114,7 +118,7 @@ export async function startCluster(
   await whenBalanced(metrics);
 
   async function countRows({ beganAt }: Pick<Tally, 'beganAt'>): Promise<number> {
-    const query = `sum(count_over_time(${IN_EACH_ROW}[${Math.ceil((Date.now() - beganAt) / 1_000) + 10}s]))`;
+    const query = `sum(count_over_time(${IN_EACH_ROW}{instance!="${UNCOUNTED_HOST}"}[${Math.ceil((Date.now() - beganAt) / 1_000) + 10}s]))`;
     const answer = JSON.parse(await tls.ask(first, `/prometheus/api/v1/query?query=${encodeURIComponent(query)}`)) as {
       data: { result: { value: [number, string] }[] };
       warnings?: string[];
@@ -126,7 +130,7 @@ export async function startCluster(
   return {
     processes,
     countRows,
-    connect: (host, clock, tally) => startAgent(host, clock, tally, access),
+    connect: (host, clock, tally) => agent(host, clock, tally, access),
     async counts() {
       // Each batch of the log is one sync, and has a running number.
       const syncs = brokers.map(({ data }) => openEndMark(disk, `${data}/log`).found ?? Number.NaN);

@@ -1,7 +1,7 @@
 // The session of an agent, on bare HTTP/2. Brokers get the same messages and pings as from grpc-js. Real agents have processors of their
 // own, and here a thousand copies of grpc-js would take those of the brokers.
 import { type ClientHttp2Session, connect, constants, type IncomingHttpHeaders } from 'node:http2';
-import type { SecureContext } from 'node:tls';
+import { createSecureContext, type SecureContext } from 'node:tls';
 import { Subject } from 'rxjs';
 import type { ReporterPorts } from '../../src/actors/agent/broker-link.ts';
 import { connectionProblem } from '../../src/actors/transports/connection-problem.ts';
@@ -18,13 +18,16 @@ export interface LightClients {
   close(): void;
 }
 
-export function createLightClients(secureContext: SecureContext, token: string): LightClients {
+const UNCHECKED = { secureContext: createSecureContext({ ca: [] }), rejectUnauthorized: false };
+
+/** @param secureContext null saves the check of the brokers' certificates. A handshake costs a broker the same. */
+export function createLightClients(secureContext: SecureContext | null, token: string): LightClients {
   const sessions = new Map<string, ClientHttp2Session>();
 
   function sessionWith(address: string, reached = () => {}): ClientHttp2Session {
     const known = sessions.get(address);
     if (known !== undefined && !known.closed && !known.destroyed) return known;
-    const session = connect(`https://${address}`, { secureContext });
+    const session = connect(`https://${address}`, secureContext === null ? UNCHECKED : { secureContext });
     session.socket.once('connect', reached);
     sessions.set(address, session);
     // Its streams get the error, too.

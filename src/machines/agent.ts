@@ -9,7 +9,7 @@
 //             └ liveness: beating ─────────────────────────┘
 //
 //   connecting ──queued──▶ inLine, which ends like connecting, but waits longer
-//   connecting ──reached, at the first attempt──▶ greeting, likewise
+//   connecting ──reached──▶ greeting, likewise
 //   streaming ──moved──▶ connecting        stop, in any state ──▶ stopped
 //
 // Invariants
@@ -50,7 +50,7 @@ export type AgentEvent = { readonly at: Millis } & (
   | { readonly type: 'retry.due' }
   /** A broker that refused the last attempt has taken the connection, which now waits for its handshake. */
   | { readonly type: 'queued' }
-  /** Any other broker has taken the connection. */
+  /** A broker has taken the connection of an agent that has delivered nothing yet. */
   | { readonly type: 'reached' }
   /** The broker answered the Hello, the first message of a session. */
   | { readonly type: 'accepted'; readonly sendWindow: number; readonly heartbeatMs: Millis; readonly backlog: boolean }
@@ -105,6 +105,9 @@ const IN_LINE_TIMES = 6;
 /** A new session takes about ten turns of the broker's event loop, which are seconds in a busy one. By default, the wait is 6 s. */
 const GREETING_TIMES = 3;
 
+const connectWait = ({ connectTimeoutMs, failures }: AgentContext): Millis =>
+  connectTimeoutMs * Math.min(SLOWER_MAX / 2, 2 ** Math.floor(failures / FAILURES_PER_DOUBLING));
+
 const boundedAckWait = ({ ackTimeoutMs }: AgentContext, waitMs: Millis): Millis =>
   Math.min(SLOWER_MAX * ackTimeoutMs, Math.max(ackTimeoutMs, Math.floor(waitMs)));
 
@@ -132,15 +135,13 @@ export const agentMachine = setup({
     acknowledgesAll: ({ context, event }) => event.type === 'answered' && event.acked >= context.inflight,
     acknowledgesSome: ({ event }) => event.type === 'answered' && event.acked > 0,
     closesWindow: ({ context, event }) => event.type === 'answered' && event.sendWindow === 0 && context.sendWindow > 1,
-    isFirstAttempt: ({ context }) => context.failures === 0,
     sentSome: ({ event }) => event.type === 'sent' && event.batches > 0,
     unanswered: ({ context }) => context.unanswered >= UNANSWERED_MAX,
   },
   delays: {
-    connectTimeout: ({ context }) =>
-      context.connectTimeoutMs * Math.min(SLOWER_MAX / 2, 2 ** Math.floor(context.failures / FAILURES_PER_DOUBLING)),
+    connectTimeout: ({ context }) => connectWait(context),
     lineTimeout: ({ context }) => IN_LINE_TIMES * context.connectTimeoutMs,
-    greetingTimeout: ({ context }) => GREETING_TIMES * context.connectTimeoutMs,
+    greetingTimeout: ({ context }) => Math.max(GREETING_TIMES * context.connectTimeoutMs, connectWait(context)),
     ackTimeout: ({ context }) => ackWait(context),
     heartbeatInterval: ({ context }) => context.heartbeatMs,
   },
@@ -211,7 +212,7 @@ export const agentMachine = setup({
       on: {
         accepted: { target: 'streaming', actions: 'accept' },
         queued: 'inLine',
-        reached: { guard: 'isFirstAttempt', target: 'greeting' },
+        reached: 'greeting',
         lost: 'backingOff',
         stop: 'stopped',
       },

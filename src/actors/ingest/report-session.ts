@@ -100,6 +100,10 @@ const takesTurns = (hello: vedette.v1.IHello | null): boolean => !!hello?.hostId
 const isLarge = ({ bytes, rows }: PendingBatch): boolean =>
   2 * bytes >= limits.agent.batchBytesMax || 2 * rows >= limits.agent.batchRowsMax;
 
+/** The heartbeats of thousands of waiting agents would leave no time for their rows. */
+const leastHeartbeatMs = (seat: Seat | null): Millis =>
+  (seat?.heldMs() ?? 0) > limits.pacing.longWaitMs ? limits.pacing.longWaitHeartbeatMs : 0;
+
 /** Sequence 0 means that no batch is rejected. */
 function duplicateWarning({ host, agents }: HostDuplicate): vedette.v1.IRejection {
   const addresses = agents.map(({ address }) => address).join(' and ');
@@ -163,7 +167,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
   const isOverdue = (at: Millis): boolean => at - heartbeatAt > heartbeatMs + limits.overload.stallMs;
 
   function answer(extra: vedette.v1.IReportResponse): void {
-    heartbeatMs = ports.config()['agents.heartbeatMs'];
+    heartbeatMs = Math.max(ports.config()['agents.heartbeatMs'], leastHeartbeatMs(seat));
     if (seat === null && !ended && !offer.isPending() && takesTurns(hello)) seat = ports.pacing.join(() => answer({}));
     const usual = ports.isOverloaded() ? 1 : sendWindow.batches;
     call.responses.send({

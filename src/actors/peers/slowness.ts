@@ -11,8 +11,11 @@ export class Slowness {
   #slowAt: Millis = Number.NEGATIVE_INFINITY;
   #stallingAt: Millis = Number.NEGATIVE_INFINITY;
 
+  /** @param ms the time by which a heartbeat was late. */
   paused(ms: Millis, at: Millis): void {
-    if (ms < limits.overload.pauseMs) return;
+    if (ms === 0) return;
+    // A stall is no time of recovery.
+    if (ms >= stallMs && this.isSlow(at - ms)) this.#slowAt = Math.min(at, this.#slowAt + ms);
     // Long pauses are judged over a longer span, which holds enough of them.
     const judgedMs = Math.max(spanMs, pausesMin * ms);
     this.#pauses = [...this.#pauses.filter(({ endedAt }) => at - endedAt < judgedMs), { endedAt: at, ms }];

@@ -168,6 +168,8 @@ export const peers = {
 export const transport = {
   /** The flow-control window of HTTP/2: how much a stream can receive, and keep in memory, while its reader is paused. */
   windowBytes: 8 * MIB,
+  /** A broker closes a connection whose other end has not answered a ping by then. An answer takes several turns of both event loops. */
+  pingTimeoutMs: 12_000,
 } as const;
 
 /** Moves of shards between brokers. */

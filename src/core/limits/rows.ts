@@ -187,6 +187,9 @@ export const pacing = {
   placesShareMin: 0.1,
   /** While a broker waits for its processor, there are only so many places that the usual batches add up to this size. */
   placesBytesMax: 4 * MIB,
+  /** An agent that waits longer than the first time for its turn gets at least the second as its heartbeat interval. */
+  longWaitMs: 15_000,
+  longWaitHeartbeatMs: 10_000,
   /** The number shrinks when most batches take longer than this. Two ticks are usual. */
   slowTurnMs: 1_000,
   /** A turn frees its place after the first time if no batch has arrived, and else after the second. */
@@ -201,7 +204,7 @@ export const pacing = {
   handshakeBurst: 20,
   handshakeEveryMs: 5,
   /** However long the turns of the event loop are, a handshake begins for each such time, up to `handshakeBurst` in a turn. */
-  busyHandshakeEveryMs: 40,
+  busyHandshakeEveryMs: 100,
   /** Connections that are accepted in one turn of the event loop. Without the native addon, it is one. */
   acceptsPerTurn: 64,
   /** Connections that wait for their handshake. More are closed. */

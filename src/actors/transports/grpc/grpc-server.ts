@@ -100,7 +100,7 @@ export async function startGrpcServer({
     'grpc.enable_channelz': 0,
     // The server pings its clients, and closes the connections of those that do not answer.
     'grpc.keepalive_time_ms': 10_000,
-    'grpc.keepalive_timeout_ms': 5_000,
+    'grpc.keepalive_timeout_ms': limits.transport.pingTimeoutMs,
     interceptors: [sizeChecks, accessChecks(gate)],
   });
   server.addService({ ...callDefinition, aggregate: aggregateAsBytes, ...streamDefinition }, monitorHandlers(service));

@@ -2,6 +2,7 @@
 import type { ClientDuplexStream } from '@grpc/grpc-js';
 import { Subject } from 'rxjs';
 import { unavailable } from '../../../core/errors.ts';
+import { limits } from '../../../core/limits.ts';
 import type { Wire } from '../../../streams/wire.ts';
 import { createGrpcClient, type Credentials } from '../credentials.ts';
 import { channelOptions } from './grpc-client.ts';
@@ -87,6 +88,7 @@ export function dialStream<Request, FullRequest extends Request, Response, FullR
   const { client, metadata } = createGrpcClient(address, credentials, {
     ...channelOptions,
     ...wideWindow,
+    'grpc.keepalive_timeout_ms': limits.transport.pingTimeoutMs,
     'grpc.use_local_subchannel_pool': 1,
     // Otherwise grpc-js reports a megabyte of messages as written while they still wait.
     'grpc.per_rpc_retry_buffer_size': 0,
