@@ -2,7 +2,8 @@
 //
 //   vedette bench surge [--agents=3000] [--seconds=180] [--memory=512] [--shards=16] [--cores=0] [--peers] [--data=DIR] [--json]
 //
-//   agents join, 25 a second ─▶ all report for --seconds ─▶ they stop sampling, but stay connected and send their queues ─▶ rows are counted
+//   agents join, 25 a second ─▶ all report for --seconds ─▶ they stop sampling, and send their queues for a minute, beside queries
+//   ─▶ they give up the rows that they have never sent ─▶ the brokers must have exactly the others
 //
 // One more agent dies when all have joined. The run fails unless this version meets every goal.
 import { mkdirSync } from 'node:fs';
@@ -27,7 +28,7 @@ const READ_EVERY_MS = 5_000;
 const RATE_READINGS = 6;
 const LIST_EVERY_MS = 15_000;
 const WHOLE_WITHIN_MS = 60_000;
-const DRAINED_WITHIN_MS = 180_000;
+const DRAINED_WITHIN_MS = 60_000;
 const SHARE_MIN = 0.7;
 /** The memory that a broker may take beside `--memory`. */
 const OTHER_MIB_MAX = 1_024;
@@ -99,13 +100,13 @@ async function whenWhole(cluster: Cluster, tally: Tally): Promise<number | null>
   return seconds;
 }
 
-/** Rows that are stored but not yet acknowledged could hide a loss. So the exact count waits for the queues, as long as they shrink. */
+/** Rows that are stored but not yet acknowledged could hide a loss. So the exact count waits until all that were sent are acknowledged. */
 async function findLoss(cluster: Cluster, tally: Tally): Promise<string> {
-  for (let acked = -1, began = now(); tally.ackedRows < tally.sampledRows; await sleep(2 * READ_EVERY_MS)) {
+  tally.dropsUnsent = true;
+  for (const began = now(); tally.ackedRows < tally.sampledRows; await sleep(READ_EVERY_MS)) {
     const waiting = `${whole(tally.sampledRows - tally.ackedRows)} rows still wait`;
-    if (tally.ackedRows === acked || now() - began > DRAINED_WITHIN_MS) return `not known: ${waiting}`;
+    if (now() - began > DRAINED_WITHIN_MS) return `not known: ${waiting}`;
     report.progress(waiting);
-    acked = tally.ackedRows;
   }
   return cluster.missing(tally).catch((error: unknown) => `not known: ${describeError(error)}`);
 }
@@ -143,6 +144,7 @@ async function measure({ name, directory }: Version): Promise<boolean> {
   clearInterval(listing);
   const rates = load.end();
   const [termsAfter, wholeSeconds] = await Promise.all([terms(), whenWhole(cluster, tally)]);
+  const queuedRows = tally.sampledRows - tally.ackedRows;
   const loss = await findLoss(cluster, tally);
   const answers = (await Promise.all(lists)).filter((list) => list !== null);
   const offline = new Map(answers.flatMap((list) => [...list]));
@@ -152,6 +154,7 @@ async function measure({ name, directory }: Version): Promise<boolean> {
     ...rates,
     offered: hosts.reduce((sum, { seriesCount }) => sum + seriesCount, 0),
     wholeSeconds,
+    queuedRows,
     loss,
     peakMib: usageOf(cluster.processes).serverPeakBytes / 2 ** 20,
     crashes: cluster.processes.filter(({ exitCode, signalCode }) => (exitCode ?? signalCode) !== null).length,
@@ -169,6 +172,7 @@ async function measure({ name, directory }: Version): Promise<boolean> {
   line('best rate', `${whole(rates.best)} samples/s`);
   line('share of it; in the worst 30 s', `${rates.share.toFixed(2)}; ${rates.worstShare.toFixed(2)}`);
   line('queries are whole', after(wholeSeconds));
+  line('rows in queues after that minute', whole(queuedRows));
   line('lost', loss || 'nothing');
   line('most memory of a broker', `${whole(figures.peakMib)} MiB`);
   line('crashes, elections, reconnects', `${figures.crashes}, ${figures.elections}, ${figures.reconnects}`);

@@ -36,7 +36,14 @@ class LazyRows implements SampleQueue, SchemaTable {
 
   /** Counts all rows that are due, so a busy generator offers no less. */
   sample(): void {
-    const next = 1 + Math.floor((Date.now() - this.#startMs) / INTERVAL_MS);
+    this.#endBefore(1 + Math.floor((Date.now() - this.#startMs) / INTERVAL_MS));
+  }
+
+  dropUnsent(): void {
+    this.#endBefore(this.firstSequence + this.#made.length);
+  }
+
+  #endBefore(next: number): void {
     this.#tally.sampledRows += next - this.nextSequence;
     this.nextSequence = next;
   }
@@ -100,6 +107,7 @@ export function startLazyAgent(host: BenchHost, clock: Clock, tally: Tally, acce
     warn: access.warn,
   });
   const sampling = setInterval(() => {
+    if (tally.dropsUnsent) rows.dropUnsent();
     if (!tally.isSampling) return;
     const knowsOfRows = batcher.backlog;
     rows.sample();

@@ -56,6 +56,8 @@ export class Latencies {
 export class Tally {
   readonly beganAt: Millis = Date.now();
   isSampling = true;
+  /** If true, lazy agents give up the rows that they have never sent. */
+  dropsUnsent = false;
   /** Senders that have reached the store at least once. */
   connected = 0;
   sampledRows = 0;
