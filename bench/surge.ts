@@ -1,6 +1,6 @@
 // Three brokers on one core, and more agents than they can serve.
 //
-//   vedette bench surge [--agents=3000] [--seconds=180] [--memory=512] [--shards=16] [--cores=0] [--peers] [--data=DIR] [--json]
+//   vedette bench surge [--agents=3000] [--seconds=120] [--memory=512] [--shards=16] [--cores=0] [--peers] [--data=DIR] [--json]
 //
 //   agents join, 25 a second ─▶ all report for --seconds ─▶ they stop sampling, and send their queues for a minute, beside queries
 //   ─▶ they give up the rows that they have never sent ─▶ the brokers must have exactly the others
@@ -26,14 +26,14 @@ const JOIN_EVERY_MS = 40;
 const READ_EVERY_MS = 5_000;
 /** A rate is taken over this many readings, because agents that take turns are acknowledged in waves. */
 const RATE_READINGS = 6;
-const LIST_EVERY_MS = 15_000;
+const LIST_EVERY_MS = 35_000;
 const WHOLE_WITHIN_MS = 60_000;
 const DRAINED_WITHIN_MS = 60_000;
 const SHARE_MIN = 0.7;
 /** The memory that a broker may take beside `--memory`. */
 const OTHER_MIB_MAX = 1_024;
 
-const flags = benchFlags('surge', { seconds: 180, agents: 3_000, memory: 512, shards: 16, cores: '0' });
+const flags = benchFlags('surge', { seconds: 120, agents: 3_000, memory: 512, shards: 16, cores: '0' });
 const report = createReport('surge', flags);
 const tls = createTls(`${flags.directory}/certs`);
 const clock = createRealClock();

@@ -18,9 +18,10 @@ export interface LightClients {
   close(): void;
 }
 
-const UNCHECKED = { secureContext: createSecureContext({ ca: [] }), rejectUnauthorized: false };
+/** X25519 is OpenSSL's default. Some systems prefer P-384, with which one core cannot make the handshakes of all agents. */
+const UNCHECKED = { secureContext: createSecureContext({ ca: [], ecdhCurve: 'X25519' }), rejectUnauthorized: false };
 
-/** @param secureContext null saves the check of the brokers' certificates. A handshake costs a broker the same. */
+/** @param secureContext null saves the check of the brokers' certificates. */
 export function createLightClients(secureContext: SecureContext | null, token: string): LightClients {
   const sessions = new Map<string, ClientHttp2Session>();
 

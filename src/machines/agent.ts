@@ -38,6 +38,8 @@ export interface AgentContext extends AgentInput {
   readonly ackWaitMs: Millis;
   /** Maximum number of unacknowledged batches. */
   readonly sendWindow: number;
+  /** True if the last answer of a broker made the agent take turns. The other brokers are then probably busy, too. */
+  readonly hasTakenTurns: boolean;
   /** Number of unacknowledged batches. */
   readonly inflight: number;
   /** True if the queue holds rows that were not sent in this session. */
@@ -90,8 +92,8 @@ const UNANSWERED_MAX = 2;
 const SLOWER_MAX = 8;
 /** An acknowledgement may take this many times as long as the last one. That covers an election, which takes three round trips. */
 const ACK_TIMES = 4;
-/** In turns, the wait is at least this many times the configured one: by default 16 s, so the broker gives up a batch first. */
-const IN_TURNS_TIMES = 8;
+/** In turns, the wait is at least this many times the configured one: by default a minute. A broker gives up a batch sooner, and heartbeats find a dead one. */
+const IN_TURNS_TIMES = 30;
 /** With each quick acknowledgement, the wait shrinks to this share. From the longest wait, it is back after eight. */
 const SHRINK = 0.75;
 /** The wait for a session doubles after this many failures: in a usual cluster, when each broker was tried. */
@@ -102,11 +104,12 @@ const FAILURES_PER_DOUBLING = 3;
  * the others, which have started at the same time, call the host offline after 15 s.
  */
 const IN_LINE_TIMES = 6;
-/** A new session takes about ten turns of the broker's event loop, which are seconds in a busy one. By default, the wait is 6 s. */
-const GREETING_TIMES = 3;
+/** A new session takes about ten turns of the broker's event loop, which are seconds in a busy one. By default, the wait is 8 s. */
+const GREETING_TIMES = 4;
 
-const connectWait = ({ connectTimeoutMs, failures }: AgentContext): Millis =>
-  connectTimeoutMs * Math.min(SLOWER_MAX / 2, 2 ** Math.floor(failures / FAILURES_PER_DOUBLING));
+const connectWait = ({ connectTimeoutMs, failures, hasTakenTurns }: AgentContext): Millis =>
+  connectTimeoutMs *
+  (hasTakenTurns ? GREETING_TIMES : Math.min(SLOWER_MAX / 2, 2 ** Math.floor(failures / FAILURES_PER_DOUBLING)));
 
 const boundedAckWait = ({ ackTimeoutMs }: AgentContext, waitMs: Millis): Millis =>
   Math.min(SLOWER_MAX * ackTimeoutMs, Math.max(ackTimeoutMs, Math.floor(waitMs)));
@@ -141,7 +144,7 @@ export const agentMachine = setup({
   delays: {
     connectTimeout: ({ context }) => connectWait(context),
     lineTimeout: ({ context }) => IN_LINE_TIMES * context.connectTimeoutMs,
-    greetingTimeout: ({ context }) => Math.max(GREETING_TIMES * context.connectTimeoutMs, connectWait(context)),
+    greetingTimeout: ({ context }) => GREETING_TIMES * context.connectTimeoutMs,
     ackTimeout: ({ context }) => ackWait(context),
     heartbeatInterval: ({ context }) => context.heartbeatMs,
   },
@@ -167,6 +170,7 @@ export const agentMachine = setup({
     noteAnswer: assign(({ context, event }) =>
       event.type === 'answered'
         ? {
+            hasTakenTurns: event.sendWindow < 2,
             inflight: Math.max(0, context.inflight - event.acked),
             ackWaitMs:
               event.acked === 0
@@ -196,6 +200,7 @@ export const agentMachine = setup({
   description: "An agent's session with the cluster.",
   context: ({ input }) => ({
     ...input,
+    hasTakenTurns: false,
     ackWaitMs: input.ackTimeoutMs,
     failures: 0,
     sendWindow: 0,

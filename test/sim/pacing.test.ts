@@ -95,6 +95,20 @@ test('while brokers slow their agents, no leader changes and no agent leaves, al
   await cluster.until('the preferred leader takes over', () => String(terms()) !== String(before.terms), 30_000);
 });
 
+test('agents that take turns stay with their broker while a write takes many seconds, and their hosts stay online', async () => {
+  const { cluster, id, seen, starve } = await withAgents(20);
+  const slowDisk = cluster.diskFaults(id).inject({ kind: 'slow', delayMs: 500 });
+  await starve(8_000);
+  const state = () => ({ sessions: seen.sessions, terms: cluster.broker(id).groups.map(({ status }) => status.term) });
+  const before = state();
+  slowDisk.lift();
+  const slower = cluster.diskFaults(id).inject({ kind: 'slow', delayMs: 3_000 });
+  await starve(30_000);
+  assert.equal(state(), before);
+  slower.lift();
+  assert.ok((await listHosts(cluster)).every((host) => host.state === 'online'));
+});
+
 test('a slow disk alone slows no agent', async () => {
   const { cluster, id, agents } = await withAgents(20);
   cluster.diskFaults(id).inject({ kind: 'slow', delayMs: 900 });

@@ -25,6 +25,7 @@ const sent = (batches: number, backlog: boolean): TestEvent => ({ type: 'sent', 
 const RECORDED: TestEvent = { type: 'recorded' };
 const LOST: TestEvent = { type: 'lost' };
 const QUEUED: TestEvent = { type: 'queued' };
+const REACHED: TestEvent = { type: 'reached' };
 const MOVED: TestEvent = { type: 'moved' };
 const RETRY: TestEvent = { type: 'retry.due' };
 const STOP: TestEvent = { type: 'stop' };
@@ -95,6 +96,11 @@ const table: readonly Row[] = [
     effects: [],
     context: { sendWindow: 0, inflight: 0, backlog: false },
   })),
+  // greeting
+  { before: [], event: REACHED, to: 'greeting', effects: [] },
+  { before: [REACHED], event: accepted(3, true), to: 'clear', effects: ['send 3', 'heartbeat'] },
+  { before: [REACHED], event: LOST, to: 'backingOff', effects: ['retry 1'], context: DISCONNECTED },
+  { before: [REACHED], event: STOP, to: 'stopped', effects: ['disconnect'] },
   // in line
   { before: [], event: QUEUED, to: 'inLine', effects: [] },
   { before: [QUEUED], event: accepted(3, true), to: 'clear', effects: ['send 3', 'heartbeat'] },
@@ -305,6 +311,15 @@ test('the agent leaves a line that does not move', () => {
   const agent = start();
   agent.send(QUEUED);
   agent.clock.advance(29_999);
+  assert.deepEqual(agent.effects(), ['connect']);
+  agent.clock.advance(1);
+  assert.deepEqual(agent.effects(), ['disconnect', 'retry 1']);
+});
+
+test('a new agent waits longer for a broker that has taken its connection', () => {
+  const agent = start();
+  agent.send(REACHED);
+  agent.clock.advance(19_999);
   assert.deepEqual(agent.effects(), ['connect']);
   agent.clock.advance(1);
   assert.deepEqual(agent.effects(), ['disconnect', 'retry 1']);

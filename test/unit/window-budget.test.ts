@@ -260,4 +260,19 @@ test('a small fleet, whose rows stay in memory for hours anyway, packs nothing',
   assert.ok(timestamps.length > 4_500 && timestamps.length <= MEMORY / 8 / 21, `${timestamps.length} rows`);
 });
 
+test('a chunk that a waiting agent has hardly begun is packed, and makes no rows leave memory', () => {
+  const { window, report, rowsOf } = brokerWith(() => MEMORY);
+  window.add(
+    hostRows(
+      'waiting',
+      AGENT,
+      [T0],
+      SHAPES.map((shape) => shape(0)),
+    ),
+  );
+  report(20, 320, 100);
+  assert.is(rowsOf('waiting' as HostId).timestamps.length, 1);
+  assert.is(rowsOf(H0).missingThroughMs, null);
+});
+
 test.run();

@@ -84,7 +84,7 @@ export function startClusterUpkeep({ broker, control, peers, leads, ...ports }: 
     isLayoutShared: () => leads.isLayoutShared(),
     loads: () => leads.loads(),
     isLagging: ports.isLagging,
-    isFit: raft.fitness.isFit,
+    isFit: (peer) => raft.fitness.isFit(peer) || raft.fitness.isSlow(),
     hasHistory: (shard, replica) => history?.hasHistory(shard, replica) ?? true,
   });
   stops.add(mover);

@@ -1,6 +1,6 @@
 // Assembles a broker from its parts. It does no I/O itself: the same code runs in production and in the simulator.
 //
-//   agents ─▶ ingest ─▶ shards on this broker, or rpc to another     peers ◀─▶ one stream each: Raft of all groups, requests, heartbeats
+//   agents ─▶ ingest ─▶ shards on this broker, or rpc to another     peers ◀─▶ one link each: Raft of all groups, requests, heartbeats
 //   clients ─▶ queries, subscriptions ─▶ shards, or other brokers    control group: the cluster's id and its members
 import { BehaviorSubject, merge, ReplaySubject } from 'rxjs';
 import {

@@ -44,6 +44,8 @@ import { Slowness } from './slowness.ts';
 export interface Fitness {
   /** True if this broker keeps stalling. */
   readonly isStalling: () => boolean;
+  /** True if pauses have lately taken much of its time. */
+  readonly isSlow: () => boolean;
   /** True if another broker is heard, and may be given groups. */
   readonly isFit: (peer: BrokerId) => boolean;
   /** Silences of this length count as normal, because this broker is behind; 0 if it is not. */
@@ -189,6 +191,7 @@ function fitnessOf(
 ): Fitness {
   return {
     isStalling: () => slowness.isStalling(clock.monotonic()),
+    isSlow: () => slowness.isSlow(clock.monotonic()),
     isFit(peer) {
       const link = links.get(peer);
       return link !== undefined && !link.silent && !link.isUnfit;

@@ -9,6 +9,7 @@ import { oncePerTurn } from '../../streams/repeat.ts';
 /** Calls `apply` at once if this turn has time left. Otherwise it does so in a later turn, after those that wait already. */
 type ApplyTurns = (apply: () => void) => void;
 
+const { applyTurnMs, busyApplyTurnMs } = limits.raft;
 const byClock = new WeakMap<Clock, ApplyTurns>();
 
 export const applyTurnsOf = (clock: Clock): ApplyTurns => cached(byClock, clock, createApplyTurns);
@@ -16,10 +17,16 @@ export const applyTurnsOf = (clock: Clock): ApplyTurns => cached(byClock, clock,
 function createApplyTurns(clock: Clock): ApplyTurns {
   const waiting: (() => void)[] = [];
   let usedMs: Millis = 0;
-  const hasTime = () => usedMs < limits.raft.applyTurnMs;
+  let allowedMs: Millis = applyTurnMs;
+  /** The end of the last turn, if entries had to wait for it. */
+  let leftAt: Millis | null = null;
+  const hasTime = () => usedMs < allowedMs;
   const endTurnSoon = oncePerTurn(clock, () => {
+    const restMs = leftAt === null ? 0 : clock.monotonic() - leftAt;
+    allowedMs = restMs < limits.overload.pauseMs ? applyTurnMs : Math.min(busyApplyTurnMs, restMs);
     usedMs = 0;
     while (waiting.length > 0 && hasTime()) run(waiting.shift());
+    leftAt = usedMs > 0 ? clock.monotonic() : null;
   });
 
   function run(apply = () => {}): void {

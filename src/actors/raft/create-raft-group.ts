@@ -199,10 +199,7 @@ export function createRaftGroup(ports: RaftGroupPorts): RaftGroup {
     // A vote request or an append may come from a member that is not known yet, but a reply may not.
     if (REPLIES.has(message.type) && !context().peers.includes(message.from)) return;
     const at = clock.monotonic();
-    if (message.type === 'vote' || message.type === 'preVote') {
-      send({ at, link: link(), ...message });
-      return;
-    }
+    if (message.type === 'vote' || message.type === 'preVote') return send({ at, link: link(), ...message });
     if (message.type === 'append') {
       const event = appendEvent(message, at, configurationsIn(message, entries));
       carried.carry(event, entries);
@@ -324,6 +321,7 @@ export function createRaftGroup(ports: RaftGroupPorts): RaftGroup {
       const to = member.status.serving ? successorWithSpace(context(), peerStates, ports.random) : undefined;
       if (to !== undefined) send({ type: 'transfer', to, at });
     },
+    isBehind: () => context().conditions.isBehind === true,
     keepsUp: (peer) => keepsUp(context(), peerStates, peer),
     claimTo(peer) {
       const { term, leadership } = context();

@@ -106,6 +106,8 @@ export interface BeatLinks {
 
 export interface RaftGroup {
   readonly id: GroupId;
+  /** True while its broker has more work than it can do. */
+  isBehind?(): boolean;
   /** All members in the configuration in force, sorted. */
   readonly members: readonly BrokerId[];
   readonly status: RaftStatus;

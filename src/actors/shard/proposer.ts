@@ -90,6 +90,10 @@ const ENTRY_BYTES = limits.raft.entryBytesMax - 16 * 1024;
 const HOST_BYTES = 64;
 const OVERDUE: Outcome<unknown> = { outcome: 'unknown', message: 'timed out before the rows were committed' };
 
+/** A caller that is told of a timeout sends its rows again, which would add to the work of a broker that is behind. */
+const timeoutOf = (raft: RaftGroup): Millis =>
+  proposalTimeoutMs + (raft.isBehind?.() === true ? limits.pacing.repeatAfterMs : 0);
+
 export function createProposer(ports: ProposerPorts): Proposer {
   const { raft, window, schemas, clock, tick } = ports;
   const inflight = createInflightRows<PendingEntry>();
@@ -225,7 +229,7 @@ export function createProposer(ports: ProposerPorts): Proposer {
     const now = clock.now();
     stamp = Math.max(nextStamp(stamp, now), nextStamp(ports.lastStamp(), now));
     pendingEntries.add(entry);
-    const timeout = clock.after(proposalTimeoutMs, () => {
+    const timeout = clock.after(timeoutOf(raft), () => {
       entry.overdue = true;
       tellWaiters(entry, OVERDUE);
     });

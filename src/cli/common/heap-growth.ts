@@ -20,6 +20,10 @@ const PERCENT_MIN = 40;
 const PERCENT_IDLE = 20;
 /** With this much room, full collections take less than a tenth of a broker's time in `bench ingest`. */
 const ROOM_MIN_BYTES = 80 * 1024 * 1024;
+/** In a process that waits for its core, full collections would take a third of it. */
+const PERCENT_STARVED = 150;
+/** A process counts as starved for `FULL_APART_MS` after a turn of its event loop took this long at three adjustments in a row. */
+const LATE_MS = 100;
 /** V8's own factor. */
 const PERCENT_MAX = 300;
 /** A lone idle broker takes 2 to 3 % of a core, and one that gets a row a second from 1,000 hosts at least 10 %. */
@@ -48,10 +52,13 @@ export function sizeHeapByLoad(clock: Clock): void {
   let last = { atMs: clock.monotonic(), usedMs: cpuMs(), cores: 0, youngCollections: 0 };
   let youngCollections = 0;
   let fullAtMs = Number.NEGATIVE_INFINITY;
+  let lateTimes = 0;
+  let starvedAtMs = Number.NEGATIVE_INFINITY;
   let flags = '';
 
   function setGrowth(isOldTight: boolean, isYoungTight: boolean): void {
-    const percent = isOldTight ? busyPercent() : PERCENT_IDLE;
+    const least = clock.monotonic() - starvedAtMs < FULL_APART_MS ? PERCENT_STARVED : 0;
+    const percent = isOldTight ? Math.max(least, busyPercent()) : PERCENT_IDLE;
     const next = `--heap-growing-percent=${percent} --semi-space-growth-factor=${isYoungTight ? 2 : 1}`;
     if (next !== flags) setFlagsFromString(next);
     flags = next;
@@ -71,6 +78,10 @@ export function sizeHeapByLoad(clock: Clock): void {
     const atMs = clock.monotonic();
     const usedMs = cpuMs();
     const cores = (usedMs - last.usedMs) / (atMs - last.atMs);
+    clock.after(0, () => {
+      lateTimes = clock.monotonic() - atMs > LATE_MS ? lateTimes + 1 : 0;
+      if (lateTimes >= 3) starvedAtMs = atMs;
+    });
     const isBusy = Math.min(cores, last.cores) > BUSY_CORES;
     setGrowth(
       isBusy && atMs - fullAtMs < FULL_APART_MS,

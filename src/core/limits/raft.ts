@@ -14,6 +14,8 @@ export const raft = {
   uncommittedBytesMax: 32 * MIB,
   /** When the groups of a broker have applied entries for this time in one turn of the event loop, the rest waits for the next turn. */
   applyTurnMs: 40,
+  /** If the rest of a turn was a pause, they get as much time as that, up to this. Otherwise a busy broker would acknowledge nothing. */
+  busyApplyTurnMs: 1_000,
   /** Payload bytes, and entries, that a group applies at once. */
   applyBytesMax: 1 * MIB,
   applyEntriesMax: 1024,

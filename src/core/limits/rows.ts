@@ -87,7 +87,7 @@ export const rowQueue = {
   longTurnMs: 25,
   /** In still longer turns, rows get this share of the rest, up to `busyTurnMs`. */
   busyShare: 0.5,
-  busyTurnMs: 200,
+  busyTurnMs: 1_000,
   /** More are refused with RESOURCE_EXHAUSTED. */
   waitingBytesMax: 64 * MIB,
 } as const;
@@ -181,7 +181,7 @@ export const pacing = {
    */
   patienceMs: 5_000,
   /** Such a broker also waits this much longer before it sends rows or entries again on a link that has stayed open. */
-  repeatAfterMs: 10_000,
+  repeatAfterMs: 20_000,
   /** At least so many agents, and this share of all, may have their turn at a time. The number grows while turns are quick. */
   placesMin: 32,
   placesShareMin: 0.1,

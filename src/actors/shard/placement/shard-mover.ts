@@ -34,7 +34,7 @@ export interface ShardMoverPorts {
   readonly loads: () => ReadonlyMap<BrokerId, number>;
   /** True if a broker is behind. A change of leader would then only add to its work, unless it balances the load. */
   readonly isLagging: () => boolean;
-  /** False if another broker has lately paused much. */
+  /** False if another broker has lately paused much, and this one has not. */
   readonly isFit: (broker: BrokerId) => boolean;
   /** True if the broker has copied and verified the history files of the shard. */
   readonly hasHistory: (shard: ShardId, broker: BrokerId) => boolean;

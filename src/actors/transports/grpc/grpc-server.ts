@@ -99,7 +99,7 @@ export async function startGrpcServer({
     'grpc.max_send_message_length': MESSAGE_BYTES_MAX,
     'grpc.enable_channelz': 0,
     // The server pings its clients, and closes the connections of those that do not answer.
-    'grpc.keepalive_time_ms': 10_000,
+    'grpc.keepalive_time_ms': 30_000,
     'grpc.keepalive_timeout_ms': limits.transport.pingTimeoutMs,
     interceptors: [sizeChecks, accessChecks(gate)],
   });
