@@ -245,7 +245,8 @@ export class Turns {
 
   /** The agent keeps its window, so it still sends when it has a row. */
   #expire(): void {
-    const times = this.#isStuck ? strainedTimes : 1;
+    const stuckTimes = this.lineMs() > limits.pacing.longWaitMs ? limits.pacing.longWaitTimes : strainedTimes;
+    const times = this.#isStuck ? stuckTimes : 1;
     for (const agent of this.#places) {
       const isUsed = agent.arrivals.length > 0;
       if (this.#now() - agent.turnSince < times * (isUsed ? turnMaxMs : unusedTurnMs)) continue;

@@ -197,6 +197,8 @@ export const pacing = {
   turnMaxMs: 2_000,
   /** Both are so many times as long while a broker waits for its processor, or no turn is quick. A new turn would then only add to the work. */
   strainedTimes: 5,
+  /** The same if the line also takes longer than `longWaitMs`. Places that are freed before their batches end would admit work without bound. */
+  longWaitTimes: 25,
   /** If so many Hellos and heartbeats wait, new sessions are refused with RESOURCE_EXHAUSTED. Their agents come back within this time. */
   urgentMax: 500,
   comeBackMs: 4_000,
