@@ -11,6 +11,7 @@ import { openBucket } from '../../src/actors/transports/s3/bucket.ts';
 import { accessOf, parseCredentials } from '../../src/cli/backup/bucket/access.ts';
 import { claim, listsIn, type Owner, pieceKey, readList, readObject } from '../../src/cli/backup/bucket/archive.ts';
 import { createCipher } from '../../src/cli/backup/bucket/cipher.ts';
+import { newestBackups } from '../../src/cli/backup/bucket/download.ts';
 import { pruneBucket } from '../../src/cli/backup/bucket/prune.ts';
 import { upload } from '../../src/cli/backup/bucket/upload.ts';
 import { openFile } from '../../src/cli/backup/data-files.ts';
@@ -28,23 +29,24 @@ const clock = createVirtualClock();
 const objects: Objects = new Map();
 const bucket = memoryBucket(objects, clock);
 const keyOf = (text: string) => pieceKey(cipher.nameOf(Buffer.from(text)));
-const { lockMs, lookEveryMs } = limits.upkeep.bucket;
+const { lockMs, lookEveryMs, formerKeptMs } = limits.upkeep.bucket;
 test.before.each(() => objects.clear());
 
 interface Options {
   readonly broker?: string;
   readonly cluster?: string;
   readonly formerly?: readonly string[];
+  readonly scope?: string;
   readonly keep?: number;
   readonly before?: (request: string) => unknown;
   readonly progress?: (text: string) => void;
 }
 
 /** Each word becomes a block. The word `damaged` has a wrong checksum. */
-async function backUp(words: string, { keep = 1, before, progress = () => {}, ...who }: Options = {}) {
+async function backUp(words: string, { keep = 1, scope = 'root', before, progress = () => {}, ...who }: Options = {}) {
   clock.advance(1_000);
   const owner = { broker: 'b1', cluster: 'c1', formerly: [], ...who } as unknown as Owner;
-  const ports = { bucket: memoryBucket(objects, clock, before), cipher, owner, clock, progress };
+  const ports = { bucket: memoryBucket(objects, clock, before), cipher, owner, scope, clock, progress };
   const files = words.split(' ').map((word, at) => {
     const checksum = word === 'damaged' ? 0 : crc32c(Buffer.from(word));
     const { name } = historyFile({ first: at, last: at, fromMs: 0, toMs: 0, checksum, format: 'block' });
@@ -147,6 +149,45 @@ test('a backup that was suspended until its lock ended writes no list', async ()
   assert.match(await failureOf(backUp('shared own', { broker: 'b2', before })), 'has ended early');
   assert.not(objects.has(keyOf('shared')));
   assert.equal(await saved(), ['next']);
+});
+
+test('a list that arrives after its lock has ended pushes no backup out', async () => {
+  await backUp('old');
+  async function before(request: string): Promise<void> {
+    if (!request.startsWith('put lists/')) return;
+    clock.jump(lockMs);
+    await backUp('other', { broker: 'b2' });
+  }
+  assert.match(await failureOf(backUp('new', { before })), 'has ended early');
+  assert.equal(await saved(), ['other', 'old']);
+});
+
+test('two users back up one broker at the same time', async () => {
+  const before = (request: string) => request.startsWith('put lists/') && backUp('by hand', { scope: 'user' });
+  await backUp('nightly', { keep: 2, before });
+  assert.equal(await saved(), ['by hand', 'nightly']);
+});
+
+test('the new backup is kept after the clock of the store has gone back', async () => {
+  clock.jump(lockMs);
+  await backUp('old');
+  clock.jump(-lockMs);
+  await backUp('new');
+  assert.equal(await saved(), ['new']);
+});
+
+test('a restored cluster leaves the former backups for a week, and a restore names them', async () => {
+  await backUp('real');
+  const restored = { cluster: 'c2', formerly: ['c1'] };
+  for (const words of ['first', 'second']) await backUp(words, restored);
+  assert.equal(await saved(), ['second', 'real']);
+  const said: string[] = [];
+  const lists = await listsIn(bucket);
+  await newestBackups({ bucket, cipher }, lists, (text) => said.push(text));
+  assert.match(said.join(), `take cluster c1 with --as-of ${lists[1]?.time}`);
+  clock.advance(formerKeptMs);
+  await backUp('later', restored);
+  assert.equal(await saved(), ['later']);
 });
 
 test('another cluster is refused, and so is a restored one while the original goes on', async () => {

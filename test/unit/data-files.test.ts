@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -8,6 +8,7 @@ import { copyDataFile, openDataFiles } from '../../src/cli/backup/data-files.ts'
 import { crc32c } from '../../src/core/crc32c.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createRealClock } from '../../src/streams/real-clock.ts';
+import { failureOf } from '../support/memory-bucket.ts';
 import { tempDirectory } from '../support/temp.ts';
 
 test('a backup has the log as it was at its start, although the broker goes on writing', async () => {
@@ -41,6 +42,17 @@ test('the copy of a log that takes writes has not lost its end', async () => {
   for (const each of [log, copy]) await new Promise<void>((done) => each.close(done));
   const { intact, lastIndex } = copy.recovered('control');
   assert.equal([problems, intact, lastIndex], [[], true, 1]);
+});
+
+test('a block that cannot be read is copied with zeros, but a log is not', async () => {
+  const directory = tempDirectory('data-files');
+  const copy = join(directory, 'copy');
+  // Every read of a directory fails.
+  const copyAs = (path: string) =>
+    copyDataFile({ path, descriptor: openSync(directory, 'r'), bytes: 5, usedBytes: 5, modifiedMs: 0 }, copy);
+  await copyAs('1-3.20261111T122000Z-20261111T122140Z.50972942.block.damaged');
+  assert.equal(readFileSync(copy), Buffer.alloc(5));
+  assert.match(await failureOf(copyAs('log/00000001.log')), 'EISDIR');
 });
 
 test.run();

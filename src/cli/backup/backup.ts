@@ -16,7 +16,7 @@ import { brokerDataOf, installedBroker } from '../install/installed.ts';
 import { bucketAt, isBucket, KEEP_PASSPHRASE, secretsOf } from './bucket/access.ts';
 import { archiveOf, claim } from './bucket/archive.ts';
 import { pruneBucket } from './bucket/prune.ts';
-import { withStaging } from './bucket/staging.ts';
+import { stagingScope, withStaging } from './bucket/staging.ts';
 import { upload, type Uploaded } from './bucket/upload.ts';
 import { copyDataFile, isHistoryFile, isLog, openDataFiles, type OpenFile, openFile } from './data-files.ts';
 import { checkMounted, deviceOf } from './disks.ts';
@@ -75,7 +75,8 @@ async function saveToDisk(values: Values, nightly: Nightly): Promise<Saved> {
 async function saveToBucket(values: Values, { directory: place, keep }: Nightly): Promise<Saved> {
   const owner = identityIn(brokerDataOf(values));
   const secrets = secretsOf(values);
-  const ports = { ...archiveOf(bucketAt(place, secrets), secrets.passphrase, owner), owner, clock: createRealClock() };
+  const archive = archiveOf(bucketAt(place, secrets), secrets.passphrase, owner);
+  const ports = { ...archive, owner, scope: stagingScope(), clock: createRealClock() };
   if (await claim(ports, owner)) hint(KEEP_PASSPHRASE);
   const send: Send = (about, files, problems) => {
     const progress = openProgress();

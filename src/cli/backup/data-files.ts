@@ -114,11 +114,27 @@ function endOfData(descriptor: number, bytes: number): number {
   return 0;
 }
 
+/** A bad sector in a block must not prevent the backup. Zeros take its place, and the checksums show that. */
+function* readableParts({ descriptor, bytes }: OpenFile): Iterable<Buffer> {
+  for (let at = 0; at < bytes; at += PIECE_BYTES) {
+    const piece = Buffer.alloc(Math.min(PIECE_BYTES, bytes - at));
+    try {
+      readSync(descriptor, piece, { position: at });
+    } catch {
+      // The zeros stay.
+    }
+    yield piece;
+  }
+  closeSync(descriptor);
+}
+
 /** Copies an open file to the path `to`, and closes it. */
-export async function copyDataFile({ descriptor, bytes, usedBytes }: OpenFile, to: string): Promise<void> {
+export async function copyDataFile(file: OpenFile, to: string): Promise<void> {
+  const { path, descriptor, bytes, usedBytes } = file;
   mkdirSync(dirname(to), { recursive: true });
   async function* contents() {
     if (usedBytes === 0) closeSync(descriptor);
+    else if (isHistoryFile({ path: path.replace(/\.damaged$/, '') })) yield* readableParts(file);
     else yield* createReadStream('', { fd: descriptor, start: 0, end: usedBytes - 1 });
     // Write the zeros at the end, too, because the last entry may end with zeros.
     yield Buffer.alloc(bytes - usedBytes);

@@ -9,7 +9,7 @@
 //   3. identity.json is written last. No broker starts with a log but without that file, so none starts with half of the data.
 import { createHash } from 'node:crypto';
 import { rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { recoveryEntries } from '../../actors/control/recovery.ts';
 import type { SoleVoter } from '../../actors/raft/sole-voter.ts';
 import { openLog } from '../../actors/stores/create-log-store.ts';
@@ -17,6 +17,7 @@ import { type Identity, saveIdentity } from '../../actors/stores/identity.ts';
 import type { BrokerLog, LogEntry, LogWrite } from '../../actors/stores/log-store.ts';
 import { createControlState, encodeControlEntry } from '../../core/control/control-state.ts';
 import { VedetteError } from '../../core/errors.ts';
+import { parseHistoryFile } from '../../core/history/files.ts';
 import { type BrokerId, type ClusterId, type GroupId, type LogIndex, shardGroup } from '../../core/ids.ts';
 import { computeLayout } from '../../core/placement.ts';
 import { diskPorts } from '../cluster/open-recovery.ts';
@@ -53,6 +54,9 @@ const groupOf = (path: string) =>
   /^snapshots\/(control|shard-\d+)-/.exec(path)?.[1] ?? /\/(shard-\d+)\//.exec(path)?.[1];
 const isOfBroker = (path: string): boolean =>
   !isOfRaft(path) && groupOf(path) === undefined && path !== SETTINGS_FILE && path !== DISKS_NOTE;
+
+const hasLaterHistory = ({ files }: Backup, { group, index }: SoleVoter): boolean =>
+  files.some(({ path }) => groupOf(path) === group && (parseHistoryFile(basename(path))?.last ?? 0) > index);
 
 export async function rebuild(order: Rebuild): Promise<Rebuilt> {
   const { backups, identity, self, members, target, copyFiles } = order;
@@ -102,7 +106,7 @@ async function withCopy<Result>(
 }
 
 async function writeGroups(order: Rebuild, first: OpenCopy, write: Write): Promise<Rebuilt & { index: LogIndex }> {
-  const { backups, self } = order;
+  const { backups, self, members } = order;
   const { cluster, voters, entries } = await planCluster(order, first);
   const sources = new Map<GroupId, Backup>();
   const lacking = ({ plan }: OpenCopy) =>
@@ -112,11 +116,11 @@ async function writeGroups(order: Rebuild, first: OpenCopy, write: Write): Promi
   async function take(backup: Backup, { recovery }: OpenCopy, groups: readonly SoleVoter[]): Promise<void> {
     for (const stored of groups) {
       const { group, mustDiscardLog } = stored;
-      // Its history may be ahead of its log. Only a single voter can make up for that (raft/start.ts).
-      if (mustDiscardLog && voters.get(group)?.length !== 1)
+      // A history that is ahead of its log would skip new entries. Only a single broker can make up for that (raft/start.ts).
+      if ((mustDiscardLog || hasLaterHistory(backup, stored)) && Object.keys(members).length > 1)
         throw new VedetteError(
           'DATA_LOSS',
-          `no backup has an intact log of ${group}. Restore one broker, without --id`,
+          `the log of ${group} in ${backup.place} is not whole. Use other backups, or restore one broker, without --id`,
         );
       if (!mustDiscardLog) await copyLog(group, recovery.log, write);
       const change = stored.write(group === 'control' ? entries : [], voters.get(group));

@@ -41,7 +41,7 @@ async function openLists(values: Values) {
 /** In the order in which a restore uses them. */
 export async function backupsOf(values: Values): Promise<Backup[]> {
   process.stderr.write(`checking the backup${values.words.length === 1 ? '' : 's'} …\n`);
-  if (usesBucket(values)) return openLists(values).then(({ archive, lists }) => newestBackups(archive, lists));
+  if (usesBucket(values)) return openLists(values).then(({ archive, lists }) => newestBackups(archive, lists, hint));
   const backups: Backup[] = [];
   for (const directory of values.words) backups.push(await checkedBackup(directory));
   return backups;

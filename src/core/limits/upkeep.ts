@@ -33,6 +33,8 @@ export const upkeep = {
     logPieceBytes: 256 * KIB,
     /** The list of a backup, which takes about 250 bytes a file. A backup with a longer one fails. */
     objectBytesMax: 256 * MIB,
+    /** A restored cluster deletes no backup of the former one that is younger than this. */
+    formerKeptMs: 7 * 24 * HOUR,
     /** Requests that run at the same time. */
     requestsAtOnce: 4,
     /** A request may take this long, plus the time for its bytes at this speed. */

@@ -3,7 +3,7 @@
 //   vedette.json                            the format, the first id of the cluster, and a check of the passphrase
 //   pieces/NAME.piece                       a part of a file, named after its contents
 //   lists/TIME-CLUSTER-BROKER.complete      one backup: its backup.json, with the pieces of each file; or .incomplete
-//   locks/CLUSTER-BROKER.saving             or .pruning (locks.ts)
+//   locks/CLUSTER-BROKER-SCOPE.saving       or .pruning (locks.ts)
 //
 // Invariants
 //   1. A list is written after its pieces, and removed before them. So a process may die at any point.
@@ -13,6 +13,7 @@ import { z } from 'zod';
 import type { Identity } from '../../../actors/stores/identity.ts';
 import type { Bucket } from '../../../actors/transports/s3/bucket.ts';
 import { VedetteError } from '../../../core/errors.ts';
+import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { forEachConcurrently } from '../../../streams/concurrency.ts';
 import { type Manifest, parseManifest } from '../manifest.ts';
@@ -26,7 +27,7 @@ export interface Archive {
 export type Owner = Pick<Identity, 'broker' | 'cluster' | 'formerly'>;
 
 export interface ListName {
-  /** When the backup began, by the clock of the store: 2027-01-15T030000Z. */
+  /** When the backup began, by the clock of the store: 2027-01-15T030000Z. The times of one broker never go back. */
   readonly time: string;
   readonly cluster: string;
   readonly broker: string;
@@ -42,6 +43,8 @@ export const pieceKey = (name: string): string => `pieces/${name}.piece`;
 
 export const listKey = ({ time, cluster, broker, isComplete }: ListName): string =>
   `lists/${time}-${cluster}-${broker}.${isComplete ? 'complete' : 'incomplete'}`;
+
+export const timeOf = ({ time }: ListName): Millis => Date.parse(time.replace(/T(..)(..)/, 'T$1:$2:'));
 
 const refused = (message: string) => new VedetteError('FAILED_PRECONDITION', message);
 const checkOf = (cipher: Cipher): string => cipher.nameOf(Buffer.from(HEAD));

@@ -6,7 +6,7 @@
 // Invariants
 //   1. Each writes before it lists, so of two at least one sees the other.
 //   2. A lock that is not renewed ends, by the clock of the store. Its holder gives up after half of that time.
-//   3. A broker runs one backup at a time (staging.ts), so its own locks from before are those of a dead process.
+//   3. Within a scope, a broker runs one backup at a time (staging.ts). So earlier locks of that scope are those of a dead process.
 import type { ListedObject } from '../../../actors/transports/s3/answers.ts';
 import type { Bucket } from '../../../actors/transports/s3/bucket.ts';
 import { VedetteError } from '../../../core/errors.ts';
@@ -26,17 +26,18 @@ export interface Lock {
 export interface LockPorts {
   readonly bucket: Bucket;
   readonly owner: Owner;
+  readonly scope: string;
   readonly clock: Clock;
 }
 
 const { lockMs, renewEveryMs } = limits.upkeep.bucket;
 
 export async function withLock<Result>(
-  { bucket, owner, clock }: LockPorts,
+  { bucket, owner, scope, clock }: LockPorts,
   kind: 'saving' | 'pruning',
   work: (lock: Lock) => Promise<Result>,
 ): Promise<Result> {
-  const holder = `locks/${owner.cluster}-${owner.broker}`;
+  const holder = `locks/${owner.cluster}-${owner.broker}-${scope}`;
   const ownKey = `${holder}.${kind}`;
   const otherKind = kind === 'saving' ? '.pruning' : '.saving';
   const lost = () => new VedetteError('ABORTED', `the lock ${bucket.name}/${ownKey} has ended early. Try again`);

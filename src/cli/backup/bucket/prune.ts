@@ -1,6 +1,17 @@
 // Removes a broker's old backups from a bucket, and then the pieces that no backup of any broker needs.
 import { VedetteError } from '../../../core/errors.ts';
-import { type Archive, listKey, listsIn, pieceKey, piecesIn, readList, transferEach } from './archive.ts';
+import { limits } from '../../../core/limits.ts';
+import {
+  type Archive,
+  listKey,
+  type ListName,
+  listsIn,
+  pieceKey,
+  piecesIn,
+  readList,
+  timeOf,
+  transferEach,
+} from './archive.ts';
 import { type LockPorts, withLock } from './locks.ts';
 
 /** As in a directory, a backup with problems pushes no good one out, and stays only until the next one. */
@@ -9,7 +20,10 @@ export async function pruneBucket(ports: Archive & LockPorts, keep: number): Pro
   const clusters: readonly string[] = [owner.cluster, ...owner.formerly];
   const own = (await listsIn(bucket)).filter((list) => list.broker === owner.broker && clusters.includes(list.cluster));
   const kept = own.filter(({ isComplete }) => isComplete).slice(0, own[0]?.isComplete ? keep : undefined);
-  for (const list of own.slice(1)) if (!kept.includes(list)) await bucket.remove(listKey(list));
+  // The restore may have been a trial, beside a cluster that still needs its backups.
+  const isSpared = (list: ListName): boolean =>
+    list.cluster !== owner.cluster && timeOf(own[0] ?? list) - timeOf(list) < limits.upkeep.bucket.formerKeptMs;
+  for (const list of own.slice(1)) if (!kept.includes(list) && !isSpared(list)) await bucket.remove(listKey(list));
 
   await withLock(ports, 'pruning', async (lock) => {
     if ((await lock.look()).rival !== undefined) return;

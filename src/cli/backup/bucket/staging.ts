@@ -1,12 +1,24 @@
 // The directory in which a backup for a bucket is checked. It has the log and the snapshots, but not the history. It is not in the data
 // directory, because the broker's user could redirect what root writes there.
 import { createHash } from 'node:crypto';
-import { existsSync, lstatSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, lstatSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { takeLock } from '../../../actors/stores/node-lock.ts';
 import { VedetteError } from '../../../core/errors.ts';
 import type { Owner } from './archive.ts';
+
+/** /tmp is often in memory. */
+const parentDirectory = (): string => (process.env['TMPDIR'] || !existsSync('/var/tmp') ? tmpdir() : '/var/tmp');
+
+const hashOf = (...facts: readonly unknown[]): string =>
+  createHash('sha256').update(facts.join(' ')).digest('hex').slice(0, 12);
+
+/** Equal for the processes that `withStaging` keeps apart. It does not see those of another user, container or TMPDIR. */
+export function stagingScope(): string {
+  const { dev, ino } = statSync(parentDirectory());
+  return hashOf(hostname(), process.getuid?.(), dev, ino);
+}
 
 /** Removes what killed backups have left. @throws VedetteError FAILED_PRECONDITION if another one runs. */
 export async function withStaging<Result>(
@@ -14,9 +26,8 @@ export async function withStaging<Result>(
   place: string,
   work: (directory: string) => Promise<Result>,
 ): Promise<Result> {
-  // /tmp is often in memory.
-  const parent = process.env['TMPDIR'] || !existsSync('/var/tmp') ? tmpdir() : '/var/tmp';
-  const start = `vedette-backup-${createHash('sha256').update(`${cluster} ${broker} ${place}`).digest('hex').slice(0, 12)}-`;
+  const parent = parentDirectory();
+  const start = `vedette-backup-${hashOf(cluster, broker, place)}-`;
   const own = mkdtempSync(join(parent, start));
   try {
     takeLock(join(own, 'lock'));

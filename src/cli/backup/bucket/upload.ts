@@ -10,7 +10,17 @@ import { limits } from '../../../core/limits.ts';
 import { sizeText } from '../../../core/units.ts';
 import { isHistoryFile, isLog, type OpenFile } from '../data-files.ts';
 import { type About, bytesOf, type Manifest, manifestOf, type SavedFile, timeText } from '../manifest.ts';
-import { type Archive, claim, listKey, listsIn, pieceKey, piecesIn, readList, transferEach } from './archive.ts';
+import {
+  type Archive,
+  claim,
+  listKey,
+  listsIn,
+  pieceKey,
+  piecesIn,
+  readList,
+  timeOf,
+  transferEach,
+} from './archive.ts';
 import { ADDED_BYTES } from './cipher.ts';
 import { type Lock, type LockPorts, withLock } from './locks.ts';
 
@@ -35,7 +45,7 @@ export function upload(
   known: readonly string[],
 ): Promise<Uploaded> {
   return withLock(ports, 'saving', async (lock) => {
-    const time = timeText(await afterPruning(ports, lock));
+    const time = await nextTime(ports, await afterPruning(ports, lock));
     const { files, damaged, uploadedBytes } = await uploadFiles(ports, sources);
     const problems = [...known, ...damaged];
     const manifest = manifestOf(about, files);
@@ -48,6 +58,13 @@ export function upload(
     await claim(ports, ports.owner);
     lock.check();
     await ports.bucket.put(key, list);
+    try {
+      lock.check();
+    } catch (error) {
+      // The list may have arrived after its pieces were pruned.
+      await ports.bucket.remove(key);
+      throw error;
+    }
     return { ...manifest, problems, uploadedBytes: uploadedBytes + list.length };
   });
 }
@@ -59,6 +76,12 @@ async function afterPruning({ clock, progress }: UploadPorts, lock: Lock): Promi
     progress(`waiting for ${rival} …`);
     await new Promise<void>((done) => clock.after(lookEveryMs, done));
   }
+}
+
+/** The store's clock may have gone back. The new backup must still be the newest, or it would be pruned at once. */
+async function nextTime({ bucket, owner }: UploadPorts, nowMs: Millis): Promise<string> {
+  const last = (await listsIn(bucket)).find(({ broker }) => broker === owner.broker);
+  return timeText(last !== undefined && timeOf(last) + 1_000 > nowMs ? timeOf(last) + 1_000 : nowMs);
 }
 
 /** The history files in this broker's last good backup. Within a cluster, a path always has the same rows, so they are not read again. */

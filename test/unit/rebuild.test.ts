@@ -1,0 +1,45 @@
+// level: full
+// One broker of several is restored from the backup of a release.
+import { execFileSync } from 'node:child_process';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { readIdentity } from '../../src/actors/stores/identity.ts';
+import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
+import { checkedBackup, type SavedFile } from '../../src/cli/backup/manifest.ts';
+import { rebuild, type Rebuilt } from '../../src/cli/backup/rebuild.ts';
+import { copyFiles } from '../../src/cli/backup/sources.ts';
+import { parseBrokerId } from '../../src/core/ids.ts';
+import { failureOf } from '../support/memory-bucket.ts';
+import { tempDirectory } from '../support/temp.ts';
+
+async function restore(release: string, id: string, added: readonly SavedFile[] = []): Promise<Rebuilt> {
+  const directory = tempDirectory('backup');
+  execFileSync('tar', ['-xzf', `test/compatibility/${release}/backup.tar.gz`, '-C', directory]);
+  const backup = await checkedBackup(directory);
+  const identity = readIdentity(createNodeDisk(), directory);
+  assert.ok(identity);
+  return rebuild({
+    backups: [{ ...backup, files: [...backup.files, ...added] }],
+    identity,
+    self: parseBrokerId(id),
+    members: { b1: '127.0.0.1:1', b2: '127.0.0.1:2' },
+    target: tempDirectory('restored'),
+    copyFiles,
+  });
+}
+
+for (const release of ['0.1.0', '0.4.0'])
+  test(`two brokers make the same cluster from a backup of ${release}`, async () => {
+    const first = await restore(release, 'b1');
+    const second = await restore(release, 'b2');
+    assert.is(first.cluster, second.cluster);
+    assert.equal([...first.incomplete, ...second.incomplete], []);
+  });
+
+test('a history that is ahead of its log is refused, because it would skip new samples', async () => {
+  const name = '900-999.20261201T130000Z-20261201T140000Z.00000000.block';
+  const later = [0, 1].map((shard) => ({ path: `history/blocks/minute/shard-${shard}/${name}`, bytes: 0, sha256: '' }));
+  assert.match(await failureOf(restore('0.4.0', 'b1', later)), /the log of shard-\d .* is not whole/);
+});
+
+test.run();
