@@ -34,6 +34,9 @@ const [OLD, NEW, PROXY] = [base + 9, base + 19, base + 29];
 const store = await startSeaweed(at('store'), base + 1);
 const bucket = bucketAt(PLACE, { variables: store.variables, passphrase: '' });
 process.env['TMPDIR'] = directory;
+// With their low priority, the processes that write blocks would starve on a busy machine, while five brokers run and wait for them.
+writeFileSync(at('priority.cjs'), `require('node:os').setPriority = () => {};`);
+process.env['NODE_OPTIONS'] = `${process.env['NODE_OPTIONS'] ?? ''} --require=${at('priority.cjs')}`;
 
 /** Sees each request after the store has carried it out, and before the backup knows that. */
 let watch = (_: string): unknown => null;
@@ -172,9 +175,16 @@ test('each new broker gets only its own shards, and the cluster has the same ans
   await deleteBrokers();
   await Promise.all(IDS.map((id) => outputOf(restore('--id', id, '--peers', peersAt(NEW), '--data', at(id)))));
   assert.equal(IDS.map(shardsOnDisk), placed);
-  await startBrokers(IDS, NEW);
+  await startBrokers(IDS, NEW, '--zone', 'new');
   for (const day of [2, 3]) await importDay(NEW, day);
   for (const day of [0, 1, 2]) await until(`day ${day} is there`, () => hasDay(day), WAIT_MS);
+  // The death of a broker that has not announced itself would go unnoticed.
+  const zones = async () => (await get<Json<'ClusterStatus'>>('/cluster/status')).brokers.map(({ zone }) => zone);
+  await until(
+    'all brokers have announced themselves',
+    async () => (await zones()).join() === 'new,new,new,new,new',
+    WAIT_MS,
+  );
   assert.ok(await isPlaced(placed), 'no shard has moved');
   assert.match(JSON.stringify(await get('/alerts/rules/kept')), '"threshold":99');
   assert.match(JSON.stringify(await get('/alerts/receivers')), '"hook"');

@@ -73,7 +73,7 @@ export function createControlGroup(ports: ControlGroupPorts): ControlGroup {
   let config: { readonly version: number; readonly values: ClusterConfig } = { version: 0, values: defaultConfig };
   /** The latest data that each broker has sent about itself. It is deleted when the broker leaves the cluster. */
   const latestFacts = new Map<BrokerId, BrokerFacts>();
-  let members: ReadonlySet<BrokerId> = new Set();
+  let members = membersIn(state);
   /** The results of the last chunk of applied entries. Their proposers are told before the next chunk. */
   const results = new Map<LogIndex, ControlResult>();
   let isProposing = false;
@@ -92,8 +92,8 @@ export function createControlGroup(ports: ControlGroupPorts): ControlGroup {
   }
 
   function forgetFormerMembers(): void {
-    for (const id of members) if (!state.brokers.has(id)) latestFacts.delete(id);
-    members = new Set(state.brokers.keys());
+    for (const id of leftSince(members, state)) latestFacts.delete(id);
+    members = membersIn(state);
   }
 
   function emitChanges(): void {
@@ -212,6 +212,17 @@ export function createControlGroup(ports: ControlGroupPorts): ControlGroup {
     },
   };
 }
+
+interface Members {
+  readonly cluster: ClusterId | null;
+  readonly ids: readonly BrokerId[];
+}
+
+const membersIn = ({ cluster, brokers }: ControlState): Members => ({ cluster, ids: [...brokers.keys()] });
+
+/** A restore removes the brokers, and adds them to a new cluster. They have not left: their hellos are from that cluster, and come only once. */
+const leftSince = ({ cluster, ids }: Members, state: ControlState): BrokerId[] =>
+  cluster === state.cluster ? ids.filter((id) => !state.brokers.has(id)) : [];
 
 function hasSameFacts(agreed: AgreedBroker, { incarnation, grpcAddress, httpAddress, zone }: BrokerFacts): boolean {
   return (
