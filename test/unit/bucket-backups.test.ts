@@ -15,6 +15,7 @@ import { newestBackups } from '../../src/cli/backup/bucket/download.ts';
 import { pruneBucket } from '../../src/cli/backup/bucket/prune.ts';
 import { upload } from '../../src/cli/backup/bucket/upload.ts';
 import { openFile } from '../../src/cli/backup/data-files.ts';
+import { mergedInto } from '../../src/cli/backup/sources.ts';
 import { historyFile } from '../../src/core/history/files.ts';
 import { limits } from '../../src/core/limits.ts';
 import { createRandom } from '../../src/streams/random.ts';
@@ -209,6 +210,27 @@ test('the objects of format 1 stay readable', () => {
 
 const KEY = parseCredentials('# a comment\nexport AWS_ACCESS_KEY_ID="id"\naws_secret_access_key = hunter2\n');
 
+test('credentials may be one profile, and may have comments', () => {
+  const profile = '[default]\nregion = auto # R2\nendpoint_url = http://store\naws_secret_access_key = "a #b" # mine\n';
+  const expected = { AWS_REGION: 'auto', AWS_ENDPOINT_URL: 'http://store', AWS_SECRET_ACCESS_KEY: 'a #b' };
+  assert.equal(parseCredentials(profile), expected);
+  assert.throws(() => parseCredentials(`${profile}[other]`), /line 5 begins a second profile/);
+});
+
+test('a key for another store does not go to Amazon', () => {
+  const environment = { AWS_ENDPOINT_URL: 'http://store' };
+  assert.throws(() => parseCredentials('S3_ENDPOINT=http://store'), /S3_ENDPOINT should be AWS_ENDPOINT_URL/);
+  assert.throws(() => parseCredentials('AWS_REGION=auto', environment), /add AWS_ENDPOINT_URL to it/);
+  assert.equal(parseCredentials('AWS_ENDPOINT_URL=', environment), { AWS_ENDPOINT_URL: '' });
+});
+
+test('smaller blocks replace a merged one only if they have all its entries', () => {
+  const pathOf = (start: string) => `history/blocks/raw/${start}.20270101T000000Z-20270102T000000Z.00000000.block`;
+  const paths = ['shard-0/1-40', 'shard-0/41-90', 'shard-0/91-95', 'shard-1/1-40'].map(pathOf);
+  assert.equal(mergedInto(`/data/${pathOf('shard-0/1-90')}`, paths), paths.slice(0, 2));
+  assert.equal(mergedInto(pathOf('shard-1/1-90'), paths), []);
+});
+
 test('the address follows from the region, and a wrong place is refused without its secret', () => {
   const urlOf = (place: string) => accessOf(place, { ...KEY, AWS_REGION: 'eu-west-1' }).url;
   assert.is(urlOf('s3://plain/p'), 'https://plain.s3.eu-west-1.amazonaws.com');
@@ -240,13 +262,21 @@ test('requests that are throttled or cut off are repeated, and a web page is no 
     AWS_ENDPOINT_URL: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
   });
   const real = createRealClock();
-  const remote = openBucket(access, { now: Date.now, after: (_, run) => real.after(0, run) }, createRandom('waits'));
+  const warnings: string[] = [];
+  const remote = openBucket(
+    access,
+    { now: Date.now, after: (_, run) => real.after(0, run) },
+    createRandom('waits'),
+    (text) => warnings.push(text),
+  );
   assert.is(String(await remote.get('a')), 'contents');
   assert.match(await failureOf(keysIn(remote)), 'not a list of objects');
   assert.match(await failureOf(remote.get('a')), 'Set AWS_REGION=eu-west-1');
   assert.match(await failureOf(remote.get('a')), '400 Odd: … is odd');
   await once(server.close(), 'close');
+  warnings.length = 0;
   assert.match(await failureOf(remote.get('a')), 'cannot reach http://127.0.0.1');
+  assert.match(warnings.join('\n'), /^.*cannot reach .*; trying again$/);
 });
 
 test.run();

@@ -14,6 +14,7 @@ import {
   type BrokerFacts,
   certificateFindings,
   diskFindings,
+  lossFindings,
   type Finding,
   versionFindings,
 } from '../../web/src/pages/upkeep/findings.ts';
@@ -236,6 +237,13 @@ test('the upkeep warns of disks, backups and certificates that need somebody', (
   const disks = [broker('b1'), broker('b2', { daysUntilFull: 3 }), broker('b3', { freeBytes: 2 ** 20 })];
   const tones = (findings: readonly Finding[]) => findings.map(({ tone }) => tone);
   assert.equal(tones(diskFindings(disks, {} as Json<'ClusterStatus'>)), ['ok', 'warn', 'bad']);
+  const missingHistory = [
+    { broker: 'b1', missingFiles: 1 },
+    { broker: 'b2', missingFiles: 0, acceptedFiles: 1 },
+  ];
+  assert.equal(lines(lossFindings({ missingHistory } as unknown as Json<'ClusterStatus'>)), [
+    'bad: 1 history file is damaged or lost on broker b1',
+  ]);
   const backup = { broker: 'b1', directory: '/srv', dueMs: NOW, savedMs: NOW - 3_600_000, problem: '' };
   assert.equal(
     lines(backupFindings(upkeep({ backups: [backup, { ...backup, problem: 'has failed: no room' }] }), NOW)),

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { checksumOf } from '../../actors/history/parquet/check-files.ts';
 import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
-import { parseHistoryFile } from '../../core/history/files.ts';
+import { covers, parseHistoryFile } from '../../core/history/files.ts';
 import { sizeText } from '../../core/units.ts';
 import type { Values } from '../common/flags.ts';
 import { jsonLine } from '../common/printable.ts';
@@ -92,6 +92,19 @@ async function* everyBackup(values: Values): AsyncIterable<Backup> {
   for (const list of lists) yield await backupIn(archive, list);
 }
 
+/** The files of the same folder that were merged into `wanted`. Empty unless they have all its entries. */
+export function mergedInto(wanted: string, paths: readonly string[]): string[] {
+  const whole = parseHistoryFile(basename(wanted));
+  const folderOf = (path: string): string => path.split('/').slice(-3, -1).join('/');
+  if (whole === null) return [];
+  const parts = paths.flatMap((path) => {
+    const part = folderOf(path) === folderOf(wanted) ? parseHistoryFile(basename(path)) : null;
+    return part?.format === whole.format && covers([whole], part) ? [{ ...part, path }] : [];
+  });
+  parts.sort((a, b) => a.first - b.first);
+  return covers(parts, whole) ? parts.map(({ path }) => path) : [];
+}
+
 /** Writes one file into the current directory, from the newest backup that has it intact. */
 export async function extractFile(values: Values): Promise<number> {
   const given = `/${values.text('extract').replace(/\.damaged$/, '')}`;
@@ -99,9 +112,14 @@ export async function extractFile(values: Values): Promise<number> {
   if (existsSync(name)) throw invalidArgument('extract', `--extract: ${name} exists in this directory`);
   const checksum = parseHistoryFile(name)?.checksum;
   const draft = `${name}.part`;
+  let parts: string[] = [];
   for await (const backup of everyBackup(values)) {
     const [file, other] = backup.files.filter(({ path }) => `/${path}`.endsWith(given) || given.endsWith(`/${path}`));
-    if (file === undefined) continue;
+    if (file === undefined) {
+      const paths = backup.files.map(({ path }) => path);
+      if (parts.length === 0) parts = mergedInto(given, paths);
+      continue;
+    }
     if (other !== undefined)
       throw invalidArgument('extract', `--extract: several files have this name. Give a path, such as ${file.path}`);
     try {
@@ -117,5 +135,7 @@ export async function extractFile(values: Values): Promise<number> {
       rmSync(draft, { force: true });
     }
   }
-  throw new VedetteError('NOT_FOUND', `no backup has an intact file ${name}`);
+  for (const path of parts) hint(path);
+  const advice = parts.length === 0 ? '' : '. The files above replace it together, so extract each of them';
+  throw new VedetteError('NOT_FOUND', `no backup has an intact file ${name}${advice}`);
 }

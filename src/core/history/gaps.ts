@@ -79,7 +79,7 @@ export const rangeText = ({ fromMs, toMs }: Pick<HistoryFile, 'fromMs' | 'toMs'>
   `${fromMs === 0 ? 'up' : `from ${timeText(fromMs)}`} to ${timeText(toMs)}`;
 
 export const acceptAdvice = (broker: string): string =>
-  `If no broker has a copy, accept the loss with "vedette cluster accept-loss ${broker}"`;
+  `If no broker has a copy, take one from an earlier backup, or accept the loss with "vedette cluster accept-loss ${broker}"`;
 
 /** Returns a sentence for each kind of gap that a broker has. */
 export function gapsTexts(broker: string, gaps: HistoryGaps): string[] {

@@ -36,5 +36,8 @@ export function parsePage(xml: string): { readonly objects: ListedObject[]; read
   const isWhole = xml.trimEnd().endsWith('</ListBucketResult>') && isTruncated === (next !== '');
   if (isWhole && objects.every(({ key, bytes, modifiedMs }) => key !== '' && bytes >= 0 && modifiedMs >= 0))
     return { objects, next };
-  throw new VedetteError('DATA_LOSS', 'the answer is not a list of objects. Does AWS_ENDPOINT_URL name an S3 API?');
+  throw new VedetteError(
+    'DATA_LOSS',
+    'the answer is not a list of objects. Does AWS_ENDPOINT_URL name an S3 API, without the bucket?',
+  );
 }

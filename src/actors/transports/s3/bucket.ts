@@ -106,12 +106,18 @@ async function send(access: BucketAccess, nowMs: Millis, method: string, path: s
   return { status: response.status, headers: response.headers, body: Buffer.concat(pieces) };
 }
 
-export function openBucket(access: BucketAccess, clock: Pick<Clock, 'now' | 'after'>, random: Random): Bucket {
+export function openBucket(
+  access: BucketAccess,
+  clock: Pick<Clock, 'now' | 'after'>,
+  random: Random,
+  warn?: (problem: string) => void,
+): Bucket {
   const { name, prefix } = access;
   const pathOf = (key: string) => `/${(prefix + key).split('/').map(encodeURIComponent).join('/')}`;
   /** The store's clock is ahead by this much. It refuses a signature with a time that is 15 minutes off. */
   let aheadMs = 0;
   let hasAnswered = false;
+  let hasWarned = false;
 
   /** Returns true if the request had the wrong time. @param usedMs its `aheadMs`. */
   function followClock({ status, headers }: Answer, usedMs: Millis): boolean {
@@ -128,9 +134,15 @@ export function openBucket(access: BucketAccess, clock: Pick<Clock, 'now' | 'aft
       const answer = await send(access, clock.now() + usedMs, method, path, body).catch(describeError);
       let waitMs = backoffDelay(attempt, backoff, random);
       if (typeof answer === 'string') {
-        if (attempt >= (hasAnswered ? attempts : firstAttempts))
-          throw new VedetteError('UNAVAILABLE', `${name}: cannot reach ${toUrl(access.url).origin}: ${answer}`);
+        const problem = `${name}: cannot reach ${toUrl(access.url).origin}: ${answer}`;
+        if (attempt >= (hasAnswered ? attempts : firstAttempts)) throw new VedetteError('UNAVAILABLE', problem);
+        // A single failure is usual: the store may have closed an idle connection.
+        if (hasAnswered && attempt > 1 && !hasWarned) {
+          hasWarned = true;
+          warn?.(`${problem}; trying again`);
+        }
       } else {
+        hasWarned = false;
         hasAnswered = true;
         if (answer.status < 300) return answer.body;
         if (codeOf(answer) === 'NoSuchKey' && method !== 'PUT') return null;

@@ -7,7 +7,8 @@ import { parseUrl } from '../../../core/url.ts';
 import { createRandom } from '../../../streams/random.ts';
 import { createRealClock } from '../../../streams/real-clock.ts';
 import type { Flags, Values } from '../../common/flags.ts';
-import { randomName } from '../../common/process.ts';
+import { clearLine } from '../../common/in-place.ts';
+import { hint, randomName } from '../../common/process.ts';
 import { readTextFile } from '../../common/read-file.ts';
 
 export const bucketFlags: Flags = {
@@ -42,17 +43,41 @@ export function parseBucket(place: string): Pick<BucketAccess, 'name' | 'prefix'
   );
 }
 
-/** Takes lines as a shell or systemd would. @throws VedetteError INVALID_ARGUMENT, without the line: it may be a secret. */
-export function parseCredentials(text: string): Variables {
-  const entries = text.split('\n').flatMap((written, at) => {
+const badCredentials = (problem: string) => invalidArgument('credentials-file', `--credentials-file: ${problem}`);
+
+/**
+ * Takes the lines of a shell or systemd, or one profile of the AWS command line.
+ * @param environment gives no values. It only shows that the user may mean another store than Amazon's.
+ * @throws VedetteError INVALID_ARGUMENT, without the line: it may be a secret.
+ */
+export function parseCredentials(text: string, environment: Variables = {}): Variables {
+  const variables: Record<string, string> = {};
+  for (const [at, written] of text.split('\n').entries()) {
     const line = written.trim();
-    if (line === '' || line.startsWith('#')) return [];
+    if (line === '' || line.startsWith('#')) continue;
+    if (/^\[.*\]$/.test(line)) {
+      if (Object.keys(variables).length === 0) continue;
+      throw badCredentials(`line ${at + 1} begins a second profile. Copy one profile into a file of its own`);
+    }
     const [, name, value = ''] = /^(?:export )?(\w+) *=(.*)$/.exec(line) ?? [];
-    if (name === undefined)
-      throw invalidArgument('credentials-file', `--credentials-file: line ${at + 1} should be NAME=VALUE`);
-    return [[name.toUpperCase(), value.trim().replace(/^(["'])(.*)\1$/, '$2')] as const];
-  });
-  return Object.fromEntries(entries);
+    if (name === undefined) throw badCredentials(`line ${at + 1} should be NAME=VALUE`);
+    const variable = name.toUpperCase().replace(/^(?:REGION|ENDPOINT_URL)$/, 'AWS_$&');
+    const quoted = /^(["'])(.*?)\1(?:\s+#.*)?$/.exec(value.trim())?.[2];
+    variables[variable] = quoted ?? value.replace(/\s#.*/, '').trim();
+  }
+  checkEndpoint(variables, environment);
+  return variables;
+}
+
+/** Without an endpoint, requests go to Amazon, which would only say that it does not know the key. */
+function checkEndpoint(variables: Variables, environment: Variables): void {
+  const names = ['AWS_ENDPOINT_URL', 'AWS_ENDPOINT_URL_S3'];
+  if (names.some((name) => name in variables)) return;
+  const misnamed = Object.keys(variables).find((name) => name.includes('ENDPOINT'));
+  if (misnamed !== undefined) throw badCredentials(`${misnamed} should be AWS_ENDPOINT_URL`);
+  const ignored = names.find((name) => environment[name]);
+  if (ignored !== undefined)
+    throw badCredentials(`the file replaces the environment, so add ${ignored} to it. For Amazon S3, leave it empty`);
 }
 
 /** @throws VedetteError INVALID_ARGUMENT */
@@ -97,9 +122,18 @@ export function secretsOf(values: Values): Secrets {
   const passphrase = readTextFile(file, 'passphrase-file').trim();
   if (passphrase === '') throw invalidArgument('passphrase-file', `--passphrase-file: ${file} is empty`);
   const credentials = values.optional('credentials-file');
-  const all = credentials === undefined ? process.env : parseCredentials(readTextFile(credentials, 'credentials-file'));
+  const all =
+    credentials === undefined
+      ? process.env
+      : parseCredentials(readTextFile(credentials, 'credentials-file'), process.env);
   return { passphrase, variables: Object.fromEntries(Object.entries(all).filter(([name]) => USED.test(name))) };
 }
 
+/** A terminal may show a line of progress. */
+function warn(problem: string): void {
+  if (process.stderr.isTTY) process.stderr.write(clearLine());
+  hint(`warning: ${problem}`);
+}
+
 export const bucketAt = (place: string, { variables }: Secrets): Bucket =>
-  openBucket(accessOf(place, variables), createRealClock(), createRandom(randomName()));
+  openBucket(accessOf(place, variables), createRealClock(), createRandom(randomName()), warn);

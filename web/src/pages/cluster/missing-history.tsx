@@ -22,7 +22,8 @@ export function MissingHistory(props: { data: ClusterData }) {
           <Show when={gaps.missingFiles > 0}>
             <p class="notice" role="status">
               {gaps.broker} lacks {count(gaps.missingFiles, 'history file')}, with rows {rangeOf(gaps)}. If no broker
-              has a copy, accept the loss with <code>vedette cluster accept-loss {gaps.broker}</code>.
+              has a copy, take one from an earlier backup, or accept the loss with{' '}
+              <code>vedette cluster accept-loss {gaps.broker}</code>.
             </p>
           </Show>
           <Show when={gaps.missingFiles === 0 && gaps.acceptedFiles > 0}>

@@ -104,6 +104,15 @@ export function diskFindings(brokers: readonly BrokerFacts[], { retention }: Jso
   return [...brokers.map(diskFinding), history];
 }
 
+export const lossFindings = ({ missingHistory = [] }: Json<'ClusterStatus'>): Finding[] =>
+  missingHistory
+    .filter(({ missingFiles }) => missingFiles > 0)
+    .map(({ broker, missingFiles }) => ({
+      tone: 'bad',
+      text: `${count(missingFiles, 'history file is', 'history files are')} damaged or lost on broker ${broker}`,
+      detail: 'The Cluster page names the times, and says what you can do.',
+    }));
+
 export function retentionFindings({ retention }: Json<'ClusterStatus'>): Finding[] {
   if (retention === undefined) return [{ tone: 'note', text: 'The broker has no limit, or keeps no history' }];
   const { samplesMs, minutesMs, removedBeforeMs } = retention;

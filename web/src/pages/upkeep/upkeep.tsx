@@ -17,6 +17,7 @@ import {
   certificateFindings,
   diskFindings,
   type Finding,
+  lossFindings,
   retentionFindings,
   serverVersion,
   versionFindings,
@@ -72,7 +73,7 @@ async function ask() {
     topics: [
       topic('Version', 'upgrade', versionFindings(brokers, upkeep)),
       topic('Agents', 'upgrade#dashboards-and-agents', agentFindings(version, hosts.hosts.filter(isWatched))),
-      topic('Disk', 'history#disk-space', diskFindings(brokers, status)),
+      topic('Disk', 'history#disk-space', [...diskFindings(brokers, status), ...lossFindings(status)]),
       topic('Retention', 'history', retentionFindings(status)),
       topic('Backup', 'backup#every-night', backupFindings(upkeep, nowMs)),
       topic('Certificates', 'security#certificates', certificateFindings(brokers, upkeep, nowMs)),
