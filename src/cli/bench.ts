@@ -12,6 +12,7 @@ const BENCHES: Readonly<Record<string, string>> = {
   failover: 'loss of the leader under load',
   steadiness: 'stability of a leader on a busy host',
   sim: 'messages per second in the simulator, with all invariants checked',
+  growth: 'messages and bytes of the busiest of 3, 12 and 24 simulated brokers',
   agents: 'many agents with a TLS connection each',
   overload: 'more agents than the brokers can serve, and a restart of all brokers',
   surge: '3,000 agents that join three brokers on one core',
@@ -50,6 +51,7 @@ const BENCHES: Readonly<Record<string, string>> = {
 /** The benchmarks that need V8 flags of their own. */
 const V8: Readonly<Record<string, readonly string[]>> = {
   sim: SIMULATOR_V8,
+  growth: SIMULATOR_V8,
   // An agent runs without the optimizing compilers.
   connections: ['--no-opt', '--no-maglev'],
 };

@@ -101,12 +101,25 @@ export const runWork = <T>(work: Work<T>, clock: TurnClock, signal?: AbortSignal
 /** The reason with which servers abort the signal of a call. */
 export const callerLeft = (): VedetteError => new VedetteError('ABORTED', 'query was canceled: the caller has left');
 
+/** A query listens once for each broker that it asks. They share one listener, because Node.js warns of more than ten. */
+const listeners = new WeakMap<AbortSignal, Set<() => void>>();
+
+function callListeners(this: AbortSignal): void {
+  for (const call of listeners.get(this) ?? []) call();
+}
+
 /** Calls `listener` when `signal` is aborted; at once, if it already is. @returns a function that stops listening. */
 export function whenAborted(signal: AbortSignal | undefined, listener: (reason: unknown) => void): () => void {
-  const call = () => listener(signal?.reason);
-  if (signal?.aborted === true) call();
-  else signal?.addEventListener('abort', call, { once: true });
-  return () => signal?.removeEventListener('abort', call);
+  if (signal?.aborted === true) listener(signal.reason);
+  if (signal === undefined || signal.aborted) return () => {};
+  const call = () => listener(signal.reason);
+  const calls = cached(listeners, signal, () => new Set()).add(call);
+  signal.addEventListener('abort', callListeners);
+  return () => {
+    if (!calls.delete(call) || calls.size > 0) return;
+    listeners.delete(signal);
+    signal.removeEventListener('abort', callListeners);
+  };
 }
 
 export interface Deadline {

@@ -10,6 +10,7 @@ import { createMemoryWirePair } from '../../../src/streams/memory-wire.ts';
 import type { SnapshotMessage } from '../../../src/streams/snapshot-message.ts';
 import type { Wire } from '../../../src/streams/wire.ts';
 import type { Machine } from './machine.ts';
+import type { WorldOptions } from './world.ts';
 
 export interface Cables {
   /** The transports of a process that starts on a machine. */
@@ -35,6 +36,7 @@ export function createCables(
   clock: Clock,
   links: LinkFaults,
   machineAt: (address: string) => Machine | undefined,
+  onPeerMessage: WorldOptions['onPeerMessage'],
 ): Cables {
   let snapshotsOffered = 0;
 
@@ -43,8 +45,12 @@ export function createCables(
     process: ClockView,
     address: string,
     accept: (to: Machine, wire: Wire<T>) => void,
+    watch?: (ends: readonly string[], message: T) => void,
   ): Wire<T> {
     const pair = createMemoryWirePair<T>(clock);
+    if (watch !== undefined)
+      for (const { inbox } of [pair.a, pair.b])
+        inbox.subscribe({ next: (message) => watch([from.address, address], message), error: () => {} });
     const breakIt = () => pair.breakLink();
     const to = machineAt(address);
     const other = to?.running;
@@ -74,8 +80,12 @@ export function createCables(
         peers: {
           accepted: machine.accepted,
           dial: (address) =>
-            dial<PeerMessage>(machine, process, address, (to, wire) =>
-              to.accepted.next({ remoteAddress: machine.address, wire }),
+            dial<PeerMessage>(
+              machine,
+              process,
+              address,
+              (to, wire) => to.accepted.next({ remoteAddress: machine.address, wire }),
+              onPeerMessage,
             ),
         },
         snapshots: {

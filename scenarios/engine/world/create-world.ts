@@ -75,9 +75,8 @@ export function createWorld(options: WorldOptions): World {
   const members = Object.fromEntries(ids.map((id) => [id, `mem-${id}:1`]));
   const links = createLinkFaults(clock, random.fork('links'));
   if (networkMs > 0) links.inject('*', '*', { delayMs: networkMs / 2, jitterMs: networkMs });
-  const cables = createCables(clock, links, (address) =>
-    [...machines.values()].find((each) => each.address === address),
-  );
+  const machineAt = (address: string) => [...machines.values()].find((each) => each.address === address);
+  const cables = createCables(clock, links, machineAt, options.onPeerMessage);
   const rows = options.redis ? createMemoryRowStore(clock, 15 * 60_000) : null;
   const nobody: Party = { name: '', clock: createClockView(clock) };
   let callers = 0;
@@ -96,9 +95,9 @@ export function createWorld(options: WorldOptions): World {
 
   function clientsOf({ name, clock: own }: Party) {
     return (address: string) => {
-      const to = [...machines.values()].find((each) => each.address === address);
       const caller = () => (name === '' ? `agent-${++callers}` : name);
-      return faultyClient(links, own, name, createMemoryClient(clock, address, to, caller));
+      const plain = createMemoryClient(clock, address, machineAt(address), caller);
+      return faultyClient(links, own, name, options.aroundClient?.(plain, name) ?? plain);
     };
   }
   const client = clientsOf(nobody);

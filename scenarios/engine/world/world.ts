@@ -20,6 +20,7 @@ import type { VedetteError } from '../../../src/core/errors.ts';
 import type { BrokerId, Millis } from '../../../src/core/ids.ts';
 import type { SnapshotLimits } from '../../../src/core/limits.ts';
 import type { ClockView } from '../../../src/streams/clock-view.ts';
+import type { PeerMessage } from '../../../src/streams/envelope.ts';
 import type { Inspector } from '../../../src/streams/inspector.ts';
 import type { VirtualClock } from '../../../src/streams/virtual-clock.ts';
 import type { MemoryDisk } from './memory-disk.ts';
@@ -58,6 +59,10 @@ export interface WorldOptions {
   readonly aroundHistory?: ((store: HistoryStore) => HistoryStore) | undefined;
   /** Gets each broker that starts, and the clock of its process. */
   readonly onStart?: ((broker: Broker, clock: ClockView) => void) | undefined;
+  /** Gets each message between two brokers, with their addresses in any order. */
+  readonly onPeerMessage?: (ends: readonly string[], message: PeerMessage) => void;
+  /** Changes each client. `caller` is the name of a party, or the address of a broker. */
+  readonly aroundClient?: (client: MonitorClient, caller: string) => MonitorClient;
   /** The heartbeat interval of Raft; default: 50. Election timeouts are five to ten times as long. */
   readonly heartbeatMs?: Millis;
   /** The zone of each broker, in order. */
