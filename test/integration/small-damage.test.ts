@@ -67,7 +67,7 @@ async function threeHosts(seriesEach = 1) {
   const data = tempDirectory('damage');
   const series = Array.from({ length: seriesEach }, (_, cpu) => ({ ...LOAD, labels: { cpu: `${cpu}` } }));
   const values = series.flatMap(() => [1, 2]);
-  const rows = [...'abc'].map((host) => hostRows(host, series, [START, START + 15_000], values));
+  const rows = ['a', 'b', 'c'].map((host) => hostRows(host, series, [START, START + 15_000], values));
   await storeEntries(openHistory(data), 1, rows);
   return { data, rows, block: blockIn(data, 'minute') };
 }
@@ -76,13 +76,13 @@ test('a flipped bit costs one chunk, also after a restart and on a new replica',
   const { data, block } = await threeHosts();
   flipBit(block);
   const store = openHistory(data);
-  assert.equal(await count(store, [...'abc']), [4, 'incomplete']);
+  assert.equal(await count(store, ['a', 'b', 'c']), [4, 'incomplete']);
   const replica = openHistory(tempDirectory('replica'));
   await pair(store, replica).second.copyMissing(0, 0);
   for (const one of [store, openHistory(data), replica]) {
     await one.tidy(START);
-    assert.equal(await count(one, [...'abc']), [4, 'incomplete']);
-    assert.equal(await count(one, [...'bc']), [4, 'complete']);
+    assert.equal(await count(one, ['a', 'b', 'c']), [4, 'incomplete']);
+    assert.equal(await count(one, ['b', 'c']), [4, 'complete']);
     assert.is(damagedIn(one), 1);
   }
 });
@@ -91,9 +91,9 @@ test('a damaged page costs its own chunks, and a damaged directory says that it 
   const { data, block } = await threeHosts(512);
   const directoryAt = (bytes: Buffer) => bytes.length - 8 - bytes.readUInt32LE(bytes.length - 8);
   flipBit(block, (bytes) => directoryAt(bytes) - 1);
-  assert.equal(await count(openHistory(data), [...'abc']), [2 * 1024, 'incomplete']);
+  assert.equal(await count(openHistory(data), ['a', 'b', 'c']), [2 * 1024, 'incomplete']);
   flipBit(`${block}.damaged`, directoryAt);
-  assert.equal(await count(openHistory(data), [...'abc']), [0, 'incomplete']);
+  assert.equal(await count(openHistory(data), ['a', 'b', 'c']), [0, 'incomplete']);
 });
 
 test('samples that are sent again are stored only where they were lost', async () => {
@@ -103,7 +103,7 @@ test('samples that are sent again are stored only where they were lost', async (
   await store.tidy(START);
   await storeEntries(store, 2, rows);
   rmSync(`${block}.damaged`);
-  assert.equal(await count(openHistory(data), [...'abc']), [2, 'incomplete']);
+  assert.equal(await count(openHistory(data), ['a', 'b', 'c']), [2, 'incomplete']);
 });
 
 function failingDisk(fails: (position: number, length: number) => boolean): Disk {
@@ -138,10 +138,10 @@ test('bytes that the disk cannot read cost their chunk, until it reads them agai
   let isBad = true;
   const store = openHistory(data, { disk: failingDisk((at, length) => isBad && at <= 1000 && at + length > 1000) });
   await store.tidy(START);
-  assert.equal([await count(store, [...'abc']), damagedIn(store)], [[6 * 512 - 2, 'incomplete'], 1]);
+  assert.equal([await count(store, ['a', 'b', 'c']), damagedIn(store)], [[6 * 512 - 2, 'incomplete'], 1]);
   isBad = false;
   await store.tidy(START);
-  assert.equal([await count(store, [...'abc']), damagedIn(store)], [[6 * 512, 'complete'], 0]);
+  assert.equal([await count(store, ['a', 'b', 'c']), damagedIn(store)], [[6 * 512, 'complete'], 0]);
 });
 
 const PARTS = 17;

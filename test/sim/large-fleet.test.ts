@@ -56,7 +56,7 @@ test('a list that is kept up by its changes equals a new one, also with an older
   const { agent } = startAgent(world, 'a', 1);
   await world.advance(5_500);
   assert.equal(await compare(), { fetched: 1, complete: true, state: 'online' });
-  void agent.stop();
+  agent.stop();
   await world.advance(30_000);
   assert.equal(await compare(), { fetched: 1, complete: true, state: 'offline' });
   for (isOlder of [true, false]) assert.ok((await compare()).fetched > 120);
