@@ -52,7 +52,7 @@ export type AgentEvent = { readonly at: Millis } & (
   | { readonly type: 'retry.due' }
   /** A broker that refused the last attempt has taken the connection, which now waits for its handshake. */
   | { readonly type: 'queued' }
-  /** A broker has taken the connection of an agent that has delivered nothing yet. */
+  /** A broker has taken the connection of an agent that has had no session yet. */
   | { readonly type: 'reached' }
   /** The broker answered the Hello, the first message of a session. */
   | { readonly type: 'accepted'; readonly sendWindow: number; readonly heartbeatMs: Millis; readonly backlog: boolean }

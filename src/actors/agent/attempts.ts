@@ -9,6 +9,8 @@ export interface Attempts {
   /** The agent waits in line. It does so only once, because several long waits in a row would make the host offline. */
   queued(): void;
   accepted(): void;
+  /** True until a broker has accepted the first session. */
+  isNew(): boolean;
   failed(address: string, reason: string, error?: VedetteError): void;
   /** The session is over, for any reason. */
   ended(address: string, wasAccepted: boolean): void;
@@ -29,12 +31,15 @@ export function createAttempts(clock: Clock): Attempts {
   const movesFailedAt = new Map<string, Millis>();
   /** The target of a redirect. It may be out of reach, on the brokers' private network. */
   let movedTo = '';
+  let isNew = true;
   let isTold = false;
   let isTokenRefused = false;
   return {
     begin: (address) => refusing.delete(address),
     queued: () => refusing.clear(),
+    isNew: () => isNew,
     accepted() {
+      isNew = false;
       movedTo = '';
       isTold = false;
       isTokenRefused = false;

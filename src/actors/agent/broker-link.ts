@@ -186,7 +186,7 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
     const address = candidates.next();
     const hasRefused = attempts.begin(address);
     const wire = ports.clients(address).reportMetrics(() => {
-      if (session?.wire !== wire || (!hasRefused && counters.acked > 0)) return;
+      if (session?.wire !== wire || (!hasRefused && !attempts.isNew())) return;
       if (hasRefused) attempts.queued();
       machine.send({ type: hasRefused ? 'queued' : 'reached', at: clock.monotonic() });
     });
