@@ -217,6 +217,11 @@ test('one block can be fetched, and if the bucket loses it, a restore names it a
   assert.ok(complete === false || rows?.length === HOSTS.length);
 });
 
+test('a restore names a damaged list, and the way to an earlier backup', async () => {
+  for (const key of await keysIn(bucket)) if (key.startsWith('lists/')) await bucket.put(key, Buffer.alloc(100));
+  assert.match(await outputOf(restore('--data', at('b2')), 1), /lists\/.* is damaged.*--as-of/);
+});
+
 test.after(async () => {
   await Promise.all([deleteBrokers(), store.stop()]);
   proxy.close().closeAllConnections();

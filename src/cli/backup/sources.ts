@@ -38,10 +38,18 @@ async function openLists(values: Values) {
   return { archive, lists };
 }
 
+async function backupsInBucket(values: Values): Promise<Backup[]> {
+  const { archive, lists } = await openLists(values);
+  return newestBackups(archive, lists, hint).catch((error: unknown) => {
+    if (!isLoss(error)) throw error;
+    throw new VedetteError('DATA_LOSS', `${describeError(error)}. Use an earlier backup, with --as-of`);
+  });
+}
+
 /** In the order in which a restore uses them. */
 export async function backupsOf(values: Values): Promise<Backup[]> {
   process.stderr.write(`checking the backup${values.words.length === 1 ? '' : 's'} …\n`);
-  if (usesBucket(values)) return openLists(values).then(({ archive, lists }) => newestBackups(archive, lists, hint));
+  if (usesBucket(values)) return backupsInBucket(values);
   const backups: Backup[] = [];
   for (const directory of values.words) backups.push(await checkedBackup(directory));
   return backups;
@@ -89,7 +97,14 @@ export async function copyFiles(
 async function* everyBackup(values: Values): AsyncIterable<Backup> {
   if (!usesBucket(values)) return yield* await backupsOf(values);
   const { archive, lists } = await openLists(values);
-  for (const list of lists) yield await backupIn(archive, list);
+  for (const list of lists) {
+    try {
+      yield await backupIn(archive, list);
+    } catch (error) {
+      if (!isLoss(error)) throw error;
+      hint(`warning: ${describeError(error)}`);
+    }
+  }
 }
 
 /** The files of the same folder that were merged into `wanted`. Empty unless they have all its entries. */
