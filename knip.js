@@ -12,6 +12,7 @@ const ships = [
   'bench/machines/podman.ts',
   'bench/support/*-process.ts',
   'bench/support/quick-history.ts',
+  'bench/support/stall-on-signal.ts',
   'scenarios/engine/sim/main.ts',
   'src/cli/scenario-main.ts',
   'web/src/main.tsx',
