@@ -57,6 +57,11 @@ const { readConcurrency, everyMs, activeMax, entryLengthMax, prometheus, reasonE
 const needsQueries = ({ metric, prometheus: group }: Rule): boolean =>
   group === null && (!isBuiltInMetric(metric) || /\.rule\.|_change$/.test(metric));
 
+/** An entry tells a new leader that all waiting alerts were observed until then, so it must have their times, too. */
+function isRecordedWith({ name }: Rule): (alert: WatchedAlert) => boolean {
+  return (alert) => alert.facts.rule === name || isWaiting(phaseOfAlert(alert));
+}
+
 const stateOf = (phase: AlertPhase): Alert['state'] => (phase === 'inactive' ? 'ended' : phase);
 
 const differs = (before: Alert, now: Alert): boolean =>
@@ -189,7 +194,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
     const overloadRule = [...inUse.values()].find(tellsOfOverload);
     if (overloadRule !== undefined && isDue(overloadRule)) {
       await evaluateRule(overloadRule);
-      if (isLeading()) await finishRound(rules, ({ facts }) => facts.rule === overloadRule.name);
+      if (isLeading() && byRule.has(overloadRule.name)) await finishRound(rules, isRecordedWith(overloadRule));
     }
     readPrometheusRules(inUse);
     const mayQuery = turns.isFree();
