@@ -56,7 +56,7 @@ test('the pages link only to parts of the manual that exist', () => {
 test('a search finds the guide before the pages that only mention its subject', () => {
   const search = createSearch(files);
   const firstPage = (words: string) => search(words)[0]?.address.split('#')[0];
-  assert.is(firstPage('Restore'), '/manual/backup');
+  assert.is(firstPage('Restore'), '/manual/restore');
   assert.is(firstPage('status page'), '/manual/status-page');
   assert.is(firstPage('rotation'), '/manual/on-call');
   assert.match(search('--retention')[0]?.excerpt ?? '', '--retention');

@@ -4,7 +4,15 @@ name: "seed 74: early alert"
 seed: 74
 cluster: { brokers: 3, shards: 4, replicas: 3, config: { memory.windowBytes: 2000 } }
 simulation: { start: 2026-01-31T22:30:00.000Z, heartbeat: 150ms, retention: 7d }
-workload: { hosts: 2, exporters: 0, metrics: 2, past: 40m, past-every: 25s, untidy: [ churn, resets, gaps, labels, markers, late, repeats, shared-host ] }
+workload:
+  {
+    hosts: 2,
+    exporters: 0,
+    metrics: 2,
+    past: 40m,
+    past-every: 25s,
+    untidy: [churn, resets, gaps, labels, markers, late, repeats, shared-host],
+  }
 for: 12s
 steps:
   - { at: 3290ms, fault: suspend, by: 3h }
