@@ -43,6 +43,8 @@ function createTurns(clock: TurnClock): Turns {
       busyMs = lastMs < limits.overload.pauseMs ? 0 : Math.min(busyTurnMs, busyShare * lastMs);
       for (const start of starting.splice(0, limits.queries.startsPerTurn)) start();
       resume?.();
+      // Long turns are rare, so the time that one piece of work leaves must go to others.
+      if (busyMs > 0) for (const other of waiting.splice(0, limits.queries.startsPerTurn)) other();
     });
     return at;
   }

@@ -108,7 +108,7 @@ test('all threads that write files give way to the broker, also those of DuckDB'
   const child = children.find((pid) => !readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('esbuild'));
   const priorities = readdirSync(`/proc/${child}/task`).map((thread) => getPriority(Number(thread)));
   store.stop();
-  assert.equal([...new Set(priorities)], [constants.priority.PRIORITY_LOW]);
+  assert.equal([...new Set(priorities)], [constants.priority.PRIORITY_BELOW_NORMAL]);
 });
 
 test('a query is answered while the process that writes gets no processor time', async () => {

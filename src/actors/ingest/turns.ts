@@ -71,6 +71,7 @@ export class Turns {
   /** True while turns are slow for all agents, and not only for those of one shard. */
   #isStuck = false;
   #quickAt: Millis = Number.NEGATIVE_INFINITY;
+  #strainedAt: Millis = Number.NEGATIVE_INFINITY;
   #shrunkAt: Millis = Number.NEGATIVE_INFINITY;
   /** The turns that have ended since the last `adapt`. */
   #ended = { quick: 0, slow: 0 };
@@ -155,10 +156,20 @@ export class Turns {
         this.#shrunkAt = this.#now();
       }
     } else if (this.#line.size > 0 && (quick > 0 || this.countLate() === 0)) this.#placesMax *= GROW;
-    const agents = this.#all.size;
-    this.#placesMax = Math.max(placesMin, placesShareMin * agents, Math.min(this.#placesMax, agents));
-    if (isStrained) this.#placesMax = Math.min(this.#placesMax, placesBytesMax / this.#batchBytes);
+    this.#boundPlaces(isStrained);
     this.#serve();
+  }
+
+  /** A broker that waits for a slower one is idle now and then. It may then add places, but not all at once. */
+  #boundPlaces(isStrained: boolean): void {
+    if (isStrained) this.#strainedAt = this.#now();
+    const wasStrained = this.#now() - this.#strainedAt < limits.overload.recoveryMs;
+    const agents = this.#all.size;
+    const bySize = placesBytesMax / this.#batchBytes;
+    const usualLeast = Math.max(placesMin, placesShareMin * agents);
+    const least = wasStrained ? Math.min(usualLeast, bySize) : usualLeast;
+    const most = isStrained ? Math.min(agents, bySize) : agents;
+    this.#placesMax = Math.max(least, Math.min(this.#placesMax, most));
   }
 
   #now(): Millis {

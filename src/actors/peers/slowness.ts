@@ -38,9 +38,10 @@ export class Slowness {
     return this.isSlow(at) || at - this.#stallingAt < unfitForMs;
   }
 
-  /** The longest pause counts only as much as the next one. */
+  /** The two longest pauses count only as much as the third. */
   #pausedMs(leastMs: Millis): Millis {
     const lengths = this.#pauses.flatMap(({ ms }) => (ms >= leastMs ? ms : [])).sort((a, b) => b - a);
-    return lengths.length < pausesMin ? 0 : lengths.slice(1).reduce((sum, ms) => sum + ms, lengths[1] ?? 0);
+    const countedMaxMs = lengths[pausesMin - 1] ?? 0;
+    return lengths.reduce((sum, ms) => sum + Math.min(ms, countedMaxMs), 0);
   }
 }

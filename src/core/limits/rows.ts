@@ -180,13 +180,16 @@ export const pacing = {
    * one busy core are silent for up to 3 s, and an election would only add to their work.
    */
   patienceMs: 5_000,
-  /** Such a broker also waits this much longer before it sends rows or entries again on a link that has stayed open. */
+  /** Such a broker also waits up to this much longer before it sends rows or entries again on a link that has stayed open. */
   repeatAfterMs: 20_000,
   /** At least so many agents, and this share of all, may have their turn at a time. The number grows while turns are quick. */
   placesMin: 32,
   placesShareMin: 0.1,
-  /** While a broker waits for its processor, there are only so many places that the usual batches add up to this size. */
-  placesBytesMax: 4 * MIB,
+  /**
+   * While a broker waits for its processor, there are only so many places that the usual batches add up to this size. All admitted work
+   * gathers at the slowest broker. With 4 MiB, its turns take seconds in `bench surge`, and it answers no query.
+   */
+  placesBytesMax: 1 * MIB,
   /** An agent that waits longer than the first time for its turn gets at least the second as its heartbeat interval. */
   longWaitMs: 15_000,
   longWaitHeartbeatMs: 10_000,

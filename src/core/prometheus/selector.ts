@@ -1,6 +1,7 @@
 // Splits the matchers of a selector into those for hosts and those for their series.
 import { remembered } from '../cached.ts';
 import type { Schema, SeriesDefinition } from '../frame.ts';
+import { hash32 } from '../hash.ts';
 import { DERIVED_FROM_IN_PROMQL } from '../host-figures/derived.ts';
 import { formerHostId, hostIdFrom, mayBeFormerId, NO_HOST } from '../instances.ts';
 import { labelOf, seriesKey } from '../names.ts';
@@ -51,8 +52,16 @@ function compileHostName({ op, value }: Matcher): (host: string) => boolean {
   return (host) => (host !== NO_HOST && isNamed(host)) === (op === '=');
 }
 
-/** In an outage, a host has many schemas, and most rules ask for a metric that is in none of them. */
-const metricsOf = new WeakMap<Schema, ReadonlySet<string | undefined>>();
+/** A large fleet has tens of thousands of schemas, and most selectors name a metric that has few columns in each, or none. */
+const nameHashes = new WeakMap<Schema, Uint16Array>();
+const hashOfName = (name: string): number => hash32(name) & 0xffff;
+const nameHashOf = remembered((series: SeriesDefinition): number => hashOfName(labelsOf(series)['__name__'] ?? ''));
+
+function* hashNames(schema: Schema): Work<Uint16Array> {
+  const hashes = new Uint16Array(yield* mapped(schema.series, 20, nameHashOf));
+  nameHashes.set(schema, hashes);
+  return hashes;
+}
 
 export function* selectSeries(matchers: readonly Matcher[]): Work<SeriesSelector> {
   const ofHosts = matchers.filter(({ label }) => label === 'instance');
@@ -73,6 +82,7 @@ export function* selectSeries(matchers: readonly Matcher[]): Work<SeriesSelector
   };
   const columnsCache = new WeakMap<Schema, readonly number[]>();
   const exactName = matchers.find(({ label, op }) => label === '__name__' && op === '=')?.value;
+  const nameHash = exactName === undefined ? null : hashOfName(exactName);
   const units = 20 + 5 * matchers.length;
 
   /** The indexes of the items that match. */
@@ -91,13 +101,18 @@ export function* selectSeries(matchers: readonly Matcher[]): Work<SeriesSelector
     return found;
   }
 
+  function* matchColumns(schema: Schema): Work<readonly number[]> {
+    if (nameHash === null) return yield* filter(schema.series, (series) => matchesSeries(labelsOf(series)));
+    const hashes = nameHashes.get(schema) ?? (yield* hashNames(schema));
+    const columns: number[] = [];
+    for (let at = hashes.indexOf(nameHash); at >= 0; at = hashes.indexOf(nameHash, at + 1)) columns.push(at);
+    if (columns.length === 0) return columns;
+    const found = yield* filter(columns, (at) => matchesSeries(labelsOf(schema.series[at] as SeriesDefinition)));
+    return found.map((at) => columns[at] as number);
+  }
+
   function* learnSchema(schema: Schema): Work<readonly number[]> {
-    const isAbsent = exactName !== undefined && metricsOf.get(schema)?.has(exactName) === false;
-    const columns =
-      columnsCache.get(schema) ??
-      (isAbsent ? [] : yield* filter(schema.series, (series) => matchesSeries(labelsOf(series))));
-    if (!metricsOf.has(schema))
-      metricsOf.set(schema, new Set(schema.series.map((series) => labelsOf(series)['__name__'])));
+    const columns = columnsCache.get(schema) ?? (yield* matchColumns(schema));
     columnsCache.set(schema, columns);
     yield 50;
     return columns;

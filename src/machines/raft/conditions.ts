@@ -6,6 +6,7 @@
 //      entry or cause a stale read.
 //   2. With quick links and a quick disk that has space, they add nothing.
 import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
 
 export interface Conditions {
   /** The longest round trip to another member. */
@@ -25,3 +26,10 @@ export const exchangeMs = ({ roundTripMs, writeMs }: Conditions): Millis => roun
 
 /** The time to add to a timeout for a reply. It is twice the expected time, because delays vary. */
 export const replySlackMs = (conditions: Conditions): Millis => 2 * exchangeMs(conditions);
+
+/** A reply to entries takes several turns of both event loops, and a heartbeat about one. */
+const BACKLOG_ROUND_TRIPS = 10;
+
+/** The further time for a reply while the broker is behind. It ends when heartbeats are quick again, because a message may really be lost. */
+export const backlogMs = ({ isBehind, roundTripMs }: Conditions): Millis =>
+  isBehind === true ? Math.min(limits.pacing.repeatAfterMs, BACKLOG_ROUND_TRIPS * roundTripMs) : 0;

@@ -8,8 +8,7 @@
 //   3. When leadership ends, pending reads fail, and the progress of the followers is forgotten.
 import { assert, present } from '../../core/assert.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { replySlackMs } from './conditions.ts';
+import { backlogMs, replySlackMs } from './conditions.ts';
 import { leadsWithoutDisk } from './election.ts';
 import { drawTimeout } from './election-timer.ts';
 import type { Decision, Leadership, Outcome, RaftContext } from './context.ts';
@@ -49,7 +48,7 @@ const leadershipOf = ({ leadership }: RaftContext): Leadership =>
 
 /** A message that has no reply after this time is sent again. */
 const lostAfterMs = ({ options, conditions }: RaftContext): Millis =>
-  options.electionMinMs + replySlackMs(conditions) + (conditions.isBehind === true ? limits.pacing.repeatAfterMs : 0);
+  options.electionMinMs + replySlackMs(conditions) + backlogMs(conditions);
 
 /**
  * Commits what a quorum holds, appends the next configuration if one is due, sends entries, answers reads, and hands over leadership.

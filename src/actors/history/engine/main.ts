@@ -35,13 +35,13 @@ setFlagsFromString('--max-inlined-bytecode-size-cumulative=200');
 
 /**
  * Makes this process give way to the broker. On Linux each thread has its own priority, and DuckDB works in threads that Node.js has started
- * already. Later threads inherit the priority.
+ * already. Later threads inherit the priority. With the lowest one, it would get 1 % of a busy core, and write no file during an overload.
  */
 function lowerPriority(): void {
   const threads = existsSync(THREADS) ? readdirSync(THREADS).map(Number) : [process.pid];
   for (const thread of threads) {
     try {
-      setPriority(thread, constants.priority.PRIORITY_LOW);
+      setPriority(thread, constants.priority.PRIORITY_BELOW_NORMAL);
     } catch {
       // The thread has ended, or a sandbox forbids the change. The history works without it.
     }
