@@ -1,7 +1,7 @@
 // level: slow
 // watchdog: 600s
 // needs: seaweedfs
-// Five brokers with three replicas are saved in a real store, deleted, and restored at other addresses.
+// Five brokers in four zones with three replicas are saved in a real store, deleted, and restored at other addresses.
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -16,6 +16,8 @@ import type { Json } from '../../src/actors/api/table/json.ts';
 import { createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
 import { bucketAt } from '../../src/cli/backup/bucket/access.ts';
 import type { Uploaded } from '../../src/cli/backup/bucket/upload.ts';
+import type { BrokerId } from '../../src/core/ids.ts';
+import { computeLayout } from '../../src/core/placement.ts';
 import { prometheus } from '../../src/core/proto.ts';
 import { DAY_MS, MINUTE_MS } from '../../src/core/units.ts';
 import { keysIn } from '../support/memory-bucket.ts';
@@ -25,7 +27,10 @@ import { startVedette, type VedetteProcess } from '../support/vedette-process.ts
 
 const WAIT_MS = 120_000;
 const PLACE = 's3://backups/cluster';
-const IDS = ['b1', 'b2', 'b3', 'b4', 'b5'];
+const IDS = ['b1', 'b2', 'b3', 'b4', 'b5'] as BrokerId[];
+const ZONES = ['a', 'b', 'c', 'a', 'd'];
+/** Other names in the same order give the same layout. */
+const RENAMED = ['a', 'b-new', 'c-new', 'a', 'd-new'];
 const HOSTS = Array.from({ length: 16 }, (_, number) => `host-${number}`);
 const directory = tempDirectory('bucket-backup');
 const at = (...names: string[]) => join(directory, ...names);
@@ -73,17 +78,27 @@ async function startBrokers(ids: readonly string[], port: number, ...flags: stri
   api = `http://127.0.0.1:${port + 1}/api/v1`;
   brokers = ids.map((id, number) => {
     const addresses = ['--grpc', `127.0.0.1:${port + 2 * number}`, '--http', `127.0.0.1:${port + 2 * number + 1}`];
-    return startVedette('broker', '--id', id, '--data', at(id), ...addresses, ...flags);
+    const zone = (port === OLD ? ZONES : RENAMED)[number] ?? '';
+    return startVedette('broker', '--id', id, '--zone', zone, '--data', at(id), ...addresses, ...flags);
   });
-  for (const { child, closed, output } of brokers)
-    void closed.then(() => child.killed || process.stderr.write(output()));
   await until('the brokers are ready', () => brokers.every(({ output }) => /\bready/.test(output())), WAIT_MS);
 }
 
+/** A failure shows how each broker has ended, and what it said. One that hangs is as unreachable as a dead one. */
+const showingBrokers = (run: () => Promise<void>) => () =>
+  run().catch((error: unknown) => {
+    for (const [number, { child, output }] of brokers.entries())
+      process.stderr.write(`\n${IDS[number]}: ${child.signalCode ?? child.exitCode ?? 'running'}\n${output()}`);
+    throw error;
+  });
+const step = (name: string, run: () => Promise<void>) => test(name, showingBrokers(run));
+
 async function deleteBrokers(): Promise<void> {
+  const hasDead = brokers.some(({ child }) => !child.killed && (child.signalCode ?? child.exitCode) !== null);
   for (const { child } of brokers) child.kill('SIGKILL');
   await Promise.all(brokers.map(({ closed }) => closed));
   for (const id of IDS) rmSync(at(id), { recursive: true, force: true });
+  assert.not(hasDead, 'a broker has ended by itself');
 }
 
 const get = async <Answer>(path: string) => (await (await fetch(api + path)).json()) as Answer;
@@ -120,6 +135,8 @@ async function hasDay(day: number): Promise<boolean> {
   return complete === true && rows?.filter(({ hostId, value }) => hostId === `host-${value}`).length === HOSTS.length;
 }
 
+const FIRST_DAY = new Date(firstMs).toISOString().slice(0, 10).replaceAll('-', '');
+
 const shardsOnDisk = (id: string) =>
   [
     ...new Set(
@@ -128,24 +145,40 @@ const shardsOnDisk = (id: string) =>
         .match(/(?<=shard-)\d+(?=\/[^,]*\.block)/g),
     ),
   ]
-    .sort()
-    .join();
+    .map(Number)
+    .sort();
 
-/** True if each shard has three replicas, and each broker has blocks of exactly its shards. */
-async function isPlaced(onDisk: readonly string[]): Promise<boolean> {
+/** The shards of each broker. */
+const shardsIn = (replicas: readonly (readonly string[])[]) =>
+  IDS.map((id) => replicas.flatMap((ids, shard) => (ids.includes(id) ? shard : [])));
+
+function layoutIn(names: readonly string[]): number[][] {
+  const zones = new Map(IDS.map((id, number) => [id, names[number] ?? '']));
+  return shardsIn(computeLayout({ shards: 4, replicas: 3, brokers: IDS, zones, version: 1 }).replicas);
+}
+
+const PLACED = layoutIn(ZONES);
+const firstBlockOf = (shard: number) => new RegExp(`minute/shard-${shard}/[^,]*${FIRST_DAY}T[^,]*block(,|$)`);
+const haveBlocks = () =>
+  IDS.every((id, number) => {
+    const files = readdirSync(at(id), { recursive: true }).join();
+    return PLACED[number]?.every((shard) => firstBlockOf(shard).test(files));
+  });
+
+async function isPlaced(): Promise<boolean> {
   const { shards = [] } = await get<Partial<Json<'ClusterStatus'>>>('/cluster/status');
-  const own = IDS.map((id) => shards.flatMap((shard) => (shard.replicas.includes(id) ? shard.id : [])));
-  return own.flat().length === 12 && own.join(';') === onDisk.join(';');
+  return shardsIn(shards.map(({ replicas, moving }) => (moving ? [] : replicas))).join(';') === PLACED.join(';');
 }
 
 let saved: Uploaded[] = [];
-let placed: string[] = [];
 
-test('five brokers save themselves at the same time, and the bucket shows no secret', async () => {
+step('five brokers save themselves at the same time, and the bucket shows no secret', async () => {
   await startBrokers(IDS, OLD, '--peers', peersAt(OLD), '--shards', '4', '--replicas', '3');
   await send('PUT', '/alerts/receivers/hook', { kind: 'webhook', url: `http://127.0.0.1:${base + 30}/hunter2` });
+  assert.not.equal(PLACED, layoutIn([]));
+  await until('the shards have moved into their zones', isPlaced, WAIT_MS);
   for (const day of [0, 1]) await importDay(OLD, day);
-  await until('the first day is in blocks', async () => (await isPlaced(IDS.map(shardsOnDisk))) && hasDay(0), WAIT_MS);
+  await until('the first day is in blocks', async () => haveBlocks() && hasDay(0), WAIT_MS);
   // A leader takes the snapshots, and the backup of b1 will be the newest.
   await send('POST', '/cluster/transfer', { group: 'control', to: 'b1' });
   for (const group of ['control', 'shard-1']) await send('POST', '/cluster/snapshot', { group });
@@ -153,11 +186,10 @@ test('five brokers save themselves at the same time, and the bucket shows no sec
   const outputs = await Promise.all(IDS.map((id) => outputOf(backUp(id))));
   assert.match(outputs.join(), 'Keep a copy of the passphrase');
   saved = outputs.map((output) => JSON.parse(/^\{.*/m.exec(output)?.[0] ?? '') as Uploaded);
-  placed = IDS.map(shardsOnDisk);
   for (const key of await keysIn(bucket)) assert.not.match(String(await bucket.get(key)), /hunter2|host-1/, key);
 });
 
-test('backups are killed after a piece, after their list, and while they prune', async () => {
+step('backups are killed after a piece, after their list, and while they prune', async () => {
   for (const moment of [/^DELETE .*pieces/, /^PUT .*lists/, /^PUT .*pieces/]) {
     await send('POST', '/annotations', { text: 'the log has changed' });
     const backup = backUp('b1');
@@ -171,31 +203,30 @@ test('backups are killed after a piece, after their list, and while they prune',
   );
 });
 
-test('each new broker gets only its own shards, and the cluster has the same answers and rules', async () => {
+step('each new broker gets only its own shards, and the cluster has the same answers and rules', async () => {
   await deleteBrokers();
-  await Promise.all(IDS.map((id) => outputOf(restore('--id', id, '--peers', peersAt(NEW), '--data', at(id)))));
-  assert.equal(IDS.map(shardsOnDisk), placed);
-  await startBrokers(IDS, NEW, '--zone', 'new');
+  const outputs = await Promise.all(
+    IDS.map((id) => outputOf(restore('--id', id, '--peers', peersAt(NEW), '--data', at(id)))),
+  );
+  assert.equal(IDS.map(shardsOnDisk), PLACED);
+  assert.equal(outputs.join().match(/(?<=--zone )\w+/g), ZONES);
+  await startBrokers(IDS, NEW);
   for (const day of [2, 3]) await importDay(NEW, day);
   for (const day of [0, 1, 2]) await until(`day ${day} is there`, () => hasDay(day), WAIT_MS);
   // The death of a broker that has not announced itself would go unnoticed.
   const zones = async () => (await get<Json<'ClusterStatus'>>('/cluster/status')).brokers.map(({ zone }) => zone);
-  await until(
-    'all brokers have announced themselves',
-    async () => (await zones()).join() === 'new,new,new,new,new',
-    WAIT_MS,
-  );
-  assert.ok(await isPlaced(placed), 'no shard has moved');
+  await until('all brokers have announced themselves', async () => (await zones()).join() === RENAMED.join(), WAIT_MS);
+  assert.ok(await isPlaced(), 'no shard has moved');
   assert.match(JSON.stringify(await get('/alerts/rules/kept')), '"threshold":99');
   assert.match(JSON.stringify(await get('/alerts/receivers')), '"hook"');
 });
 
-test('a wrong passphrase is named', async () => {
+step('a wrong passphrase is named', async () => {
   assert.match(await outputOf(restore('--list', '--passphrase-file', at('credentials')), 2), 'the passphrase is wrong');
 });
 
-test('one block can be fetched, and if the bucket loses it, a restore names it and answers say so', async () => {
-  const blocks = saved.flatMap(({ files }) => files).filter(({ path }) => /minute\/shard-0\/1-.*block$/.test(path));
+step('one block can be fetched, and if the bucket loses it, a restore names it and answers say so', async () => {
+  const blocks = saved.flatMap(({ files }) => files).filter(({ path }) => firstBlockOf(0).test(path));
   const { path = '', bytes } = blocks[0] ?? {};
   await deleteBrokers();
   writeFileSync(at('credentials'), credentialsText(store.variables));
@@ -217,7 +248,7 @@ test('one block can be fetched, and if the bucket loses it, a restore names it a
   assert.ok(complete === false || rows?.length === HOSTS.length);
 });
 
-test('a restore names a damaged list, and the way to an earlier backup', async () => {
+step('a restore names a damaged list, and the way to an earlier backup', async () => {
   for (const key of await keysIn(bucket)) if (key.startsWith('lists/')) await bucket.put(key, Buffer.alloc(100));
   assert.match(await outputOf(restore('--data', at('b2')), 1), /lists\/.* is damaged.*--as-of/);
 });

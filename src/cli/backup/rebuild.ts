@@ -41,6 +41,8 @@ export interface Rebuild {
 export interface Rebuilt {
   readonly cluster: ClusterId;
   readonly sources: ReadonlyMap<GroupId, Backup>;
+  /** The zones of the old brokers, by which the shards are placed. Empty for a single broker. */
+  readonly zones: ReadonlyMap<string, string>;
   /** The groups that no backup has in full. */
   readonly incomplete: readonly GroupId[];
 }
@@ -107,7 +109,7 @@ async function withCopy<Result>(
 
 async function writeGroups(order: Rebuild, first: OpenCopy, write: Write): Promise<Rebuilt & { index: LogIndex }> {
   const { backups, self, members } = order;
-  const { cluster, voters, entries } = await planCluster(order, first);
+  const { cluster, zones, voters, entries } = await planCluster(order, first);
   const sources = new Map<GroupId, Backup>();
   const lacking = ({ plan }: OpenCopy) =>
     plan.groups.filter(({ group }) => voters.get(group)?.includes(self) && !sources.has(group));
@@ -142,7 +144,7 @@ async function writeGroups(order: Rebuild, first: OpenCopy, write: Write): Promi
   }
   const incomplete = lacking(first);
   await take(backups[0], first, incomplete);
-  return { cluster, sources, index, incomplete: incomplete.map(({ group }) => group) };
+  return { cluster, zones, sources, index, incomplete: incomplete.map(({ group }) => group) };
 }
 
 /** Places the shards as the running cluster will, so that none moves afterwards. `entries` are for the control group. */
@@ -163,6 +165,7 @@ async function planCluster({ backups, identity, members }: Rebuild, first: OpenC
     : facts.map((broker, at) => (at === 0 ? { announced: broker } : { brokerAdded: broker }));
   return {
     cluster,
+    zones,
     voters: new Map<GroupId, readonly BrokerId[]>([
       ['control', brokers],
       ...replicas.map((ids, shard) => [shardGroup(shard), ids.toSorted()] as const),

@@ -116,7 +116,8 @@ async function membersOf(values: Values, self: string, { memberList }: Identity)
   return values.isSet('id') ? members : { [self]: address };
 }
 
-function resultLines({ backups, self, members, target }: Rebuild, { cluster, sources, incomplete }: Rebuilt): string[] {
+function resultLines({ backups, self, members, target }: Rebuild, rebuilt: Rebuilt): string[] {
+  const { cluster, zones, sources, incomplete } = rebuilt;
   const [first] = backups;
   const others = Object.keys(members).filter((id) => id !== self);
   const isAlone = others.length === 0;
@@ -134,12 +135,17 @@ function resultLines({ backups, self, members, target }: Rebuild, { cluster, sou
     lines.push(
       `Every backup lacks all or part of ${incomplete.join(', ')}. These shards have only the rows that ${first.broker} had`,
     );
+  const withoutZone = Object.keys(members).filter((id) => !zones.get(id));
+  if (withoutZone.length > 0 && [...zones.values()].some(Boolean))
+    lines.push(`The backup has no zone for ${withoutZone.join(', ')}. Shards move when all brokers have a --zone`);
+  // One broker that starts without its zone turns the zones off for all.
+  const zone = zones.get(self) ? `, --zone ${zones.get(self)}` : '';
   const next = isAlone
     ? `Start the other brokers\nwith empty data directories and --join ${members[self]}`
     : `\nRestore ${others.join(', ')} in the same way. Each must print the same cluster`;
   return [
     ...lines,
-    `Start it with --id ${self}, --grpc ${members[self]} and --data ${target}, without --peers.${isAlone ? ' ' : ''}${next}`,
+    `Start it with --id ${self}${zone}, --grpc ${members[self]} and --data ${target}, without --peers.${isAlone ? ' ' : ''}${next}`,
   ];
 }
 
