@@ -3,9 +3,9 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createEvaluator } from '../../src/actors/alerts/evaluator.ts';
 import type { Evidence } from '../../src/actors/alerts/evidence.ts';
-import { createAlertLog } from '../../src/core/alerts/alert-log.ts';
 import { parseRule } from '../../src/core/alerts/rule.ts';
 import { parseSilence, type Silence } from '../../src/core/alerts/silence.ts';
+import { type ControlChange, createControlState, encodeControlEntry } from '../../src/core/control/control-state.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { type ClockView, createClockView } from '../../src/streams/clock-view.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
@@ -27,24 +27,30 @@ interface Night {
   readonly evidence?: Evidence;
   /** The brokers are overloaded, and a host falls offline at this minute. */
   readonly offlineAt?: number;
+  /** Runs before each round. Returns false if the broker does not lead in it. */
+  readonly leads?: (round: number, clock: ClockView, record: (change: ControlChange) => void) => boolean;
 }
 
 /** The minutes at which alerts were first recorded as firing, which is when receivers are notified. */
 async function night(ruleFields: object, options: Night): Promise<number[]> {
   const { valueAt, minutes, isGone, silences, meanwhile, offlineAt, evidence = NO_SAMPLES } = options;
   const time = createVirtualClock({ startMs: 1_700_000_000_000 });
-  const clock = createClockView(time);
+  const clock = createClockView(time, { leaps: true });
   const began = clock.now();
   const minute = () => (clock.now() - began) / 60_000;
   const rules = new Map([['busy', parseRule('busy', ruleFields)]]);
   if (offlineAt !== undefined)
     rules.set('offline', parseRule('offline', { metric: 'vedette.host.offline', threshold: 0.5 }));
-  const log = createAlertLog();
+  const control = createControlState();
+  const log = control.alerts;
   const fired = new Map<number, number>();
   let index = 0;
+  let isLeading = true;
+  const record = (change: ControlChange) =>
+    control.apply(++index, encodeControlEntry({ stampMs: clock.now(), features: ['release-0.5'], ...change }));
   const evaluator = createEvaluator({
     self: 'b1' as BrokerId,
-    isLeading: () => true,
+    isLeading: () => isLeading,
     tokenHosts: () => [],
     excuses: { refresh() {}, isExcused: () => false, mayLackRows: () => false },
     readings: {
@@ -64,8 +70,8 @@ async function night(ruleFields: object, options: Night): Promise<number[]> {
     evidence,
     recorded: () => log.active,
     recordedMs: () => log.changedMs,
-    record({ alertsChanged }) {
-      log.change(++index, (alertsChanged?.alerts ?? []) as never);
+    record(change) {
+      record(change);
       for (const { firedMs, state } of log.active.values())
         if (state === 'firing' && !fired.has(firedMs)) fired.set(firedMs, Math.floor(minute()));
       return Promise.resolve(true);
@@ -75,6 +81,7 @@ async function night(ruleFields: object, options: Night): Promise<number[]> {
     warn: () => {},
   });
   for (let at = 0; at < minutes * 20; at++) {
+    isLeading = options.leads?.(at, clock, record) ?? true;
     time.advance(3_000);
     await new Promise((resolve) => setImmediate(resolve));
   }
@@ -100,6 +107,29 @@ test('on overloaded brokers, slow rules rest and still fire, and an offline host
   const meanwhile = (clock: ClockView) => sleep(clock, 60_000).then(() => queries++);
   assert.equal(await night(BUSY, { valueAt: () => 0.95, minutes: 8, meanwhile, offlineAt: 0.8 }), [0, 3]);
   assert.is(queries, 6);
+});
+
+test('a suspend does not count toward `for`, wherever it falls in the slow turns of overloaded brokers', async () => {
+  const meanwhile = (clock: ClockView) => sleep(clock, 60_000);
+  // The alert begins after a minute. These rounds are in the next rest, and in the next query.
+  for (const suspendedIn of [22, 30]) {
+    const leads: Night['leads'] = (round, clock) => {
+      if (round === suspendedIn) clock.leap(4 * 60_000);
+      return true;
+    };
+    const options = { valueAt: () => 0.95, minutes: 6, meanwhile, offlineAt: 99, leads };
+    assert.equal(await night({ ...BUSY, for: '78s' }, options), [suspendedIn === 22 ? 7 : 6]);
+  }
+});
+
+test('a new leader counts the time before a suspend, but not the suspend, although a watchdog was recorded after it', async () => {
+  const leads: Night['leads'] = (round, clock, record) => {
+    if (round !== 20) return true;
+    clock.leap(60 * 60_000);
+    record({ alertsChanged: { alerts: [] } });
+    return false;
+  };
+  assert.equal(await night(BUSY, { valueAt: () => 0.95, minutes: 4, leads }), [62]);
 });
 
 test('values that cannot be read do not end an alert; a deleted host does', async () => {

@@ -10,7 +10,7 @@
 //   1. The recorded state decides. Notifications follow from it (notifier.ts), never from a statechart.
 //   2. A new leader continues every alert where it was recorded.
 //   3. Each evaluation gives each alert of its rule one verdict (core/alerts/verdict.ts).
-//   4. While an alert waits for its `for`, every round is recorded. So a new leader knows until when it was observed.
+//   4. Only time that the rounds have seen counts toward `for`. While an alert waits, each round records until when that is, for a new leader.
 
 import { type Alert, alertKey, type AgreedAlert, isFromPrometheus } from '../../core/alerts/alert-log.ts';
 import { isBuiltInMetric, RULE_FAILING_METRIC } from '../../core/alerts/built-in.ts';
@@ -28,7 +28,6 @@ import type { AlertPhase } from '../../machines/alert.ts';
 import { during } from '../../streams/activity.ts';
 import { forEachConcurrently } from '../../streams/concurrency.ts';
 import { unlessBusy } from '../../streams/poll.ts';
-import { repeat } from '../../streams/repeat.ts';
 import { runWork } from '../../streams/run-work.ts';
 import { createRuleRunner, type RuleRuns } from '../promql/rule-runs.ts';
 import { ALERT_UNITS, type ApplyPorts, applyRule } from './apply-reading.ts';
@@ -36,6 +35,7 @@ import type { AlertContext } from './context.ts';
 import { tellsOfOverload } from './excuses.ts';
 import { createQueryTurns } from './query-turns.ts';
 import type { Readings } from './readings.ts';
+import { startRounds } from './rounds.ts';
 import { isRoutedAlike, type Router } from './routing-fields.ts';
 import type { WatchedAlert, WatchPorts } from './watched-alert.ts';
 import { isWaiting, notesOfEnd, phaseOfAlert, settleTimes, watchAlert } from './watched-alert.ts';
@@ -52,13 +52,15 @@ export interface EvaluatorPorts
   readonly isStrained?: () => boolean;
 }
 
-const { readConcurrency, everyMs, activeMax, entryLengthMax, prometheus, reasonEveryMs } = limits.alerts;
+const { readConcurrency, activeMax, entryLengthMax, prometheus, reasonEveryMs } = limits.alerts;
 
 const needsQueries = ({ metric, prometheus: group }: Rule): boolean =>
   group === null && (!isBuiltInMetric(metric) || /\.rule\.|_change$/.test(metric));
 
-/** An entry tells a new leader that all waiting alerts were observed until then, so it must have their times, too. */
-function isRecordedWith({ name }: Rule): (alert: WatchedAlert) => boolean {
+type AlertTest = (alert: WatchedAlert) => boolean;
+
+/** A round tells a new leader that all waiting alerts were observed until then, so it must have their times, too. */
+function isRecordedWith({ name }: Rule): AlertTest {
   return (alert) => alert.facts.rule === name || isWaiting(phaseOfAlert(alert));
 }
 
@@ -149,7 +151,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
   let wasLeading = false;
 
   function watch(rule: string, subject: string, before: AgreedAlert | null): WatchedAlert {
-    const alert = watchAlert(ports, { rule, subject }, before);
+    const alert = watchAlert(ports, { rule, subject }, before, rounds.pausedMs);
     watched.set(alertKey(alert.facts), alert);
     cached(byRule, rule, () => new Set()).add(alert);
     return alert;
@@ -208,10 +210,8 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
     if (isLeading()) await finishRound(rules, () => true);
   }
 
-  async function finishRound(
-    rules: ReadonlyMap<string, Rule>,
-    isMeant: (alert: WatchedAlert) => boolean,
-  ): Promise<void> {
+  async function finishRound(rules: ReadonlyMap<string, Rule>, isMeant: AlertTest): Promise<void> {
+    const observedMs = clock.now();
     const router = ports.router();
     const changes: Alert[] = [];
     let refreshes = 0;
@@ -245,9 +245,10 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
       changes.push(...notesOfEnd(alert, change, before, rule), change);
     }
     await during('rules', () => runWork(each([...watched.values()].filter(isMeant), ALERT_UNITS, finish), clock));
+    const entries = changes.length === 0 && isAnyWaiting ? [[]] : entriesOf(changes);
+    const changeOf = (alerts: Alert[]) => (alerts === entries.at(-1) ? { alerts, observedMs } : { alerts });
     // If this fails, the next round finds the same differences.
-    for (const alerts of changes.length === 0 && isAnyWaiting ? [[]] : entriesOf(changes))
-      if (!wasLeading || !(await ports.record({ alertsChanged: { alerts } }))) return;
+    for (const alerts of entries) if (!wasLeading || !(await ports.record({ alertsChanged: changeOf(alerts) }))) return;
   }
 
   function runRound(): void {
@@ -265,11 +266,11 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
     runner.clear();
   }
 
-  const timer = repeat(clock, everyMs, () => during('rules', runRound));
+  const rounds = startRounds(clock, () => during('rules', runRound));
   return {
     runs: runner.runs,
     stop() {
-      timer.cancel();
+      rounds.cancel();
       stopAll();
     },
   };

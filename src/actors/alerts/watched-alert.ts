@@ -26,6 +26,8 @@ export interface WatchedAlert {
   readonly machine: Running<AlertSnapshot, AlertEvent>;
   readonly evidence: Running<EvidenceSnapshot, EvidenceEvent>;
   readonly failing: FailingSeries;
+  /** The time for which this process stood still between two monotonic times. */
+  readonly pausedMs: (since: Millis, at: Millis) => Millis;
   facts: Facts;
   /** Set while its facts follow from this rule and their value alone, as those about an offline host do. */
   plainRule?: Rule | undefined;
@@ -41,7 +43,7 @@ export interface WatchedAlert {
 }
 
 export interface WatchPorts extends Pick<AlertContext, 'self' | 'clock' | 'inspector'> {
-  /** The time at which alerts were last recorded, by any leader. */
+  /** The time of the last recorded round, of any leader. */
   readonly recordedMs: () => Millis;
 }
 
@@ -56,10 +58,10 @@ const hasFired = (alert: WatchedAlert): boolean => phaseOfAlert(alert) !== 'inac
 /** True for the states in which the time counts toward `for`. */
 export const isWaiting = (state: string | undefined): boolean => state === 'pending' || state === 'recovering';
 
-/** The time in which the rule was due, but has failed or was not evaluated. */
-function missedMs({ judgedAt }: WatchedAlert, at: Millis, intervalMs: Millis): Millis {
+/** The time in which the rule was due, but has failed or was not evaluated. A pause counts however long the interval is. */
+function missedMs({ judgedAt, pausedMs }: WatchedAlert, at: Millis, intervalMs: Millis): Millis {
   const lateMs = at - judgedAt - intervalMs;
-  return lateMs > rowsLateMs ? lateMs : 0;
+  return Math.max(lateMs > rowsLateMs ? lateMs : 0, pausedMs(judgedAt, at));
 }
 
 /** One evaluation of a rule. */
@@ -129,6 +131,7 @@ export function watchAlert(
   { self, clock, inspector, recordedMs }: WatchPorts,
   { rule, subject }: Pick<Alert, 'rule' | 'subject'>,
   before: AgreedAlert | null,
+  pausedMs: WatchedAlert['pausedMs'],
 ): WatchedAlert {
   const now = clock.now();
   const { beganMs, sinceMs: enteredMs } = before ?? { beganMs: now, sinceMs: now };
@@ -161,6 +164,7 @@ export function watchAlert(
       onEffect() {},
     }),
     failing: createFailingSeries(before?.series ?? []),
+    pausedMs,
     facts: {
       rule,
       subject,

@@ -134,9 +134,9 @@ export interface AlertLog {
   readonly active: ReadonlyMap<string, AgreedAlert>;
   /** Ended alerts that have fired, oldest first: the newest ones, and those whose end a receiver does not know yet. */
   readonly past: readonly AgreedAlert[];
-  /** The time of the last `change`. A snapshot does not have it, so it may be 0. */
+  /** The last `observedMs` of a `change`. A snapshot does not have it, so it may be 0. */
   readonly changedMs: Millis;
-  change(index: LogIndex, alerts: readonly Alert[], hasNewFormats?: boolean, stampMs?: Millis): void;
+  change(index: LogIndex, alerts: readonly Alert[], hasNewFormats?: boolean, observedMs?: Millis): void;
   /** Records that a receiver was notified. @param fired the ids of alerts that fired. @param ended the ids of alerts that ended. */
   recordNotified(
     receiver: string,
@@ -266,8 +266,8 @@ export function createAlertLog(
     get changedMs() {
       return changedMs;
     },
-    change(index, alerts, hasNewFormats = false, stampMs = 0) {
-      changedMs = stampMs;
+    change(index, alerts, hasNewFormats = false, observedMs = 0) {
+      changedMs = observedMs || changedMs;
       // Readers may hold the old list.
       past = [...past];
       for (const alert of alerts) changeOne(index, alert, hasNewFormats);

@@ -106,6 +106,10 @@ export function isControlEntry(payload: Uint8Array): boolean {
   }
 }
 
+/** Leaders without the format `release-0.5` do not mark their rounds, so each of their changes counts as one. */
+const observedMsOf = ({ alertsChanged }: Entry, stampMs: Millis, features: AgreedFeatures): Millis =>
+  alertsChanged?.observedMs || (features.has('release-0.5') ? 0 : stampMs);
+
 const sortedByName = (values: Record<string, number>): Record<string, number> =>
   Object.fromEntries(Object.entries(values).sort(([a], [b]) => (a < b ? -1 : 1)));
 
@@ -172,7 +176,7 @@ export function createControlState(
     if (entry.documentChanged) return documents.change(index, entry.documentChanged, features);
     if (entry.alertsChanged) {
       const changedAlerts = (entry.alertsChanged.alerts ?? []).map(alertFromProto);
-      alerts.change(index, changedAlerts, features.has('alerts'), stampMs);
+      alerts.change(index, changedAlerts, features.has('alerts'), observedMsOf(entry, stampMs, features));
       excerpts.follow(changedAlerts, stampMs);
       return doneResult();
     }
