@@ -1,6 +1,6 @@
 // level: slow
 // needs: prometheus
-// Imports node_exporters that write a steady 1 MB/s, although they lose an idle disk and reboot. No order of imports and live samples shows more.
+// Imports node_exporters that write a steady 1 MB/s, although idle disks come and go, and they reboot. No order of imports and live samples shows more.
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import SnappyJS from 'snappyjs';
@@ -23,6 +23,7 @@ const START_MS = Math.floor(Date.now() / HOUR_MS - 8) * HOUR_MS + 7;
 /** The minutes at which things happen. */
 const [DISK_GONE, REBOOT, LIVE, END] = [70, 200, 400, 420];
 const WRITTEN = 'system.disk.host.io';
+const USER_TIME = 'system.cpu.time{cpu.mode=user}';
 const source = await startPrometheus('groups: []');
 const cluster = await startCluster(['--brokers', '1', '--shards', '1']);
 const brokers = ['--brokers', cluster.brokers[0] ?? ''];
@@ -33,6 +34,7 @@ const uptime = (minute: number) => 60 * (minute > REBOOT ? minute - REBOOT : min
 const EXPORTER: readonly Series[] = [
   [{ __name__: 'node_disk_written_bytes_total', device: 'sda' }, (minute) => 1e6 * uptime(minute)],
   [{ __name__: 'node_disk_written_bytes_total', device: 'sdb' }, (minute) => (minute < DISK_GONE ? 5e12 : null)],
+  [{ __name__: 'node_disk_written_bytes_total', device: 'sdc' }, (minute) => (minute >= LIVE ? 7e12 : null)],
   [{ __name__: 'node_cpu_seconds_total', cpu: '0', mode: 'idle' }, (minute) => 0.75 * uptime(minute)],
   [{ __name__: 'node_cpu_seconds_total', cpu: '0', mode: 'user' }, (minute) => 0.25 * uptime(minute)],
 ];
@@ -99,20 +101,23 @@ test.after(async () => {
 });
 
 test('counters go on across slices and runs, and meet live samples without a peak, whichever came first', async () => {
-  const hosts = ['imported-first', 'live-first', 'live-before-upgrade'];
+  const hosts = ['imported-first', 'gap-filled', 'live-first', 'live-before-upgrade'];
   await sendLive('live-first', LIVE - 10, END - LIVE + 9);
   await storeAsOldRelease('live-before-upgrade', LIVE, END);
   for (let minute = 0; minute < LIVE; minute += 50) {
     await store(`${source.url}/api/v1/write`, bodyOf(hosts, minute, minute + 50));
     if (minute === 200) await run('import', source.url);
   }
+  await sendLive('gap-filled', LIVE, 250);
   await run('import', source.url, '--since', new Date(START_MS + 230 * MINUTE_MS).toISOString());
   await sendLive('imported-first', LIVE, END - 2);
-  // The first live scrape has no growth.
-  for (const host of ['imported-first', 'live-first']) {
-    assert.equal(await ratesOf(host), { 0: 1, 1e6: END - 2 }, host);
-    assert.equal(await ratesOf(host, 'system.cpu.time{cpu.mode=user}'), { 0: 1, 0.25: END - 2 }, host);
+  for (const host of ['imported-first', 'gap-filled']) {
+    assert.equal(await ratesOf(host), { 1e6: END - 1 }, host);
+    assert.equal(await ratesOf(host, USER_TIME), { 0.25: END - 1 }, host);
   }
+  // Live counters that began at zero follow the imported ones as a reset.
+  assert.equal(await ratesOf('live-first'), { 0: 1, 1e6: END - 2 });
+  assert.equal(await ratesOf('live-first', USER_TIME), { 0: 1, 0.25: END - 2 });
   assert.equal(await ratesOf('live-before-upgrade'), { 1e6: END - 1 });
 });
 
@@ -121,9 +126,9 @@ test('mend removes the peaks of an earlier import without Prometheus, and leaves
   for (let minute = 0; minute < END; minute += 105) await storeAsOldRelease('old', minute, minute + 105);
   assert.ok(Object.keys(await ratesOf('old')).some((rate) => Number(rate) > 8e9));
   // These are the first part, and the second one from the reboot on.
-  assert.equal(await run('mend'), { hosts: 4, mended: ['old'], samples: 105 + 9 });
+  assert.equal(await run('mend'), { hosts: 5, mended: ['old'], samples: 105 + 9 });
   assert.equal(await ratesOf('old'), { 1e6: END - 1 });
-  assert.equal(await run('mend'), { hosts: 4, mended: [], samples: 0 });
+  assert.equal(await run('mend'), { hosts: 5, mended: [], samples: 0 });
 });
 
 test.run();

@@ -6,8 +6,9 @@ import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
 import type { SeriesDefinition } from '../../src/core/frame.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
+import { unavailable } from '../../src/core/errors.ts';
 import { vedette } from '../../src/core/proto.ts';
-import { collect, door, firing, get, type Page, promql, STALE, write } from '../support/exporters.ts';
+import { collect, door, firing, get, type Page, promql, STALE, write, writeBody } from '../support/exporters.ts';
 import { hostRows } from '../support/rows.ts';
 import { reportFromRemoteWrite } from '../support/remote-write.ts';
 import { allReady, answerOf, commit, listHosts, started } from '../support/scenes.ts';
@@ -97,6 +98,41 @@ test('a node_exporter has true figures, though scrapes come in parts, the leader
   ]);
   assert.equal(await promql(cluster, 'system_cpu_utilization_ratio{vedette_derived_from="node_exporter"}'), [0.25]);
   assert.ok(onwards.size > 0 && [...onwards].every((metric) => metric.startsWith('node_')), [...onwards].join());
+});
+
+test('a live total continues the imported one whatever its disks did, and begins at zero if the files fail', async () => {
+  let trouble: (() => Promise<never>) | undefined;
+  const cluster = createWorld({
+    ...{ brokers: 1, shards: 1, replicas: 1, seed: 1, history: true },
+    aroundHistory: (store) => ({ ...store, samples: (...query) => trouble?.() ?? store.samples(...query) }),
+  });
+  for (const id of cluster.ids) cluster.start(id);
+  await cluster.until('all brokers are ready', allReady(cluster));
+  const [disk, total] = ['node_disk_read_bytes_total', 'system_disk_host_io_bytes_total'];
+  const imported = [
+    [{ __name__: disk, job: 'node', device: 'sda' }, 5_000],
+    [{ __name__: disk, job: 'node', device: 'sdb' }, 7_000],
+    [{ __name__: total, disk_io_direction: 'read', vedette_derived_from: 'node_exporter' }, 100],
+  ] as const;
+  async function totalAfter(instance: string, disks: Record<string, number>, failure?: typeof trouble) {
+    const timeseries = imported.map(([labels, value]) => ({
+      labels: Object.entries({ ...labels, instance }).map(([name, value]) => ({ name, value })),
+      samples: [{ timestamp: cluster.clock.now() - 3_600_000, value }],
+    }));
+    const { service } = cluster.broker(door(cluster, 0));
+    await answerOf(cluster, 'the import', service.import({ body: writeBody(timeseries) }, CALL));
+    trouble = failure;
+    const page: Page = Object.entries(disks).map(([name, value]) => [`${disk}{device=${name}}`, value]);
+    await write(cluster, instance, cluster.clock.now(), page);
+    await cluster.advance(failure === undefined ? 3_000 : 23_000);
+    trouble = undefined;
+    return promql(cluster, `${total}{instance="${instance}",vedette_derived_from!=""}`);
+  }
+  assert.equal(await totalAfter('hangs', { sda: 5_001 }, () => new Promise(() => {})), [0]);
+  assert.equal(await totalAfter('fails', { sda: 5_001 }, () => Promise.reject(unavailable('no disk'))), [0]);
+  assert.equal(await totalAfter('steady', { sda: 5_001, sdb: 7_002 }), [103]);
+  assert.equal(await totalAfter('swapped', { sda: 5_001, sdc: 9_000 }), [101]);
+  assert.equal(await totalAfter('rebooted', { sda: 4, sdb: 5 }), [109]);
 });
 
 test("a node_exporter in an LXC guest does not count its host's slabs and ZFS as the guest's cache", async () => {

@@ -50,6 +50,7 @@ function replica() {
     seriesLimits: () => seriesLimitsOf(1_000, 0, 0),
     mayLogIntervals: () => true,
     filedHosts: async () => [],
+    filedCounters: async () => new Map(),
     budget: createWindowBudget(() => 1e9),
     keepsLog: false,
     heartbeats,

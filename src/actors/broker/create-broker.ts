@@ -31,6 +31,7 @@ import { createClusterView } from '../control/cluster-view.ts';
 import { createControlGroup } from '../control/control-group.ts';
 import { createFeatureSwitch } from '../control/feature-switch.ts';
 import { checkFounding, foundingDigest } from '../control/founding-settings.ts';
+import { filedCountersOf } from './filed-counters.ts';
 import { handOver } from './handover.ts';
 import { measureQueries } from './measured-service.ts';
 import { createHostHeartbeats } from '../ingest/host-heartbeats.ts';
@@ -83,9 +84,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
   /** Identifies this process, so that the others can detect a second one that runs on a copy of its data directory. */
   const runId = random.fork('run').integer(0, 0xffff_ffff).toString(16);
   const hasLeft = new ReplaySubject<void>(1);
-  const cluster = new BehaviorSubject<ClusterId | null>(
-    identity.identity.cluster === '' ? null : identity.identity.cluster,
-  );
+  const cluster = new BehaviorSubject<ClusterId | null>(identity.identity.cluster || null);
   const lifecycle = createLifecycle({ id, clusterId: () => cluster.value, clock, inspector });
   const { fail, state } = lifecycle;
   const formats = { isHeld: ports.holdsFormats === true, readable: ports.readsFormats };
@@ -188,6 +187,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
         mayLogIntervals: () => control.features.has('release-0.4'),
         hasLongParts: () => control.features.has('release-0.5'),
         filedHosts: async () => (history === null ? [] : history.allHosts(shard)),
+        filedCounters: filedCountersOf(clock, () => ({ reader: parts.reader, shard: replicas.get(shard) })),
         schemas,
         tick,
         keepsLog: ports.history !== undefined,

@@ -18,7 +18,7 @@ import type { Inspector } from '../../streams/inspector.ts';
 import type { RaftGroup, Restoring, StateMachine } from '../raft/raft-group.ts';
 import type { Shard } from './shard.ts';
 import type { LogEntry, LogStore } from '../stores/log-store.ts';
-import { createFigureDeriver } from './hosts/derive-figures.ts';
+import { createFigureDeriver, type FigureDeriverPorts } from './hosts/derive-figures.ts';
 import { createRecordDropper, type RecordDropperPorts } from './hosts/drop-records.ts';
 import { createHostStates, type ShardHeartbeats } from './hosts/host-states.ts';
 import { createHostTable } from './hosts/host-table.ts';
@@ -40,6 +40,7 @@ import { createStampIndex } from './window/stamp-index.ts';
 
 export interface ShardPorts
   extends Pick<RecordDropperPorts, 'filedHosts'>,
+    Pick<FigureDeriverPorts, 'filedCounters'>,
     Pick<JobWatcherPorts, 'mayLogIntervals'>,
     Pick<ProposerPorts, 'hasLongParts'> {
   readonly id: ShardId;
@@ -128,8 +129,8 @@ export function createShard(ports: ShardPorts): Shard {
     announce: (update) => proposer.announce(update),
   });
   const figures = createFigureDeriver({
+    ...ports,
     series: () => series,
-    seriesLimits: ports.seriesLimits,
     window,
     hosts: hosts.records,
     intern: ports.schemas.intern,

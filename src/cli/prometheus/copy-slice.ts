@@ -3,6 +3,7 @@
 //   remote read ─▶ chunks ─▶ the samples that are wanted ─▶ bodies of remote write ─▶ Import, a few at a time
 //                                  └─▶ the figures of hosts ─────────────────▲
 import SnappyJS from 'snappyjs';
+import { COUNTER_NAMES } from '../../core/host-figures/derived.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { prometheus } from '../../core/proto.ts';
@@ -134,7 +135,7 @@ async function* seriesOf({ from, passes }: SliceCopy, startMs: Millis, endMs: Mi
 /** The growth in the first scrape of a slice follows from the scrape before it. */
 async function addLead(copy: SliceCopy, figures: ImportFigures, startMs: Millis): Promise<void> {
   const bits = new DataView(new ArrayBuffer(8));
-  const counters = { __name__: '(node|windows|system)_(cpu|.*disk|net).*(seconds|time|bytes).*_total' };
+  const counters = { __name__: COUNTER_NAMES };
   for await (const { labels, chunks } of seriesOf(copy, startMs - LOOKBACK_MS, startMs - 1, counters)) {
     const input = figures.inputOf(labels);
     if (input === null) continue;

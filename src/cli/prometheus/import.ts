@@ -94,12 +94,13 @@ async function runImport(values: Values, client: AdminClient) {
   const tally: Tally = earlier?.tally ?? { samples: 0, scrapedByVedette: 0, leftOut: {} };
   const range = { fromMs: earlier?.fromMs ?? fromMs, toMs };
   const samplesBefore = tally.samples;
-  const toMend = new Set(saved?.toMend);
+  const toMend = new Map(saved?.toMend?.map((instance) => [instance, range.fromMs]));
   const vedette = vedetteApi(client);
   await copyAll({ from, passes, store, tally, toMend, vedette, file, requestBytes }, range, earlier?.nextMs ?? fromMs);
   if (toMend.size > 0)
-    await mend(client, { instances: [...toMend], fromMs: range.fromMs }).catch((error: unknown) =>
-      hint(`warning: ${describeError(error)}. Charts may show false peaks until you run: vedette prometheus mend`),
+    await mend(client, { instances: [...toMend.keys()], fromMs: Math.min(...new Set(toMend.values())) }).catch(
+      (error: unknown) =>
+        hint(`warning: ${describeError(error)}. Charts may show false peaks until you run: vedette prometheus mend`),
     );
   file.remove();
   const seconds = (Date.now() - now) / 1000;
@@ -112,7 +113,8 @@ async function runImport(values: Values, client: AdminClient) {
 }
 
 interface Copy extends Omit<SliceCopy, 'own' | 'willMend'> {
-  readonly toMend: Set<string>;
+  /** For each instance, the start of the first slice that may have a jump. */
+  readonly toMend: Map<string, Millis>;
   readonly file: StateFile;
 }
 
@@ -123,8 +125,8 @@ async function copyAll(copy: Copy, { fromMs, toMs }: Range, firstMs: Millis): Pr
   let counted = structuredClone(tally);
   // This is saved at once, because the reason cannot be seen any more when the slice is stored.
   function willMend(instances: readonly string[]): void {
-    for (const instance of instances) toMend.add(instance);
-    file.save({ fromMs, nextMs, tally: counted, toMend: [...toMend] });
+    for (const instance of instances) toMend.set(instance, toMend.get(instance) ?? nextMs);
+    file.save({ fromMs, nextMs, tally: counted, toMend: [...toMend.keys()] });
   }
   hint(`Importing the samples of ${copy.from.name} from ${timeText(firstMs)} to ${timeText(toMs)}.`);
   const progress = setInterval(() => {
@@ -140,7 +142,7 @@ async function copyAll(copy: Copy, { fromMs, toMs }: Range, firstMs: Millis): Pr
       await copyWithRetries({ ...copy, willMend }, nextMs, endMs - 1);
       nextMs = endMs;
       counted = structuredClone(tally);
-      file.save({ fromMs, nextMs, tally, toMend: [...toMend] });
+      file.save({ fromMs, nextMs, tally, toMend: [...toMend.keys()] });
     }
   } catch (error) {
     if (!(error instanceof VedetteError)) throw error;

@@ -10,6 +10,9 @@ import type { SeriesDefinition } from '../frame.ts';
 export const DERIVED_FROM = 'vedette.derived_from';
 export const DERIVED_FROM_IN_PROMQL = 'vedette_derived_from';
 
+/** Matches the names in PromQL of the derived counters, and of their inputs. */
+export const COUNTER_NAMES = '(node|windows|system)_(cpu|.*disk|net).*(seconds|time|bytes).*_total';
+
 /** A page with this series describes a host that has an agent, whose id is in the label `host`. So nothing is derived from it. */
 export const AGENT_INFO = 'vedette_agent_info';
 /** The kernel computes the time of the boot from its clock, which may be corrected between two readings. */

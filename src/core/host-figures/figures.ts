@@ -1,6 +1,6 @@
 // A figure computes some metrics of an agent from series of another program, one scrape at a time.
 //
-// Invariant: a counter without a last value begins at zero. The files may have earlier values, from an import or from before a long pause.
+// Invariant: a counter without a last value begins at zero. The files may have earlier values that were not found, or get them from a later import.
 // After those, zero reads as a reset without growth, and any other value as a peak.
 import { cached } from '../cached.ts';
 import type { HostMetric } from '../host-metrics.ts';

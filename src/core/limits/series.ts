@@ -44,8 +44,10 @@ export const figures = {
   /** A shard derives figures this long after samples have arrived, but at most once in `everyMs`, because that adds an entry to its log. */
   gatherMs: 50,
   everyMs: 1_000,
-  /** The time to wait for the rest of a scrape. Prometheus holds a sample for up to five seconds. After that, a figure does without. */
+  /** The time to wait for the rest of a scrape, or for the files. Prometheus holds a sample for up to five seconds. After that, a figure does without. */
   waitMs: 20_000,
+  /** A counter that is not in memory continues its last value in the files, if that is this close to the end of its host there. */
+  filedMs: 15 * 60_000,
   /** An agent, or one of several exporters of a host, no longer counts if it is this far behind. */
   silentMs: 2 * 60_000,
   /** While the exporter of a host is silent, its other series are looked at again at this interval. */

@@ -14,7 +14,7 @@ import type { SchemaCache } from '../schemas.ts';
 import type { SeriesLimits } from '../series/series-limits.ts';
 import type { SeriesHost, SeriesStore } from '../series/series-store.ts';
 import type { HotWindow } from '../shard.ts';
-import { FigurePlan } from './figure-plan.ts';
+import { FigurePlan, type Filed } from './figure-plan.ts';
 import { hasAgentLabels, hasMachineSeries } from './host-kind.ts';
 
 export interface FigureDeriver {
@@ -31,6 +31,8 @@ export interface FigureDeriverPorts {
   readonly hosts: ReadonlyMap<HostId, HostRecord>;
   readonly intern: SchemaCache['intern'];
   readonly propose: Proposer['propose'];
+  /** Never rejects. */
+  readonly filedCounters: (host: SeriesHost) => Promise<Filed>;
   readonly clock: Clock;
 }
 
@@ -41,11 +43,22 @@ interface Planned {
   plannedAt: Millis;
   /** The host's newest sample at the last pass that left nothing behind. */
   seenMs: Millis;
-  proposals: number;
+  /** The proposals and reads that are under way. */
+  waits: number;
+  /** Kept until the next pass, which may make a new plan. */
+  filed?: Filed | undefined;
 }
 
 const { gatherMs, everyMs, replanMs, silentMs, samplesAtOnce } = limits.figures;
 const NEVER: Millis = Number.NEGATIVE_INFINITY;
+
+/** If an agent is stopped for good, the heartbeats of another program take over. */
+function hasAgent(ports: FigureDeriverPorts, { id, newest }: SeriesHost): boolean {
+  const record = ports.hosts.get(id);
+  if (hasAgentLabels(record) && record?.isForwarded !== true) return true;
+  const schemas = ports.window.schemas(id, newest - silentMs, Number.POSITIVE_INFINITY);
+  return [...schemas].some(({ keys }) => keys.includes('system.cpu.utilization'));
+}
 
 export function createFigureDeriver(ports: FigureDeriverPorts): FigureDeriver {
   const { clock } = ports;
@@ -67,23 +80,15 @@ export function createFigureDeriver(ports: FigureDeriverPorts): FigureDeriver {
       if (read >= samplesAtOnce) return schedule(1);
       due.delete(id);
       const host = ports.series().hosts.get(id);
-      if (host !== undefined && ports.hosts.get(id)?.kind !== 'target' && !hasAgent(host)) read += advance(host);
+      if (host !== undefined && ports.hosts.get(id)?.kind !== 'target' && !hasAgent(ports, host)) read += advance(host);
     }
     schedule();
   }
 
-  /** If an agent is stopped for good, the heartbeats of another program take over. */
-  function hasAgent({ id, newest }: SeriesHost): boolean {
-    const record = ports.hosts.get(id);
-    if (hasAgentLabels(record) && record?.isForwarded !== true) return true;
-    const schemas = ports.window.schemas(id, newest - silentMs, Number.POSITIVE_INFINITY);
-    return [...schemas].some(({ keys }) => keys.includes('system.cpu.utilization'));
-  }
-
   /** @returns the work, in samples. */
   function advance(host: SeriesHost): number {
-    const state = cached(planned, host, () => ({ plan: null, shape: '', plannedAt: 0, seenMs: NEVER, proposals: 0 }));
-    if (state.proposals > 0) {
+    const state = cached(planned, host, () => ({ plan: null, shape: '', plannedAt: 0, seenMs: NEVER, waits: 0 }));
+    if (state.waits > 0) {
       due.add(host.id);
       return 0;
     }
@@ -95,13 +100,21 @@ export function createFigureDeriver(ports: FigureDeriverPorts): FigureDeriver {
     const kept = isOld ? null : state.plan;
     const plan = kept ?? planOf(host, state);
     if (kept === null) Object.assign(state, { plan, shape, plannedAt: now });
+    if (state.filed !== undefined) plan.resume(state.filed);
+    else if (kept === null && host.floor !== null && plan.lacksCounters()) {
+      state.waits++;
+      void ports.filedCounters(host).then((filed) => Object.assign(state, { filed, waits: 0 }));
+      due.add(host.id);
+      return 4 * host.series.size;
+    }
+    state.filed = undefined;
     const { records, read } = plan.advance(now);
     if (plan.isBehind) due.add(host.id);
     else state.seenMs = host.newest;
     for (const record of records) {
-      state.proposals++;
+      state.waits++;
       ports.propose({ rows: [], samples: [record], hosts: [] }, ({ outcome }) => {
-        state.proposals--;
+        state.waits--;
         if (outcome === 'done' || !isLeading) return;
         state.plan = null;
         due.add(host.id);

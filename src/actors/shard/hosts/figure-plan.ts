@@ -1,5 +1,5 @@
 // The figures of one host (core/host-figures), bound to its series in the store. A plan keeps nothing that the store does not have, so a new
-// plan, or one of a new leader, continues where the stored figures end.
+// plan, or one of a new leader, continues where the stored figures end. For counters, that may be in the files.
 //
 // Invariant: a figure is computed for a time only when all its inputs have reached that time, or were given up. The series of one scrape
 // arrive in several requests, in any order.
@@ -13,7 +13,9 @@ import { hostMetrics } from '../../../core/host-metrics.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { sortedLabels } from '../../../core/names.ts';
+import { identityOf } from '../../../core/prometheus/selector.ts';
 import { isMeasured } from '../../../core/series/sample-record.ts';
+import type { TimesAndValues } from '../../../core/series/sorted-samples.ts';
 import { definitionBytes } from '../../../core/series-codec.ts';
 import type { SchemaCache } from '../schemas.ts';
 import type { SeriesHost, SeriesStore, StoredSeries } from '../series/series-store.ts';
@@ -22,7 +24,11 @@ interface StoredInput extends Input {
   readonly series: StoredSeries;
 }
 
+/** The last samples of a host's counters in the files, by `identityOf`. */
+export type Filed = Map<string, TimesAndValues>;
+
 interface Column {
+  readonly definition: SeriesDefinition;
   readonly block: Block;
   readonly column: number;
   readonly decimals: Decimals;
@@ -40,8 +46,10 @@ interface Job {
   readonly figure: Figure<StoredInput>;
   /** Null for an output that is not stored. */
   readonly columns: readonly (Column | null)[];
-  readonly last: number[];
+  last: number[];
   doneMs: Millis;
+  /** The values of the inputs at `doneMs`, if they are from the files. */
+  filed?: Float64Array | undefined;
   /** Inputs whose newest sample is at or before this time are not waited for. */
   givenUpMs: Millis;
   /** The monotonic time since which some inputs are ahead of others. */
@@ -127,12 +135,29 @@ export class FigurePlan {
       this.#blocks.push(block);
     }
     block.bytes += definitionBytes(definition);
-    return { block, column: block.series.push(definition) - 1, decimals };
+    return { definition, block, column: block.series.push(definition) - 1, decimals };
   }
 
   #valueAt(series: StoredSeries, time: Millis): number {
     const [value = Number.NaN] = this.#ports.store.samples(series, time, time).values;
     return isMeasured(value) ? value : Number.NaN;
+  }
+
+  lacksCounters(): boolean {
+    return this.#jobs.some(lacksCounters);
+  }
+
+  resume(filed: Filed): void {
+    const find = (definition?: SeriesDefinition) => definition && filed.get(identityOf(definition));
+    for (const job of this.#jobs.filter(lacksCounters)) {
+      const outputs = job.columns.map((column) => find(column?.definition));
+      const lastMs = Math.max(...outputs.map((series) => series?.times.at(-1) ?? NEVER));
+      if (lastMs < job.doneMs || lastMs >= this.#host.newest) continue;
+      const valueOf = (series?: TimesAndValues) => series?.values[series.times.indexOf(lastMs)] ?? Number.NaN;
+      job.doneMs = lastMs;
+      job.last = outputs.map(valueOf);
+      job.filed = Float64Array.from(job.figure.inputs, ({ series }) => valueOf(find(series.indexed.definition)));
+    }
   }
 
   /** Computes the figures that are due. @param now a monotonic time. @returns their records, and the number of samples that were read. */
@@ -178,7 +203,8 @@ export class FigurePlan {
         if (isMeasured(value)) cached(scrapes, times[at] ?? 0, none)[input] = value;
       }
     });
-    let before = scrapes.get(job.doneMs) ?? none();
+    let before = job.filed ?? scrapes.get(job.doneMs) ?? none();
+    job.filed = undefined;
     for (const [timeMs, now] of [...scrapes].sort(([a], [b]) => a - b)) {
       if (timeMs <= job.doneMs || timeMs > endMs) continue;
       figure.compute({ timeMs, seconds: (timeMs - job.doneMs) / 1000, now, before, last }).forEach((value, output) => {
@@ -220,6 +246,9 @@ export class FigurePlan {
     return records;
   }
 }
+
+const lacksCounters = ({ columns, last }: Job): boolean =>
+  columns.some((column, at) => column?.definition.kind === 'counter' && Number.isNaN(last[at]));
 
 function definitionOf([metric, labels = {}]: Output, source: Source): SeriesDefinition {
   const { unit, kind } = hostMetrics[metric];
