@@ -542,6 +542,8 @@ export const diskParsers: readonly Parser[] = [
     [
       ataDisk('A', [attribute(197, 'Current_Pending_Sector', 8), attribute(231, 'SSD_Life_Left', 9)], {
         rotation_rate: 0,
+        ata_smart_self_test_log: { standard: { table: [{ type: { value: 2 }, status: { value: 121, string: 'a' } }] } },
+        nvme_error_information_log: { table: [{ error_count: 1, status_field: { string: 'a' } }] },
       }),
       { nvme_smart_health_information_log: { critical_warning: 4, media_errors: 1 }, smart_status: { passed: false } },
     ].map((answer) => [{ device: 'sda', answer, readMs: 9, counts: { pending: { now: 1, before: 0, grewMs: 5 } } }]),

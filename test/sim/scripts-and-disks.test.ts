@@ -15,7 +15,7 @@ import type { AgentId, HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
 import { parseScripts } from '../../src/core/scripts/script-file.ts';
 import { createRandom } from '../../src/streams/random.ts';
-import { ataDisk, fakeDisks, withPending } from '../support/fake-disks.ts';
+import { ataDisk, fakeDisks, withPending, withReplaced } from '../support/fake-disks.ts';
 import { allReady, answerOf, startAgent } from '../support/scenes.ts';
 
 const test = suite('scripts and disks');
@@ -214,14 +214,14 @@ test('a dying disk has one message, while its errors grow and its name changes',
   const { clock, restart, toldWithin } = await scene();
   const host = fakeDisks(clock);
   const start = () => pageOf(host);
-  host.disks = { sda: withPending('OLD', 40), sdb: withPending('NEW', 0) };
+  host.disks = { sda: withReplaced('OLD', 40), sdb: withPending('NEW', 0) };
   restart(start);
   assert.equal(await toldWithin(MINUTE), []);
   host.disks['sdb'] = withPending('NEW', 8);
   assert.equal(await toldWithin(MINUTE), [
     'firing: Disk Spinner 4TB with the serial number NEW on web-1 is failing: sdb has had new sectors that cannot be read now (0 before, 8 now)',
   ]);
-  host.disks = { sda: withPending('NEW', 24), sdb: withPending('OLD', 40) };
+  host.disks = { sda: withPending('NEW', 24), sdb: withReplaced('OLD', 40) };
   assert.equal(await toldWithin(2 * MINUTE), []);
 });
 

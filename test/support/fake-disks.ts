@@ -23,6 +23,9 @@ export const ataDisk = (serial: string, table: readonly object[], more = {}) => 
 export const withPending = (serial: string, count: number) =>
   ataDisk(serial, [attribute(197, 'Current_Pending_Sector', count)]);
 
+export const withReplaced = (serial: string, count: number) =>
+  ataDisk(serial, [attribute(5, 'Reallocated_Sector_Ct', count)]);
+
 export const smartctlError = (text: string) => ({ smartctl: { messages: [{ string: text }], exit_status: 2 } });
 
 export function fakeDisks(clock: Clock) {

@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert';
 import { disksPage } from '../../src/actors/agent/disks/disks-page.ts';
 import { limits } from '../../src/core/limits.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { ataDisk, attribute, fakeDisks, smartctlError, withPending } from '../support/fake-disks.ts';
+import { ataDisk, attribute, fakeDisks, smartctlError, withPending, withReplaced } from '../support/fake-disks.ts';
 import { tempDirectory } from '../support/temp.ts';
 
 const test = suite('disks');
@@ -34,7 +34,7 @@ async function reasonsAfter(...answers: object[]): Promise<string> {
 }
 
 test('a failed assessment, new errors and wear are problems', async () => {
-  const replaced = (count: number) => ataDisk('A', [attribute(5, 'Reallocated_Sector_Ct', count)]);
+  const replaced = (count: number) => withReplaced('A', count);
   for (const [reason, ...answers] of [
     [
       'fails its own assessment (Spin_Retry_Count)',
@@ -75,7 +75,7 @@ test('old counts, another disk, and the odd attributes of some vendors are none'
   const ofSsd = (...row: Parameters<typeof attribute>) => ataDisk('A', [attribute(...row)], SSD);
   for (const answers of [
     [withPending('A', 8), withPending('A', 8), withPending('A', 0)],
-    [withPending('A', 0), withPending('B', 8)],
+    [withReplaced('A', 0), withReplaced('B', 8)],
     [packed(65_536), packed(131_072)],
     [ofSsd(5, 'Reallocated_Sector_Ct', 1), ofSsd(5, 'Reallocated_Sector_Ct', 2)],
     [ofSsd(197, 'Current_Pending_ECC_Cnt', 0), ofSsd(197, 'Current_Pending_ECC_Cnt', 1)],
@@ -89,14 +89,14 @@ test('old counts, another disk, and the odd attributes of some vendors are none'
 test('a disk keeps its counts under another name, and new errors become old', async () => {
   const clock = createVirtualClock();
   const host = fakeDisks(clock);
-  host.disks = { sda: withPending('A', 0), sdb: withPending('B', 8) };
+  host.disks = { sda: withReplaced('A', 0), sdb: withReplaced('B', 8) };
   await host.read();
-  host.disks = { sda: withPending('B', 8), sdb: withPending('A', 1), sdc: withPending('A', 1) };
-  assert.equal(reasonsIn(await host.read()), ['sdb has had new sectors that cannot be read now (0 before, 1 now)']);
+  host.disks = { sda: withReplaced('B', 8), sdb: withReplaced('A', 1), sdc: withReplaced('A', 1) };
+  assert.equal(reasonsIn(await host.read()), ['sdb has had new replaced sectors (0 before, 1 now)']);
   clock.advance(limits.disks.growthMs);
   const page = await host.read();
   assert.equal(reasonsIn(page), []);
-  assert.match(page, 'smartctl_device_errors{device="sda",kind="pending"} 8\n');
+  assert.match(page, 'smartctl_device_errors{device="sda",kind="replaced"} 8\n');
 });
 
 test('a disk is not woken, and an idle one may fall asleep', async () => {
@@ -193,6 +193,83 @@ test('of a file that is old or gone, the agent reports only the failing disks', 
   ]);
   rmSync(path);
   assert.equal(reasonsIn(await reported()), [`${path} does not exist`, 'sdb fails its own assessment']);
+});
+
+const SHORT = 1;
+const LONG = 2;
+const READ_FAILURE = 0x79;
+/** Newest first. */
+const tested = (...tests: [type: number, status: number][]) => {
+  const table = tests.map(([type, value]) => ({ type: { value: type }, status: { value, string: 'read failure' } }));
+  return ataDisk('A', [], { ata_smart_self_test_log: { standard: { table } } });
+};
+const ataLog = (count: number) =>
+  ataDisk('A', [], { ata_smart_error_log: { summary: { count, table: [{ error_description: 'UNC' }] } } });
+const nvmeLog = (...texts: string[]) => {
+  const table = texts.map((string, at) => ({ error_count: texts.length - at, status_field: { string } }));
+  return nvme({}, { nvme_error_information_log: { table } });
+};
+const withLife = (left: number) =>
+  ataDisk('A', [attribute(177, 'Wear_Leveling_Count', 9), attribute(231, 'SSD_Life_Left', left, left)], SSD);
+
+test('what smartd -a warns of is told, although the disk passes its assessment', async () => {
+  const result = { value: 7, string: 'failed segment' };
+  for (const [reason, ...answers] of [
+    ['has sectors that cannot be read now (1200)', withPending('A', 1200)],
+    ['has sectors that its own scan cannot read (3)', ataDisk('A', [attribute(198, 'Offline_Uncorrectable', 3)])],
+    [
+      'is beyond a limit of its maker (End-to-End_Error)',
+      ataDisk('A', [attribute(184, 'End-to-End_Error', 9, 91, { when_failed: 'now' })]),
+    ],
+    ['has failed a self-test (read failure)', tested([SHORT, READ_FAILURE], [LONG, 0])],
+    ['has failed a self-test (read failure)', tested([LONG, 0xf9], [SHORT, 0], [LONG, READ_FAILURE])],
+    [
+      'has failed a self-test (failed segment)',
+      nvme({}, { nvme_self_test_log: { table: [{ self_test_result: result }] } }),
+    ],
+    ['has failed a self-test (failed segment)', sas(0, 0, { scsi_self_test_0: { result } })],
+    ['has logged new errors (UNC)', ataLog(4), ataLog(5)],
+    ['has logged new errors (Internal Error)', nvmeLog(), nvmeLog('Invalid Field in Command', 'Internal Error')],
+    ['is worn out, with 100 % of its life used', withLife(1), withLife(0), withLife(0)],
+    [
+      'has failed a self-test (read failure),sda no longer gives its log of self-tests',
+      tested([LONG, READ_FAILURE]),
+      ataDisk('A', []),
+      ataDisk('A', []),
+    ],
+    [
+      'cannot be read: its SMART is off. Turn it on with smartctl --smart=on',
+      { device: { protocol: 'ATA' }, smart_support: { enabled: false } },
+    ],
+  ] as const)
+    assert.is(await reasonsAfter(...answers), `sda ${reason}`);
+});
+
+test('what smartd -a takes for harmless is quiet', async () => {
+  for (const answers of [
+    [tested([LONG, 0], [LONG, READ_FAILURE])],
+    [tested([LONG, 0x19], [SHORT, 0x29])],
+    [ataLog(4), ataLog(4)],
+    [nvmeLog(), nvmeLog('Invalid Field in Command')],
+    [ataDisk('A', [attribute(190, 'Airflow_Temperature_Cel', 30, 70, { when_failed: 'past' })])],
+    [ataDisk('A', [attribute(197, 'Total_Pending_Sectors', 5)])],
+    [withPending('A', 2 ** 40)],
+    [withLife(0), withLife(0)],
+    [tested(), ataDisk('B', [])],
+  ])
+    assert.is(await reasonsAfter(...answers), '');
+});
+
+test('a healthy disk that leaves the bus is missed for a day, unless it is on USB or virtual', async () => {
+  const clock = createVirtualClock();
+  const host = fakeDisks(clock);
+  host.sys = { 'block/sdb/device/../../../../idVendor': '1058\n' };
+  host.disks = { sda: withPending('A', 0), sdb: withPending('USB', 0), nvme1: nvme({}) };
+  await host.read();
+  host.disks = {};
+  assert.equal(reasonsIn(await host.read()), ['sda (Spinner 4TB A) is no longer listed']);
+  clock.advance(limits.disks.replacedMs);
+  assert.equal(reasonsIn(await host.read()), []);
 });
 
 test.run();

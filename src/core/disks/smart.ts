@@ -2,8 +2,10 @@
 import type { Labels } from '../labels.ts';
 import { limits } from '../limits.ts';
 import { plainText } from '../log-lines/lines.ts';
-import { type Json, objectOf, objectsOf, textOf } from '../loose-json.ts';
+import { type Json, objectsOf, textOf } from '../loose-json.ts';
 import type { Page } from '../services/page.ts';
+import { numberAt, textAt, valueAt } from './smart-fields.ts';
+import { failedSelfTest } from './smart-logs.ts';
 
 /** The counts that must not grow, with their words. */
 export const ERROR_KINDS = {
@@ -29,21 +31,18 @@ const FLAGS = ['prefailure', 'updated_online', 'performance', 'error_rate', 'eve
 const LIFE_LEFT =
   /^(?:169 Remaining_Lifetime_Perc|177 Wear_Leveling_Count|202 Percent_Lifetime_Remain|231 SSD_Life_Left|233 Media_Wearout_Indicator)$/;
 
-const valueAt = (json: Json, path: string): unknown =>
-  path.split('.').reduce<unknown>((parent, name) => objectOf(parent)[name], json);
-const textAt = (json: Json, path: string): string => plainText(textOf(valueAt(json, path)), 100).trim();
-
-/** NaN if there is none. */
-function numberAt(json: Json, path: string): number {
-  const value = valueAt(json, path);
-  return typeof value === 'number' || typeof value === 'boolean' ? Number(value) : Number.NaN;
-}
-
 const attributesOf = (json: Json): Json[] => objectsOf(valueAt(json, 'ata_smart_attributes.table'));
 const titleOf = (attribute: Json): string => `${textAt(attribute, 'id')} ${textAt(attribute, 'name')}`;
 const isSolid = (json: Json): boolean => numberAt(json, 'rotation_rate') === 0 || NVME in json;
 
 export const isHardDisk = (json: Json): boolean => numberAt(json, 'rotation_rate') > 0;
+
+/** The volumes of a cloud or a SAN may pass an assessment, but count no hours. */
+export const isPhysical = (json: Json): boolean =>
+  numberAt(json, 'power_on_time.hours') > 0 || attributesOf(json).length > 0;
+
+export const isSmartOff = (json: Json): boolean =>
+  textAt(json, 'device.protocol') === 'ATA' && numberAt(json, 'smart_support.enabled') === 0;
 
 /** False for a virtual disk, and for an error. */
 export const hasHealth = (json: Json): boolean =>
@@ -61,8 +60,8 @@ export const identityOf = (json: Json) => ({
 
 function rawCount(json: Json, title: RegExp): number {
   const attribute = attributesOf(json).find((one) => title.test(titleOf(one))) ?? {};
-  // In "0 (2000 0)", the raw value has further numbers in its upper bytes.
-  const [, first] = /^(\d+) \(/.exec(textAt(attribute, 'raw.string')) ?? [];
+  // In "0 (2000 0)" and "0/2000", the raw value has further numbers in its other bytes.
+  const [, first] = /^(\d+)(?: \(|\/)/.exec(textAt(attribute, 'raw.string')) ?? [];
   return first === undefined ? numberAt(attribute, 'raw.value') : Number(first);
 }
 
@@ -74,13 +73,23 @@ export function errorCounts(json: Json): Partial<Record<ErrorKind, number>> {
   const defects = numberAt(json, 'scsi_grown_defect_list');
   const counts: Record<ErrorKind, number> = {
     pending: rawCount(json, /^197 (?:Current_Pending_Sector|Pending_Sector_Count|Total_Pending_Sectors)$/),
-    unreadable: rawCount(json, /^198 .*(?:Offl.*Unc|Uncorrectable_Sector)/),
+    unreadable: rawCount(json, /^198 .*(?:Offl.*(?:Unc|UNC)|Uncorrectable_Sector)/),
     uncorrected: scsi.length > 0 ? scsi.reduce((sum, count) => sum + count) : rawCount(json, /^187 .*Uncorr/),
     media: numberAt(json, `${NVME}.media_errors`),
     // A healthy SSD replaces blocks as it ages.
     replaced: isSolid(json) ? Number.NaN : defects >= 0 ? defects : rawCount(json, /^5 Realloc/),
   };
   return Object.fromEntries(Object.entries(counts).filter(([, count]) => count >= 0));
+}
+
+/** The counts that return to 0 when the sectors are written again. Some disks never reset theirs, which then have other names. */
+export function badSectors(json: Json): Partial<Record<string, number>> {
+  const counts = {
+    pending: rawCount(json, /^197 (?:Current_Pending_Sector|Pending_Sector_Count)$/),
+    unreadable: rawCount(json, /^198 Offline_(?:Uncorrectable|Scan_UNC_SectCt)$/),
+  };
+  const sectors = numberAt(json, 'user_capacity.blocks') || 2 ** 32 - 1;
+  return Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0 && count < sectors));
 }
 
 /** NaN if the attribute does not tell. Some disks leave its value at 0, and some count it up, with the rest of their life as its raw value. */
@@ -92,17 +101,27 @@ function lifeLeft(attribute: Json): number {
   return value > 0 || id === 202 ? value : Number.NaN;
 }
 
+const lifeAttributes = (json: Json): Json[] =>
+  isSolid(json) ? attributesOf(json).filter((one) => LIFE_LEFT.test(titleOf(one))) : [];
+
+/** A life of 0 is true if the same attribute was higher before. */
+export function hasNoLife(json: Json, before: Json, hadNone: boolean): boolean {
+  const told = lifeAttributes(before).flatMap((one) => (hadNone || lifeLeft(one) > 0 ? titleOf(one) : []));
+  return lifeAttributes(json).some((one) => Number.isNaN(lifeLeft(one)) && told.includes(titleOf(one)));
+}
+
 /** The percentage of its life that an SSD has used; NaN if it does not tell. */
-function wearOf(json: Json): number {
+function wearOf(json: Json, isUsedUp: boolean): number {
+  if (isUsedUp) return 100;
   const own = [`${NVME}.percentage_used`, 'scsi_percentage_used_endurance_indicator'].map((path) =>
     numberAt(json, path),
   );
-  const attributes = isSolid(json) ? attributesOf(json).filter((one) => LIFE_LEFT.test(titleOf(one))) : [];
+  const attributes = lifeAttributes(json);
   return [...own, ...attributes.map((one) => Math.max(0, 100 - lifeLeft(one)))].find((used) => used >= 0) ?? Number.NaN;
 }
 
 /** The problems that one reading shows. */
-export function failuresOf(json: Json): string[] {
+export function failuresOf(json: Json, isUsedUp: boolean): string[] {
   const warning = numberAt(json, `${NVME}.critical_warning`);
   const details = [
     ...attributesOf(json).flatMap((one) => (one['when_failed'] === 'now' ? textAt(one, 'name') : [])),
@@ -110,9 +129,12 @@ export function failuresOf(json: Json): string[] {
     textAt(json, 'smart_status.scsi.ie_string'),
   ].filter((text) => text !== '');
   const hasFailed = numberAt(json, 'smart_status.passed') === 0;
-  const wear = wearOf(json);
+  const wear = wearOf(json, isUsedUp);
+  const test = failedSelfTest(json);
   return [
     ...(hasFailed ? [`fails its own assessment${details.length > 0 ? ` (${details.join(', ')})` : ''}`] : []),
+    ...(!hasFailed && details.length > 0 ? [`is beyond a limit of its maker (${details.join(', ')})`] : []),
+    ...(test === undefined ? [] : [`has failed a self-test (${test})`]),
     ...(wear >= limits.disks.wornPercent ? [`is worn out, with ${wear} % of its life used`] : []),
   ];
 }
@@ -131,7 +153,7 @@ function addAttribute(page: Page, device: string, attribute: Json): void {
   }
 }
 
-export function addDisk(page: Page, device: string, json: Json): void {
+export function addDisk(page: Page, device: string, json: Json, isUsedUp: boolean): void {
   const at = (path: string) => numberAt(json, path);
   const add = (name: string, value: number, labels: Labels = {}, isCounter = false) =>
     page.add(`smartctl_${name}`, value, { device, ...labels }, isCounter);
@@ -148,7 +170,7 @@ export function addDisk(page: Page, device: string, json: Json): void {
   add('device_power_on_seconds', 3600 * at('power_on_time.hours') + 60 * (at('power_on_time.minutes') || 0), {}, true);
   add('device_power_cycle_count', at('power_cycle_count'), {}, true);
   add('device_capacity_bytes', at('user_capacity.bytes') || at('nvme_total_capacity'));
-  add('device_percentage_used', wearOf(json));
+  add('device_percentage_used', wearOf(json, isUsedUp));
   for (const name of ['media_errors', 'critical_warning', 'available_spare', 'available_spare_threshold'])
     add(`device_${name}`, at(`${NVME}.${name}`));
   // 0 means that the disk does not count.

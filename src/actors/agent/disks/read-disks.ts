@@ -1,6 +1,13 @@
 // One round of `vedette read-disks`: asks smartctl about each disk, and dmsetup about thin pools.
-import { addDisks, goneDisks, type KnownDisk, withCounts } from '../../../core/disks/known-disks.ts';
-import { hasHealth, isHardDisk, messagesOf } from '../../../core/disks/smart.ts';
+import {
+  addDisks,
+  goneDisks,
+  goneProblems,
+  type KnownDisk,
+  withCounts,
+  withLostParts,
+} from '../../../core/disks/known-disks.ts';
+import { hasHealth, isHardDisk, isPhysical, isSmartOff, messagesOf } from '../../../core/disks/smart.ts';
 import { addThinPools } from '../../../core/disks/thin-pools.ts';
 import { describeError, unavailable } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
@@ -32,8 +39,11 @@ interface Outcome {
 const { answerMs, idleEveryMs, max, atOnce } = limits.disks;
 const ASLEEP = /Device is in .* mode/;
 const NO_ANSWER = `no answer within ${answerMs / 1000} s`;
+const SMART_OFF = 'its SMART is off. Turn it on with smartctl --smart=on';
+/** The link `device` leads into the tree of buses. There, a disk on USB is four levels below its enclosure. */
+const USB_VENDOR = 'device/../../../../idVendor';
 /** Any other error about a disk that was never read means that it has no SMART. */
-const OWN_FAULT = new RegExp(`Permission denied|not permitted|${NO_ANSWER}`);
+const OWN_FAULT = new RegExp(`Permission denied|not permitted|${NO_ANSWER}|${SMART_OFF}`);
 
 const ask = ({ clock, run }: DiskPorts, command: readonly string[]): Promise<Exit | null> =>
   withDeadline(clock, { timeoutMs: answerMs, timedOut: () => unavailable(NO_ANSWER) }, (signal) =>
@@ -76,13 +86,18 @@ async function readDisk(ports: DiskPorts, found: Device, known: readonly KnownDi
     return { disk: last };
   let error: string;
   try {
-    const questions = ['--info', '--health', '--attributes', '--log=error', '--nocheck=standby'];
-    const answer =
+    const questions = ['--info', '--health', '--attributes', '--log=error', '--log=selftest', '--nocheck=standby'];
+    const given =
       (await smartctl(ports, [...questions, ...typeArguments(found, sys('device/vendor')), found.path])) ?? {};
     const readMs = Math.round(ports.clock.now());
-    if (hasHealth(answer))
-      return { disk: withCounts({ device, wwid, io: ioNow(), answer, readMs, isSilent: false }, known) };
-    error = messagesOf(answer) || 'it has no SMART';
+    if (hasHealth(given)) {
+      const { answer, lost } = withLostParts(given, last);
+      const isFixed = isPhysical(answer) && sys(USB_VENDOR) === '' && sys('removable') !== '1';
+      const disk = withCounts({ device, wwid, io: ioNow(), answer, readMs, isSilent: false, isFixed }, known);
+      // Without `io`, it is asked again although it is idle.
+      return lost === '' ? { disk } : { disk: { ...disk, io: '' }, problem: `${device} no longer gives its ${lost}` };
+    }
+    error = isSmartOff(given) ? SMART_OFF : messagesOf(given) || 'it has no SMART';
   } catch (thrown) {
     error = describeError(thrown);
   }
@@ -131,7 +146,7 @@ export async function readDisks(ports: DiskPorts, known: readonly KnownDisk[]) {
   const [ofPools, outcomes] = await Promise.all([addPools(ports, page), readAll(ports, known)]);
   const found = outcomes.flatMap(({ disk }) => disk ?? []);
   const disks = [...found, ...goneDisks(found, known, ports.clock.now())];
-  const problems = [...ofPools, ...outcomes.flatMap(({ problem }) => problem ?? [])];
+  const problems = [...ofPools, ...outcomes.flatMap(({ problem }) => problem ?? []), ...goneProblems(disks)];
   const isEmpty = page.text === '' && disks.length + problems.length === 0;
   addDisks(page, disks, problems, ports.clock.now());
   return { disks, problems, isEmpty, page: page.text };

@@ -9,9 +9,9 @@ export const OF_DISKS: Entries = {
     for: '10s',
     severity: 'critical',
     staysIfGone: true,
-    words: 'A disk fails its own assessment, has new errors, or is worn out',
+    words: 'A disk fails its own assessment or a self-test, has bad sectors or new errors, or is worn out',
     message: 'Disk {labels.model_name} with the serial number {labels.serial_number} on {host} is failing: {reason}',
-    why: 'It may soon lose data. Check your backup, and replace it. `smartctl -x` has the details. An alert about errors ends when their count has not grown for three days.',
+    why: 'It may soon lose data. Check your backup, and replace it. `smartctl -x` has the details. New errors count for three days, and a failed self-test until `smartctl -t long` passes.',
   },
   'thin-pool-full': {
     metric: 'lvm_thin_pool_used_ratio',
