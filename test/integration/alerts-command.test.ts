@@ -357,6 +357,11 @@ test('hours and rotations are checked, applied, listed, drilled, and exported as
   assert.is(exported.pager.rotation.start, 1_704_099_600_000);
   writeFileSync(file, JSON.stringify({ receivers: exported }));
   assert.is((await alerts('apply', file, '--brokers', grpc)).output.match(/is stored already/g)?.length, 3);
+
+  writeFileSync(file, `${team('ana')}  days: { rotation: { receivers: [ben], start: 0, shift: 1d } }`);
+  assert.not.match((await alerts('apply', file, '--brokers', grpc)).output, 'now gets', 'ben only moves');
+  writeFileSync(file, team('ben'));
+  assert.match((await alerts('apply', file, '--brokers', grpc)).output, 'warning: ana now gets every alert');
 });
 
 test.run();

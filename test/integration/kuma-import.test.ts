@@ -66,9 +66,14 @@ test('a database is read with the changes in its log, and gets no new files', as
   execFileSync('sqlite3', [file, 'PRAGMA journal_mode = WAL', table, add(1)]);
   assert.match(await run(0, file, '--dry-run', '--json'), /"name":"site-1".*"status":418/);
   assert.deepEqual(readdirSync(folder), ['kuma.db']);
-  execFileSync('sqlite3', [file, '.dbconfig no_ckpt_on_close on', add(2)]);
+  execFileSync('sqlite3', [
+    file,
+    '.dbconfig no_ckpt_on_close on',
+    add(2),
+    'CREATE TABLE monitor_notification AS SELECT 1 AS monitor_id',
+  ]);
   assert.ok(readdirSync(folder).includes('kuma.db-wal'));
-  assert.match(await run(0, file), /site-2 is stored/);
+  assert.match(await run(0, file), /site-1 is stored.*\nsite-2 is stored.*\n {2}It has no notifications/);
   assert.match(
     await run(2, join(folder, 'kuma.db-wal')),
     /cannot read .* as a database of Uptime Kuma: .*not a database/,

@@ -103,4 +103,26 @@ test('hours and rotations are refused while their format is off', async () => {
   await rejects(put('pager', { rotation: WEEKLY }), /rotation needs the new formats.*"release-0.4"/);
 });
 
+test('a change of a rotation says whose alerts it changes', async () => {
+  const rotation = (...receivers: string[]) => ({ rotation: { ...WEEKLY, start: '2026-12-14T09:00', receivers } });
+  const { alerts, put } = await alone({ ana: {}, ben: {}, cleo: {}, pager: rotation('ana', 'ben') });
+  const warnings = async (name: string, fields: object) => (await put(name, fields)).warnings;
+  assert.equal(await warnings('pager', { ...rotation('ana', 'ben'), repeat: '1h' }), []);
+  assert.equal(await warnings('pager', rotation('ana', 'ben', 'cleo')), [
+    'cleo now gets only the alerts of its shifts in pager. A match gives it others, too',
+    'cleo is on duty for pager at once, in place of ana, until mon 2027-01-04 09:00 (UTC)',
+  ]);
+  assert.equal(await warnings('pager', rotation('cleo', 'ben')), [
+    'ana now gets every alert, at all hours, because it is in no rotation. Delete it, or give it a match',
+    'the next handover of pager changes: to ben, on mon 2027-01-04 09:00 (UTC)',
+  ]);
+  const critical = { match: { severity: 'critical' } };
+  assert.equal(await warnings('ben', critical), [
+    'ben now gets the alerts of its match outside its shifts in pager, too',
+  ]);
+  assert.match(alerts().usesOfReceiver('pager').join(), /^cleo now gets every alert/);
+  await put('pager', { ...rotation('cleo', 'ben'), ...critical });
+  assert.match(alerts().usesOfReceiver('ana').join(), 'now reaches nobody');
+});
+
 test.run();

@@ -92,4 +92,15 @@ test('each monitor gets a name of its own', () => {
   );
 });
 
+test('a monitor of which Kuma told nobody gets a note', () => {
+  assert.match(String(one({ notificationIDList: {} })['notes']), 'but here it alerts');
+  assert.equal(one({ notificationIDList: { 1: true } })['notes'], []);
+});
+
+test('deep groups and long lists of statuses are left out', () => {
+  const groups = Array.from({ length: 30 }, (_, parent) => ({ type: 'group', parent }));
+  assert.is(translate(kumaMonitors(...groups, { parent: 30 })).at(-1)?.['reason'], 'it is inside more than 20 groups');
+  assert.is(one({ accepted_statuscodes: Array(100_000).fill('200') })['reason'], 'it lists more than 500 statuses');
+});
+
 test.run();

@@ -1,5 +1,6 @@
 // Lists, stores and deletes receivers.
 import { type AgreedAlert, hostOrSubject } from '../../core/alerts/alert-log.ts';
+import { audienceWarnings, shiftWarnings } from '../../core/alerts/on-call/changes.ts';
 import { type Receivers, rostersOf } from '../../core/alerts/on-call/roster.ts';
 import { standingOf } from '../../core/alerts/on-call/standing.ts';
 import { deletionWarnings, onCallWarnings, refuseCycle } from '../../core/alerts/on-call/warnings.ts';
@@ -100,14 +101,18 @@ export function createReceivers(
         return isCutOff ? { ...answer, warnings: [...answer.warnings, NO_ROUTES] } : answer;
       }),
     async putReceiver(name, written, version) {
-      if (isRotation(written)) refuseCycle(name, new Map(ports.receivers()).set(name, parseReceiver(written)));
+      const before = ports.receivers();
+      if (isRotation(written)) refuseCycle(name, new Map(before).set(name, parseReceiver(written)));
       const saved = await store.save(name, written, version);
       // This broker may not have applied the change yet.
       const all = new Map([...ports.receivers(), [name, saved.value] as const].filter(getsAlerts));
       const { warnings, ...answer } = answerOf(saved, all);
+      const effects = before.has(name)
+        ? [...audienceWarnings(before, all), ...shiftWarnings(before, all, clock.now())]
+        : [];
       return {
         ...answer,
-        warnings: [...warnings, ...(await selectionWarnings(saved.value))],
+        warnings: [...warnings, ...effects, ...(await selectionWarnings(saved.value))],
         matching: matchingOf(saved, all),
       };
     },

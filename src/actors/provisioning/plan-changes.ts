@@ -1,6 +1,10 @@
 // Plans the requests after which the cluster has the rules and receivers of some files.
 import { isFromInhibitRules } from '../../core/alerts/alertmanager/inhibit-rules.ts';
+import { audienceWarnings, isAboutAudience } from '../../core/alerts/on-call/changes.ts';
+import type { Routings } from '../../core/alerts/on-call/roster.ts';
+import { parseRotation } from '../../core/alerts/on-call/rotation.ts';
 import { dependsOnOthers } from '../../core/alerts/on-call/warnings.ts';
+import { parseRouting } from '../../core/alerts/routing.ts';
 import type { RuleJson } from '../../core/alerts/rule.ts';
 import { VedetteError } from '../../core/errors.ts';
 import { CLUSTER_SOURCE } from '../../core/kubernetes/rule-source.ts';
@@ -76,6 +80,17 @@ export function planFor(file: RuleFile, kind: Kind, stored: Stored, exists: Appl
 const rotationsFirst = ({ receivers: all }: RuleFile): RuleFile['receivers'] =>
   new Map([...[...all].filter(([, body]) => body['rotation']), ...all]);
 
+const routingsOf = (...lists: Stored[]): Routings =>
+  new Map(
+    lists
+      .flatMap((list) => [...list])
+      .filter(([, body]) => !body['alertmanager'])
+      .map(([name, body]) => [
+        name,
+        { ...parseRouting(body), ...(Boolean(body['rotation']) && { rotation: parseRotation(body['rotation']) }) },
+      ]),
+  );
+
 type StoredSection = Awaited<ReturnType<typeof readSection>>;
 
 async function store(ask: AskBrokers, stored: StoredSection, name: string, body: RuleJson): Promise<Done> {
@@ -96,7 +111,7 @@ async function store(ask: AskBrokers, stored: StoredSection, name: string, body:
       ...hints,
       ...warningsAbout(
         name,
-        warnings.filter((text) => !dependsOnOthers(text)),
+        warnings.filter((text) => !dependsOnOthers(text) && !isAboutAudience(text)),
       ),
     ],
   };
@@ -155,6 +170,9 @@ export async function planChanges(ask: AskBrokers, file: RuleFile, { prunes, das
   ];
   const stages = [{ steps, atOnce: 1 }];
   const remarks = [...(replaced?.remarks ?? [])];
+  const { contents } = stored.receivers;
+  if (file.receivers.size > 0)
+    remarks.push(...audienceWarnings(routingsOf(contents), routingsOf(contents, file.receivers)));
   for (const section of ['recording', 'rules'] as const) {
     const { named, leftOver, warnings } = planFor(file, section, stored[section].contents, exists);
     stages.push({ steps: stores(section, named), atOnce: STORED_AT_ONCE });

@@ -19,15 +19,20 @@ import { readTextFile } from '../common/read-file.ts';
 import { checkCurrent, readList, storeDocument, warningsAbout } from '../../actors/provisioning/stored-documents.ts';
 import { checkFormat } from './check-files.ts';
 
+/** Gives each monitor the field that it has in a backup. */
+const WITH_NOTIFICATIONS = `SELECT *, CASE WHEN id NOT IN (SELECT monitor_id FROM monitor_notification) THEN '{}' END AS notificationIDList FROM monitor`;
+
 /** SQLite's own program also reads the changes in `kuma.db-wal`, even while Kuma writes them. */
-function readDatabase(path: string): string {
+function readDatabase(path: string, query = WITH_NOTIFICATIONS): string {
   // Without that file, SQLite would create it, and fail in a folder that it may only read.
   const hasLog = existsSync(path) && existsSync(`${realpathSync(path)}-wal`);
   const url = `${pathToFileURL(path)}${hasLog ? '' : '?immutable=1'}`;
   const args = ['-readonly', '-init', '/dev/null', '-json', '-cmd', '.timeout 5000', url];
   const options = { encoding: 'utf8', maxBuffer: limits.userFile.bytesMax } as const;
-  const { error, status, stdout, stderr } = spawnSync('sqlite3', [...args, 'SELECT * FROM monitor'], options);
+  const { error, status, stdout, stderr } = spawnSync('sqlite3', [...args, query], options);
   if (status === 0) return `{"monitorList": ${stdout || '[]'}}`;
+  if (!error && query === WITH_NOTIFICATIONS && stderr.includes('no such table'))
+    return readDatabase(path, 'SELECT * FROM monitor');
   const isMissing = (error as NodeJS.ErrnoException | undefined)?.code === 'ENOENT';
   const cause = isMissing ? 'install the package sqlite3' : (error?.message ?? stderr.trim());
   throw invalidArgument('words', `cannot read ${path} as a database of Uptime Kuma: ${cause}`);
@@ -72,5 +77,6 @@ export async function importMonitors(values: Values, [path, extra]: readonly str
   const goesOn = (error: unknown) => error instanceof VedetteError && error.code === 'INVALID_ARGUMENT';
   const isDone = await runSteps(values, { sections: ['checks'], stages: [{ steps }], goesOn });
   hint("Kuma's notifications, tags, maintenance, status pages and history are not imported.");
+  hint('Each check alerts the receivers of vedette, also during that maintenance, and before its certificate expires.');
   return isDone ? 0 : 1;
 }

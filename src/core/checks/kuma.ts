@@ -13,6 +13,8 @@ type Note = (text: string) => void;
 export type Imported = { readonly name: string } & ({ check: Check; notes: string[] } | { reason: string });
 
 const { everyMaxMs, timeoutMaxMs, retriesMax, retryMs, titleMax } = limits.checks;
+const DEPTH_MAX = 20;
+const STATUSES_MAX = 500;
 const isOn = (text: string): boolean => !['', '0', 'false', 'none', '[]'].includes(text);
 const bracketed = (host: string): string => host.trim().replace(/^[\da-f]*:[\da-f:.]*$/i, '[$&]');
 
@@ -38,8 +40,10 @@ function jsonIn(monitor: Monitor, field: string): unknown {
 /** Kuma follows a redirect even if it accepts its status, and a check does not. So such a status must not be listed. */
 function statusOf(monitor: Monitor, note: Note): string[] {
   const listed = [jsonIn(monitor, 'acceptedstatuscodes') ?? '200-299'].flat().map(String);
+  if (listed.length > STATUSES_MAX) refuse(`it lists more than ${STATUSES_MAX} statuses`);
+  const bounds = listed.map(boundsOf);
   const follows = monitor('maxredirects') !== '0';
-  const accepts = (code: number) => listed.map(boundsOf).some(([first, last]) => first <= code && code <= last);
+  const accepts = (code: number) => bounds.some(([first, last]) => first <= code && code <= last);
   if (!follows && !(accepts(301) && accepts(302))) note('It follows each redirect whose status is not accepted.');
   const ranges: [first: number, last: number][] = [];
   for (let code = 100; code < 600; code++)
@@ -156,10 +160,18 @@ export function translateMonitors(rows: readonly object[]): Imported[] {
     taken.add(name);
     const path = new Set([monitor]);
     // This loop also visits the parents that it adds.
-    for (const child of path) path.add(byId.get(child('parent')) ?? child);
-    const names = [...path].reverse().map((one) => one('name').replace(/[\s\p{Cc}]+/gu, ' '));
+    for (const child of path)
+      if (path.add(byId.get(child('parent')) ?? child).size > DEPTH_MAX + 1)
+        return { name, reason: `it is inside more than ${DEPTH_MAX} groups` };
+    const names = [...path].reverse().map((one) =>
+      one('name')
+        .slice(-titleMax)
+        .replace(/[\s\p{Cc}]+/gu, ' '),
+    );
     const paused = [...path].some((one) => !isOn(one('active') || '1'));
     const notes = LOST.filter(([field]) => isOn(monitor(field))).map(([, what]) => `Its ${what} is left out.`);
+    if ([...path].every((one) => one('notificationidlist') === '{}'))
+      notes.push('It has no notifications in Kuma, but here it alerts. A silence keeps it quiet.');
     try {
       const definition = definitionOf(monitor, (text) => void notes.push(text));
       return { name, notes, check: parseCheck({ ...definition, title: names.join(' / ').slice(-titleMax), paused }) };

@@ -15,6 +15,7 @@ import { isDuring, nextEdge } from './hours.ts';
 import { membersOf, turnAt } from './rotation.ts';
 
 export type Receivers = ReadonlyMap<string, Receiver>;
+export type Routings = ReadonlyMap<string, Routing & Pick<Receiver, 'rotation'>>;
 
 /** The way from the receiver or rotation that chooses an alert to the receiver that is told. */
 export interface Way {
@@ -87,9 +88,13 @@ function rosterAt(receivers: Receivers, onlyMembers: ReadonlySet<string>, from: 
 const choosesItself = ({ match, fallback, alertmanager }: Routing = {}): boolean =>
   Boolean(match ?? fallback ?? alertmanager);
 
-function createRosters(receivers: Receivers): Rosters {
+export function onlyMembersOf(receivers: Routings): ReadonlySet<string> {
   const members = [...receivers.values()].flatMap(({ rotation }) => membersOf(rotation));
-  const onlyMembers = new Set(members.filter((name) => !choosesItself(receivers.get(name))));
+  return new Set(members.filter((name) => !choosesItself(receivers.get(name))));
+}
+
+function createRosters(receivers: Receivers): Rosters {
+  const onlyMembers = onlyMembersOf(receivers);
   // Each round asks again, and about every alert.
   const known = new Map<Millis, Roster>();
   let latest: Roster | undefined;

@@ -5,6 +5,7 @@ import type { Millis } from '../../ids.ts';
 import { allRoutes } from '../alertmanager/route-tree.ts';
 import type { Rule } from '../rule.ts';
 import { zoneWarnings } from '../unclear-zones.ts';
+import { audienceWarnings } from './changes.ts';
 import { type Gap, gapsOf, gapsText } from './gaps.ts';
 import { type Receivers, rostersOf } from './roster.ts';
 import { membersOf } from './rotation.ts';
@@ -90,17 +91,24 @@ export function onCallWarnings(name: string, receivers: Receivers, rules: Iterab
   ];
 }
 
-/** What leads to a receiver that is about to be deleted. */
+const leavesNoAlert = (receivers: Receivers): boolean =>
+  [...receivers].some(([name, { match }]) => !match && !rostersOf(receivers).onlyMembers.has(name));
+
+/** What leads to a receiver that is about to be deleted, and what changes without it. */
 export function deletionWarnings(name: string, receivers: Receivers, rules: Iterable<Rule>): string[] {
   const { alertmanager, routed } = receivers.get(name) ?? {};
   const rotations = [...receivers].filter(([, other]) => membersOf(other.rotation).includes(name));
   const naming = [...rules].filter(({ to }) => to.includes(name)).map((rule) => rule.name);
+  const rest = new Map([...receivers].filter(([other]) => other !== name));
   const warnings = [
     ...rotations.map(
       ([rotation]) => `the rotation ${rotation} names it; its shifts go to the next member, if there is one`,
     ),
     ...(naming.length === 0 ? [] : [`these rules name it in "to": ${naming.join(', ')}`]),
+    ...audienceWarnings(receivers, rest),
   ];
+  if (!alertmanager && rest.size > 0 && leavesNoAlert(receivers) && !leavesNoAlert(rest))
+    warnings.push('an alert that fits no other receiver now reaches nobody: add a fallback');
   if (!alertmanager || !routed) return warnings;
   const { receiver } = alertmanager;
   if (!allRoutes(routed.tree.root).some((route) => route.receiver === receiver)) return warnings;
