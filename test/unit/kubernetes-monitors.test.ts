@@ -364,4 +364,17 @@ test('the brokers get a line for each object, and a count of those beyond the li
   assert.match(objectProblems[49] ?? '', /^11 more objects/);
 });
 
+test("a monitor of another namespace takes a pod neither from the default job, nor from the pod's own monitor", async () => {
+  const { serve, monitor, pass, targets, watching } = scene();
+  const jobs = () => targets().map(({ job }) => job);
+  serve('web', [pod(1, 'n1', ANNOTATED)]);
+  monitor('all', {}, { namespaceSelector: { any: true } }, 'other');
+  await pass();
+  assert.deepEqual(jobs(), ['serviceMonitor/other/all/0', 'pods']);
+  monitor('web', {});
+  await pass();
+  assert.deepEqual(jobs(), ['serviceMonitor/other/all/0', 'serviceMonitor/shop/web/0']);
+  watching.stop();
+});
+
 test.run();

@@ -51,6 +51,8 @@ export interface Job extends Shared {
   readonly yields?: boolean;
   /** Only the job of a monitor has this. It is equal for two that get the same samples from a URL. */
   readonly reading?: string;
+  /** The namespace of its monitor, unless that is trusted with the agent's token. */
+  readonly tenant?: string | undefined;
 }
 
 const PROTOCOLS: Readonly<Record<string, string>> = {

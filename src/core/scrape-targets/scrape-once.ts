@@ -32,10 +32,12 @@ const rankOf = ({ labels, key }: Candidate): string => `${labels['service'] ?? '
 /**
  * True if `own` leaves a URL to the earlier job `other`. A monitor leaves it to another one only if both get the same samples, so one with a
  * wrong password or that drops series costs only itself. A default job leaves it to any monitor, unless only the default job logs in.
+ * A monitor chooses the labels and the series, so it takes nothing from another namespace unless it is trusted.
  */
-function leavesTo(own: Job, other: Job): boolean {
+function leavesTo(own: Job, other: Job, { discoveredLabels }: Candidate): boolean {
   if (own.yields !== true) return false;
   if (other.reading === undefined) return true;
+  if (![undefined, own.tenant, discoveredLabels['__meta_kubernetes_namespace']].includes(other.tenant)) return false;
   if (own.reading !== undefined) return own.reading === other.reading;
   return own.http.authorization === null || other.http.authorization !== null;
 }
@@ -48,7 +50,7 @@ export function scrapeOnce<One extends Candidate>(results: readonly JobResult<On
   for (const { job, targets: all } of results)
     for (const target of job.yields ? all.toSorted((a, b) => (rankOf(a) < rankOf(b) ? -1 : 1)) : all) {
       const others = cached(holders, target.urlHash, () => []);
-      const winner = others.find((other) => leavesTo(job, other));
+      const winner = others.find((other) => leavesTo(job, other, target));
       if (winner !== undefined) dropped.push(droppedFor(target, winner.name));
       else {
         others.push(job);

@@ -104,10 +104,12 @@ function endpointJob(monitor: Monitor, spec: Spec, endpoint: Spec, at: number, c
   };
   const hasNode = spec.map('attachMetadata').text('node') === 'true';
   const { job, findings } = readItem(item, isService ? 'endpointslice' : 'pod', hasNode, context);
-  const chosen = JSON.stringify([spec.get('selector'), spec.get('namespaceSelector')]);
+  const tenant = context.settings.account.namespaces.includes(monitor.namespace) ? undefined : monitor.namespace;
+  const chosen = JSON.stringify([tenant, spec.get('selector'), spec.get('namespaceSelector')]);
   return {
     job: {
       ...job,
+      tenant,
       fingerprint: job.fingerprint + chosen,
       reading: JSON.stringify([job.http, job.limits, job.rules.honorsLabels, item.metric_relabel_configs]),
     },
