@@ -103,8 +103,8 @@ rules:
     knowsCause: true
     words: MySQL refuses connections
     message: "{service} refuses connections: {labels.cause}"
-    why: New clients get an error. SHOW PROCESSLIST shows who holds the connections. End idle ones, use a pool, or raise the limit.
-    note: The server or an account is at its limit, or files or threads are lacking
+    why: New clients get an error, which says why. At a limit, SHOW PROCESSLIST shows who holds the connections. End idle ones, or use a pool.
+    note: It lacks connections, files or threads, or refuses an account despite the right password
     fires: { 'mysql_refusing_connections{cause="it is at max_connections"}': 1 }
     quiet: { 'mysql_refusing_connections{cause="it is at max_connections"}': 1 stale }
 

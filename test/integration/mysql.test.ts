@@ -171,9 +171,19 @@ test('an account at its limit is no trouble until a client is refused', async ()
   await valuesBecome('mysql_account_connections_ratio{port="3306"}', 1);
   await causesBecome('mysql_refusing_connections');
   await host.run(`! ${APP} -e ''`);
-  await causesBecome('mysql_refusing_connections', 'the account app has reached its limit');
+  await causesBecome('mysql_refusing_connections', 'logins fail, and the account app has reached its limit');
   await endClients();
   await causesBecome('mysql_refusing_connections');
+});
+
+test('a locked account is not taken for one at its limit', async () => {
+  await sql('ALTER USER app@localhost ACCOUNT LOCK');
+  const causes = async () => {
+    await host.run(`! ${APP} -e ''`);
+    return (await query('mysql_refusing_connections')).map(({ labels }) => labels['cause']);
+  };
+  await becomes('the cause', causes, ['logins fail']);
+  await sql('ALTER USER app@localhost ACCOUNT UNLOCK');
 });
 
 test('a full server is not down, also for an agent that starts then', async () => {
@@ -225,6 +235,25 @@ test('over TCP it needs a password, and then the right to read', async () => {
   await sql(await remedy());
   await host.run('touch /run/agent/services');
   await valuesBecome('mysql_up{port="3306"}', 1);
+});
+
+test('a check of the port does not get its host blocked, and is down if something else does', async () => {
+  // The server counts no errors of 127.0.0.1.
+  await host.run(
+    'ip address add 192.0.2.1/32 dev lo; echo 192.0.2.1 own >/run/hosts; mount --bind /run/hosts /etc/hosts',
+  );
+  await sql("SET GLOBAL max_connect_errors = 2; CREATE USER far@'%' IDENTIFIED BY 'far'", COPY);
+  await restartAgent('--run-checks');
+  const check = (flags = '') => host.run(`curl -sf 127.0.0.1:7511/api/v1/checks/db ${flags}`);
+  await check(`-X PUT --json '{"url": "tcp://192.0.2.1:3307", "every": "1s", "retries": 0}'`);
+  await becomes(
+    'four runs',
+    async () => Number(await host.run('grep -c vedette-check /var/log/copy.log || :')) >= 4,
+    true,
+  );
+  await host.run("mariadb -h 192.0.2.1 -P 3307 -u far -pfar -e ''");
+  await host.run('for n in 1 2 3; do head -c 1 </dev/tcp/192.0.2.1/3307; done');
+  await becomes('the block', async () => (await check()).includes('error 1129'), true);
 });
 
 if (mayMakeHost) test.run();

@@ -107,10 +107,15 @@ test('MariaDB refuses logins at a limit, and not for a wrong password or a check
       [0, 5, 10].map((count) => ({ status: status(count) })),
     ).at(-1);
   };
-  assert.is(refusal(), 'an account has reached its limit 1');
+  assert.is(refusal(), 'logins fail 1');
   assert.is(refusal('connection_errors_accept'), 'it cannot open more files 1');
   assert.is(refusal('access_denied_errors'), '');
   assert.is(refusal('aborted_connects_preauth'), '');
+});
+
+test('MySQL counts the logins to a locked account itself', () => {
+  const changes = [0, 5].map((count) => ({ status: { aborted_connects: count, locked_connects: count } }));
+  assert.equal(follow('mysql_refusing_connections', changes), ['', 'logins fail 1']);
 });
 
 test('a restart counts even if the server has run for longer than at the last reading', () => {

@@ -40,6 +40,8 @@ export const checks = {
   cookiesMax: 180,
   /** A run that has all it expects waits this long for the end of a body without a length, or for the goodbye of a mail server. */
   streamMs: 1_000,
+  /** A `tcp://` check waits this long for a greeting of MySQL; on port 3306, or one that has had such a greeting, until its timeout. */
+  greetingMs: 250,
   /** The packets of a ping. It is down if none gets a reply. */
   packets: 4,
   /** The time between them, unless the timeout needs a shorter one. */

@@ -31,11 +31,11 @@ const NO_FAILURE = anyOf(
   /(?<![\w:.=-])(?:0|no|without) (?:err|fail|reject)\w*|\b(?:err|exception|fail|reject|bounce)\w*"?[=:] ?(?:0|null|<?nil|none|false|"")(?![\w.:])/,
   /(?<!input|\bi)[/@][^\s"',]*/,
 );
-/** Anybody on the internet can cause these lines. */
+/** Anybody on the internet can cause these lines. So does a check of MySQL's port. */
 const OF_STRANGERS = anyOf(
   'i',
   /authentication failure;|\]: sasl \S+ authentication failed|\(auth failed|authenticator failed for|rejected rcpt|noqueue: reject/,
-  /failed (?:password|login)|invalid user\b|" was not found in "|password mismatch|' denied$| resolving '/,
+  /failed (?:password|login)|invalid user\b|'vedette-check'|" was not found in "|password mismatch|' denied$| resolving '/,
   /login attempt(?!.{0,200}(?:refused|timed? ?out|unreach|unavailable|ENOTFOUND))|query failed \([\w ]+\) for \S{1,255}\/IN\//,
   /tls handshake error|ssl_accept|handshaking, client|client denied|forbidden by|is forbidden, client|limiting requests/,
   /\b(?:AH00128:|\d\]) file does not exist|directory\), client|not found or unable to stat|script unknown|no route matches|http_host header/,

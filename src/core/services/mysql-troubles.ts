@@ -32,7 +32,8 @@ export const AT_MAX_CONNECTIONS = 'it has reached max_connections';
 export const NO_THREAD = 'it cannot start more threads';
 export const NO_FILE = 'it cannot open more files';
 const WRITES = 'writes';
-const AN_ACCOUNT = 'an account has reached its limit';
+/** The counters do not tell a limit from a locked account. */
+const LOGINS_FAIL = 'logins fail';
 const FOR_ROW = 'they wait for a locked row';
 const FOR_BACKUP = 'they wait for the global lock of a backup';
 /** MySQL also counts the temporary tables of the agent's own queries, so only MariaDB can show that nothing is written. */
@@ -83,7 +84,7 @@ function sharesOfAccounts({ sessions, accounts, variables }: Reading): Map<strin
 }
 
 export class MysqlTroubles {
-  readonly #spells = [AT_MAX_CONNECTIONS, NO_FILE, NO_THREAD, AN_ACCOUNT].map((cause) => ({
+  readonly #spells = [AT_MAX_CONNECTIONS, NO_FILE, NO_THREAD, LOGINS_FAIL].map((cause) => ({
     cause,
     spell: new ErrorSpell(),
   }));
@@ -125,9 +126,11 @@ export class MysqlTroubles {
 
   #refusal({ status, variables, isOutOfFiles, at }: Reading, shares: ReadonlyMap<string, Share>): string | undefined {
     const count = (name: string) => figure(status, name);
+    // Only MariaDB counts wrong passwords and checks of its port apart.
+    const refused = count('aborted_connects') - count('aborted_connects_preauth') - count('access_denied_errors');
     // A pool may be as large as its account's limit, so only a failed login shows that somebody suffers.
     const hasFailed = this.#failedLogins.note(
-      count('aborted_connects') - (count('aborted_connects_preauth') || 0),
+      Number.isNaN(refused) ? count('aborted_connects') - (count('locked_connects') || 0) : refused,
       at,
     ).hasRisen;
     const atLimit = [...shares].flatMap(([user, { share }]) => (share >= 1 ? user : []));
@@ -136,16 +139,17 @@ export class MysqlTroubles {
       [AT_MAX_CONNECTIONS]: count('connection_errors_max_connections'),
       [NO_FILE]: count('connection_errors_accept'),
       [NO_THREAD]: count('connection_errors_internal'),
-      // Only MariaDB counts the other causes of a failed login. This needs no right to read the limits.
-      [AN_ACCOUNT]: count('aborted_connects') - count('aborted_connects_preauth') - count('access_denied_errors'),
+      [LOGINS_FAIL]: Number.isNaN(refused) ? count('locked_connects') : refused,
     };
     for (const { cause, spell } of this.#spells) spell.note(counts[cause] ?? Number.NaN, at);
     // The rule waits for a second reading, so the first errors count already.
     const lasting = this.#spells.find(({ spell }) => spell.hasRisen || spell.goesOn)?.cause;
     if (count('threads_connected') >= figure(variables, 'max_connections')) return AT_MAX_CONNECTIONS;
     if (isOutOfFiles) return NO_FILE;
-    if (lasting !== undefined && lasting !== AN_ACCOUNT) return lasting;
-    return this.#refusedUser === undefined ? lasting : `the account ${this.#refusedUser} has reached its limit`;
+    if (lasting !== undefined && lasting !== LOGINS_FAIL) return lasting;
+    return this.#refusedUser === undefined
+      ? lasting
+      : `${LOGINS_FAIL}, and the account ${this.#refusedUser} has reached its limit`;
   }
 
   /** `read_only` has a rule of its own, which also works with the exporter. */

@@ -20,6 +20,7 @@ import { createNames, type NameSources, SYSTEM_NAMES } from './names.ts';
 import { probePing } from './ping-probe.ts';
 import { CannotRun, Down, reasonOf } from './reasons.ts';
 import { Run } from './run.ts';
+import { probeTcp } from './tcp-probe.ts';
 
 const MISSING: Readonly<Record<Phase, string>> = {
   dns: 'no answer from DNS',
@@ -36,7 +37,8 @@ async function perform(run: Run, network: Network, tls: TlsSettings, input: Prob
   if (target.protocol === 'ping') return probePing(run, network, target.host, input.timeoutMs);
   const socket = await openTcp(run, network, target);
   if (target.protocol === 'tls') await openTls(run, socket, target.host, tls);
-  else if (target.protocol !== 'tcp') await probeMail(run, socket, target.protocol, target, tls);
+  else if (target.protocol === 'tcp') await probeTcp(run, socket, target.port);
+  else await probeMail(run, socket, target.protocol, target, tls);
 }
 
 export function createNodeProbe(

@@ -21,6 +21,7 @@ export class Run {
   private readonly sockets: Socket[] = [];
   private began = performance.now();
   private phaseBegan: Millis | null = null;
+  private ended: Millis | null = null;
 
   constructor(signal: AbortSignal, endWithin: (ms: Millis) => void) {
     this.endWithin = endWithin;
@@ -56,9 +57,11 @@ export class Run {
     for (const endMs of countedEnds(path, Date.now())) this.renewalEndMs = Math.min(endMs, this.renewalEndMs ?? endMs);
   }
 
+  /** Stops the run's clock. A second call gives the same times. */
   finish(): { readonly durationMs: Millis; readonly phases: Partial<Record<Phase, Millis>> } {
-    const now = performance.now();
+    const now = (this.ended ??= performance.now());
     this.count(now);
+    this.phaseBegan = null;
     return { durationMs: now - this.began, phases: { ...this.phases } };
   }
 

@@ -30,6 +30,7 @@ export class UnknownPlugin extends Error {}
 /** Long passwords, version 4.1 of the protocol and of its login, and plugins. */
 const CAPABILITIES = 0x1 | 0x200 | 0x8000 | 0x8_0000;
 const UTF8MB4 = 45;
+const QUIT = 1;
 const QUERY = 3;
 const NATIVE = 'mysql_native_password';
 const SHA2 = 'caching_sha2_password';
@@ -40,6 +41,8 @@ const masked = (bytes: Uint8Array, mask: Uint8Array) => bytes.map((byte, at) => 
 const word = (text: string): Buffer => Buffer.from(`${text}\0`);
 
 function proofOf(password: string, { plugin, salt }: Omit<Greeting, 'version'>): Uint8Array {
+  // MariaDB takes a signature of another length for a broken handshake, which counts against the host.
+  if (password === '' && plugin === 'client_ed25519') return new Uint8Array(64);
   if (password === '' || plugin === 'auth_socket') return new Uint8Array();
   if (plugin !== NATIVE && plugin !== SHA2) throw new UnknownPlugin(plugin);
   const name = plugin === SHA2 ? 'sha256' : 'sha1';
@@ -98,6 +101,11 @@ export class MysqlClient {
     if (count === 0xfb) throw new WrongPacket('it asks for a file');
     const columns = await this.#untilEnd(parseColumn);
     return this.#untilEnd((packet) => parseRow(packet, columns));
+  }
+
+  quit(): void {
+    this.#sequence = 0;
+    this.#send(Uint8Array.of(QUIT));
   }
 
   async #encrypted(password: string, salt: Uint8Array): Promise<Uint8Array> {
