@@ -4,6 +4,7 @@ import { strict as assert } from 'node:assert';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
+import { createLookUp } from '../../src/actors/transports/outgoing/look-up.ts';
 import { createNodeProbe } from '../../src/actors/transports/probes/node-probe.ts';
 import { isLinkLocal, usableAddresses } from '../../src/core/checks/addresses.ts';
 import { parseCheck, type ServiceCheck } from '../../src/core/checks/check.ts';
@@ -447,6 +448,28 @@ test('names that hang take one thread at most, and delay no other check', async 
   assert.equal(askedOfSystem.length, 1);
   stopping.abort();
   await Promise.all(hanging);
+});
+
+test('scrapes and messages find their hosts while the look-ups of the system hang', async () => {
+  const asked: string[] = [];
+  const askSystem = (name: string) =>
+    new Promise<string[]>((resolve) => asked.push(name) === 1 && resolve(['127.0.0.9']));
+  const lookUp = createLookUp({ ...sources, askSystem });
+  const find = (host: string) => lookUp(host, new AbortController().signal);
+  await find('hung.test');
+  const found = await Promise.all(['twelve.test', 'twelve.test', 'db', 'hung.test'].map(find));
+  assert.deepEqual(found.flat(), ['127.0.0.12', '127.0.0.12', '127.0.0.1', '127.0.0.9']);
+  assert.deepEqual(asked, ['hung.test', 'twelve.test', 'db', 'hung.test']);
+});
+
+test('a port is up whatever its server says, unless that is an error of MySQL', async () => {
+  const saying = async (text: string) =>
+    verdict(`tcp://127.0.0.1:${await startTalking((socket) => socket.end(text, 'latin1'))}`);
+  for (const text of ['', 'a', 'SSH-2.0-x\r\n', '\x50\0\0\0\n8.4.2']) assert.equal(await saying(text), 'up');
+  assert.equal(
+    await saying('\x17\0\0\0\xff\x10\x04Too many connections'),
+    'MySQL refuses with error 1040: too many connections',
+  );
 });
 
 test('a DNS check asks for a type of record, at any server', async () => {

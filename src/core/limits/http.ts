@@ -15,6 +15,14 @@ export const http = {
   serverIdleMs: 6 * 60_000,
   /** If a name has several addresses, the next one is tried after this time, and the earlier attempts go on. */
   headStartMs: 250,
+  names: {
+    /** If the system has not found a name after this time, the hosts file and DNS are asked directly, too. */
+    directlyAfterMs: 250,
+    /** After this time, the last answer counts, if it is younger than `recentMs`. With more than `recentMax` names, all are forgotten. */
+    recentAfterMs: 1_000,
+    recentMs: 10 * 60_000,
+    recentMax: 20_000,
+  },
   /** Connections to vedette's own HTTP ports and to Redis try one address after another, each but the last for this time. */
   addressMs: 1_000,
 } as const;

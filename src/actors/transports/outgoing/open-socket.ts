@@ -1,13 +1,15 @@
 // Opens a connection to another system: directly or through an HTTP proxy, with or without TLS.
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
-import { createConnection, type Socket } from 'node:net';
+import { createConnection, isIP, type Socket } from 'node:net';
 import { connect } from 'node:tls';
 import type { Endpoint } from '../../../core/checks/target.ts';
 import { limits } from '../../../core/limits.ts';
 import { toUrl } from '../../../core/url.ts';
 import { whenAborted } from '../../../streams/run-work.ts';
+import { SYSTEM_NAMES } from '../probes/names.ts';
 import { exchange } from './exchange.ts';
+import { createLookUp } from './look-up.ts';
 import { race } from './race.ts';
 import { acceptsAnyCertificate, type TlsOptions, type Trust, trustOf } from './trust.ts';
 import { hostOf, portOf, splitCredentials } from './url-parts.ts';
@@ -36,6 +38,8 @@ export async function addressesOf(host: string): Promise<string[]> {
   return [...new Set((await lookup(host, { all: true })).map(({ address }) => address))];
 }
 
+const lookUp = createLookUp({ ...SYSTEM_NAMES, askSystem: addressesOf });
+
 /** Runs a step on a socket that nobody else has yet, and closes it if the step fails or the signal ends it. */
 async function prepare<T>(socket: Socket, signal: AbortSignal, step: () => Promise<T>): Promise<T> {
   const stopListening = whenAborted(signal, () => socket.destroy());
@@ -52,13 +56,7 @@ async function prepare<T>(socket: Socket, signal: AbortSignal, step: () => Promi
 async function openDirectly({ host, port }: Endpoint, { addresses }: Prepared, signal: AbortSignal): Promise<Socket> {
   const known = addresses?.get(host);
   if (known !== undefined) return race(known, port, signal).catch(() => openDirectly({ host, port }, {}, signal));
-  let stopListening = () => {};
-  // A look-up cannot be cancelled.
-  const found = await new Promise<string[]>((resolve, reject) => {
-    stopListening = whenAborted(signal, reject);
-    addressesOf(host).then(resolve, reject);
-  }).finally(() => stopListening());
-  return race(found, port, signal);
+  return race(isIP(host) === 0 ? await lookUp(host, signal) : [host], port, signal);
 }
 
 /** The messages of OpenSSL are lines of its log, with addresses and the names of source files. */
