@@ -1,17 +1,19 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { keepRenewed } from '../../src/actors/dashboard/renewal.ts';
+import { AskLater, keepRenewed } from '../../src/actors/dashboard/renewal.ts';
+import { createKey, orderCertificate } from '../../src/actors/transports/acme/order.ts';
 import { parseDomain } from '../../src/cli/access/domain.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { startTalking } from '../support/probe-servers.ts';
 
 const HOUR = 3_600_000;
 
 function renewing() {
   const clock = createVirtualClock();
-  const authority = { isUp: true, orders: 0 };
+  const authority = { isUp: true, orders: 0, error: new Error('port 80 is closed') };
   async function renew() {
     authority.orders++;
-    if (!authority.isUp) throw new Error('port 80 is closed');
+    if (!authority.isUp) throw authority.error;
     return { fromMs: clock.now(), toMs: clock.now() + 90 * 24 * HOUR };
   }
   const renewal = keepRenewed({ domain: 'mon.example', stored: null, renew, clock, say() {}, warn() {} });
@@ -59,6 +61,29 @@ test('a domain is read as people write it, and anything else is refused', () => 
     '../a.b',
   ])
     assert.throws(() => parseDomain(text), /should be one name in the DNS/, text);
+});
+
+test('after weeks of failures, there is one attempt a day', async () => {
+  const { authority, pass } = renewing();
+  authority.isUp = false;
+  await pass(20 * 24);
+  authority.orders = 0;
+  await pass(10 * 24);
+  assert.is(authority.orders, 10);
+});
+
+test("the authority's Retry-After is obeyed, and a long one is reported at once", async () => {
+  const answer = 'HTTP/1.0 429 -\r\nRetry-After: 36000\r\n\r\n{"detail": "too many orders"}';
+  const port = await startTalking((socket) => socket.once('data', () => socket.end(answer)));
+  const order = { domain: 'mon.example', directoryUrl: `http://127.0.0.1:${port}/`, challenges: new Map() };
+  const error = await orderCertificate({ ...order, accountKey: await createKey() }).catch((thrown: unknown) => thrown);
+  assert.ok(error instanceof AskLater);
+  const { authority, pass, problem } = renewing();
+  Object.assign(authority, { isUp: false, error });
+  await pass(9);
+  assert.equal([authority.orders, problem()], [1, 'cannot be issued for mon.example: too many orders']);
+  await pass(3);
+  assert.is(authority.orders, 2);
 });
 
 test.run();

@@ -27,7 +27,17 @@ export interface Renewal<Certificate> {
   stop(): void;
 }
 
-const { retryLeastMs, retryMostMs, failuresTold } = limits.upkeep.acme;
+/** The authority has said when to ask again. */
+export class AskLater extends Error {
+  readonly waitMs: Millis;
+
+  constructor(message: string, waitMs: Millis) {
+    super(message);
+    this.waitMs = waitMs;
+  }
+}
+
+const { retryLeastMs, retryMostMs, pauseMostMs, failuresTold } = limits.upkeep.acme;
 /** A certificate of 90 days is tried every hour, so that a short trouble of the authority alerts nobody. */
 const RETRIES_IN_A_LIFE = 2_000;
 
@@ -37,6 +47,7 @@ export function keepRenewed<Certificate extends Validity>(ports: RenewalPorts<Ce
   const { domain, clock, say, warn } = ports;
   let current = ports.stored;
   let failures = 0;
+  let failingSince: Millis = 0;
   let reason = '';
   const { stop } = poll(clock, { pauseMs: (waitMs) => waitMs, first: 0 }, renewIfDue);
 
@@ -46,7 +57,10 @@ export function keepRenewed<Certificate extends Validity>(ports: RenewalPorts<Ce
   function retryMs(): Millis {
     const isValid = current !== null && current.toMs > clock.now();
     const ms = current && isValid ? (current.toMs - current.fromMs) / RETRIES_IN_A_LIFE : retryLeastMs * 2 ** failures;
-    return Math.min(Math.max(ms, retryLeastMs), retryMostMs);
+    // Attempts become rare while the failure lasts, but not just before the certificate's end.
+    const leftMs = current && isValid ? current.toMs - clock.now() : Number.POSITIVE_INFINITY;
+    const patientMs = Math.min(clock.monotonic() - failingSince, leftMs) / 10;
+    return Math.max(Math.min(ms, retryMostMs), retryLeastMs, patientMs);
   }
 
   /** Resolves to the time until the next check. */
@@ -61,8 +75,10 @@ export function keepRenewed<Certificate extends Validity>(ports: RenewalPorts<Ce
       // If this clock is far ahead, the new one seems due, too.
       return clock.now() < dueMsOf(current) ? 0 : retryMostMs;
     } catch (error) {
-      const waitMs = retryMs();
-      failures++;
+      if (failures === 0) failingSince = clock.monotonic();
+      const waitMs = Math.min(Math.max(retryMs(), error instanceof AskLater ? error.waitMs : 0), pauseMostMs);
+      // A long wait must not put off the alert.
+      failures += Math.ceil(waitMs / retryMostMs);
       reason = describeError(error);
       warn(`cannot get the certificate for ${domain}: ${reason}. The next attempt is in ${ageText(waitMs)}`);
       return waitMs;

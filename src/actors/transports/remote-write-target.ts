@@ -6,7 +6,7 @@ import { quotedAddress } from '../../core/secrets.ts';
 import { checkLogin } from '../../core/url-login.ts';
 import { isUrl, toUrl } from '../../core/url.ts';
 import type { RemoteWriteTarget } from '../protocols/remote-writers.ts';
-import { beginningOf, type HttpOptions, httpRequest, type HttpResponse } from './outgoing/http-client.ts';
+import { beginningOf, type HttpOptions, httpRequest, retryAfterOf } from './outgoing/http-client.ts';
 
 const ANSWER_SHOWN = 200;
 /** These statuses are about the address, the login or the load. The rows themselves may be accepted later. */
@@ -48,11 +48,4 @@ export function openRemoteWriteTarget(url: string, given: Partial<HttpOptions> =
         : invalidArgument('body', reason);
     },
   };
-}
-
-/** The header has seconds or a date. A date is compared with the receiver's own clock. */
-function retryAfterOf({ headers }: HttpResponse): number {
-  const text = headers['retry-after']?.trim() ?? '';
-  const ms = /^\d+$/.test(text) ? Number(text) * 1000 : Date.parse(text) - Date.parse(headers.date ?? '');
-  return ms > 0 ? ms : 0;
 }

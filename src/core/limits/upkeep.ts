@@ -51,9 +51,11 @@ export const upkeep = {
     lookEveryMs: 2_000,
   },
   acme: {
-    /** The first and the longest wait after a failed order. Let's Encrypt allows five failed validations an hour. */
+    /** The first and the usual wait after a failed order. Let's Encrypt allows five failed validations an hour. */
     retryLeastMs: 30_000,
     retryMostMs: HOUR,
+    /** The longest wait, after days of failures or by `Retry-After`. Let's Encrypt pauses a name that keeps failing more often. */
+    pauseMostMs: 24 * HOUR,
     /** The failures in a row that raise an alert. */
     failuresTold: 3,
     /** The time and the size of one answer of the authority. */

@@ -3,8 +3,9 @@ import acme from 'acme-client';
 import { describeError } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
 import { toUrl } from '../../../core/url.ts';
+import { AskLater } from '../../dashboard/renewal.ts';
 import { proxyFor } from '../notifications/proxy.ts';
-import { beginningOf, httpRequest } from '../outgoing/http-client.ts';
+import { beginningOf, httpRequest, retryAfterOf } from '../outgoing/http-client.ts';
 
 export interface Order {
   readonly domain: string;
@@ -27,6 +28,11 @@ acme.axios.defaults.adapter = async (config) => {
     throw new Error(`${toUrl(url).host} does not answer: ${describeError(error)}`);
   });
   const data = await beginningOf(response, answerBytesMax);
+  const waitMs = retryAfterOf(response);
+  if (response.status >= 429 && waitMs > 0) {
+    const [, detail = `status ${response.status}`] = /"detail":\s*"((?:[^"\\]|\\.)*)"/.exec(data) ?? [];
+    throw new AskLater(detail, waitMs);
+  }
   return { status: response.status, statusText: '', headers: response.headers as Record<string, string>, data, config };
 };
 

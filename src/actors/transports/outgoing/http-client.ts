@@ -203,3 +203,10 @@ export async function beginningOf({ body }: HttpResponse, bytesMax: number): Pro
     return `${bytes.toString()}…`;
   }
 }
+
+/** The header has seconds or a date. A date is compared with the server's own clock. */
+export function retryAfterOf({ headers }: HttpResponse): number {
+  const text = headers['retry-after']?.trim() ?? '';
+  const ms = /^\d+$/.test(text) ? Number(text) * 1000 : Date.parse(text) - Date.parse(headers.date ?? '');
+  return ms > 0 ? ms : 0;
+}
