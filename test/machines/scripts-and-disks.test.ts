@@ -16,7 +16,9 @@ const machine = await bootSystemd({ hostname: 'shop', shared: { '/srv/plugins': 
 const vedette = await machine.copyProgram();
 
 const SCRIPTS = `closed: { command: [/srv/plugins/check_tcp, -H, 127.0.0.1, -p, 7002], every: 2s }
-open: { command: [/srv/plugins/check_tcp, -H, 127.0.0.1, -p, 7001], every: 2s }`;
+open: { command: [/srv/plugins/check_tcp, -H, 127.0.0.1, -p, 7001], every: 2s }
+icmp: { command: [/srv/plugins/check_icmp, -H, 127.0.0.1, -n, 1, -w, '5000,100%', -c, '9000,100%'] }
+temporary: { command: [mktemp] }`;
 const HOOK = `require('http').createServer(async (call, answer) => {
   for (const { text } of (await require('stream/consumers').json(call)).alerts) require('fs').appendFileSync('/srv/told', text + '\\n');
   answer.end();
@@ -38,7 +40,7 @@ test.after(() => machine.stop());
 test('a failing plugin and a dying disk reach a receiver', async () => {
   await machine.write('/etc/scripts.yaml', SCRIPTS);
   await machine.write('/srv/hook.cjs', HOOK);
-  await machine.write('/srv/sda.json', JSON.stringify(withPending('Z1', 2)));
+  await machine.write('/srv/sda.json', JSON.stringify(withPending('Z1', 0)));
   await machine.write('/usr/local/sbin/smartctl', SMARTCTL);
   await machine.write('/usr/local/sbin/dmsetup', DMSETUP);
   await machine.run(`chmod +x /usr/local/sbin/*; touch /srv/told; systemd-run /root/vedette/node/node /srv/hook.cjs
@@ -49,10 +51,11 @@ test('a failing plugin and a dying disk reach a receiver', async () => {
   await machine.run('systemctl start vedette-disks');
   await until('both are told', async () => (await told().catch(() => '')).includes('\n'), WAIT_MS);
   assert.equal((await told()).split('\n'), [
-    'Disk Spinner 4TB with the serial number Z1 on shop is failing: sda has had new sectors that cannot be read now (2 before, 9 now)',
+    'Disk Spinner 4TB with the serial number Z1 on shop is failing: sda has had new sectors that cannot be read now (0 before, 9 now)',
     'Script closed on shop fails: connect to address 127.0.0.1 and port 7002: Connection refused',
   ]);
   assert.match(await query('script_value'), /"label": ?"time"/);
+  assert.match(await query('count(script_status==0)'), '"3"');
   assert.match(await query('lvm_thin_pool_used_ratio'), '"0.25"');
 });
 

@@ -287,11 +287,17 @@ test('--domain beside a web server prints the lines for nginx, and the flag that
   assert.match(String(error), /server_name mon.example.com;.*proxy_pass http:\/\/(\S+); .*--acme-listen \1$/s);
 });
 
-test('only an agent that runs checks may ping', () => {
+test('only an agent that runs checks or scripts may ping', () => {
   const unitOf = (...flags: [string, string][]) =>
     textOf(planInstall('agent', new Map(flags), archive), '/etc/systemd/system/vedette-agent.service');
   assert.match(unitOf(['run-checks', 'true']), '\nAmbientCapabilities=CAP_NET_RAW\n');
-  assert.not.match(unitOf(), 'CAP_NET_RAW');
+  assert.match(unitOf(['scripts', '/etc/s.yaml']), /ReadWritePaths=-\/tmp .*\nAmbientCapabilities=CAP_NET_RAW\n/s);
+  assert.not.match(unitOf(), /CAP_NET_RAW|\/tmp/);
+});
+
+test('a dashboard on IPv6 gets the challenge of its authority there, too', () => {
+  const plan = planInstall('dashboard', new Map(Object.entries({ domain: 'a.test', listen: '[::]:443' })), archive);
+  assert.match(textOf(plan, '/etc/vedette/dashboard.yaml'), /acme-listen: .?\[::\]:80/);
 });
 
 test('a server can change its address while it is alone', () => {

@@ -42,6 +42,7 @@ test('figures are read in base units, however a plugin writes them', () => {
     ['OK|load=0,25;1,5;2,5 time=1,5ms, size=7,', ['load=0.25', 'time=0.0015 seconds', 'size=7']],
     ['\r\nOK | a=1\r\nthe limit is b=2\r\nmore | c=3\r\nd=4\r\n', ['a=1', 'c=3', 'd=4']],
     ['OK|a=U;1;2 b=2', ['a=NaN', 'b=2']],
+    ['OK | idle=7;busy=3;5;9;queue=0,5,2xx=1|b=2', ['idle=7', 'busy=3', 'queue=0.5', '2xx=1', 'b=2']],
     ['CRITICAL: x=1', []],
   ] as const) {
     assert.equal(valuesIn(output), values);
@@ -90,7 +91,7 @@ test('arguments stay as they were typed, and a wrong file says what would be rig
       name: 'a',
       command: ['x', '010', '1.50', 'true', '80%', '', '5,4'],
       everyMs: 60_000,
-      timeoutMs: 10_000,
+      timeoutMs: 60_000,
       retries: 1,
     },
   ]);
@@ -137,7 +138,7 @@ test('real programs get no shell and no token, and leave no process behind', asy
     token: shell('echo "[$VEDETTE_TOKEN]"; exit 2'),
     hangs: shell('trap "" TERM; sleep 999 & echo $! >hangs.pid; wait'),
     forks: shell('sleep 999 & echo $! >forks.pid'),
-    floods: shell('echo "full|a=1"; head -c 3000000 /dev/zero; exit 1'),
+    floods: shell('echo "full|a=1"; head -c 3000000 /dev/zero | tr "\\0" " "; exit 1'),
     crashes: shell('echo "no module" >&2; kill -9 $$'),
     missing: ['./missing'],
     plain: ['./plain'],
@@ -176,6 +177,7 @@ test('real programs get no shell and no token, and leave no process behind', asy
   );
   assert.match(page, 'script_value{script="words",label="n"} 1\n');
   assert.match(page, 'script_status{script="hangs"} 3\n');
+  assert.equal(page.match(/\w+(?=",level="warning"\} 1)/g), ['floods', 'open'], 'the others are critical');
   assert.match(warnings.join(), 'floods: all after the first 64 KiB is left out');
   const isAlive = (name: string) => {
     const stat = `/proc/${readFileSync(`${directory}/${name}.pid`, 'utf8').trim() || 0}/stat`;
@@ -289,6 +291,34 @@ test('a script that fails every other run has one problem, also through a restar
 test('after a restart, neither one good run nor an unknown result ends the problem of an hourly script', async () => {
   for (const codes of ['2202', '223']) assert.equal(await problemsOf(codes, { every: '1h' }, 300, 100), ['20 says 2']);
   assert.equal(await problemsOf('220', { every: '1h' }, 300, 100), ['20 says 2', '140 fine']);
+});
+
+test('a reason has the lines with the cause', () => {
+  const trace = `Traceback (most recent call last):\n${'  File "a.py"\n    log_in("secret")\n'.repeat(30)}ModuleNotFoundError: pika\n`;
+  const cause = 'Traceback (most recent call last): / ModuleNotFoundError: pika';
+  const fine = Array.from({ length: 60 }, (_, at) => `disk ${at} is fine\n`).join('');
+  for (const [stdout, stderr, text] of [
+    ['', trace, cause],
+    [trace, '', cause],
+    ['asking', `+ log_in secret\n${trace}`, 'asking / ModuleNotFoundError: pika'],
+    ['RAID | a=1\n  md0 lacks sdb\nmd1 | b=2\nc=3', '', 'RAID / md0 lacks sdb / md1'],
+    [`1 problem\n${fine}disk 60 FAILED\n${fine}`, '', '1 problem / disk 60 FAILED'],
+  ] as const)
+    assert.is(resultOf({ code: 1, stdout, stderr, isCut: false }).text, text);
+});
+
+test('--check refuses a program that another user may replace', () => {
+  const directory = tempDirectory('scripts');
+  const check = () => loadScripts(`${directory}/scripts.yaml`, true);
+  writeFileSync(`${directory}/scripts.yaml`, 'a: { command: [./own] }', { mode: 0o600 });
+  writeFileSync(`${directory}/own`, '', { mode: 0o755 });
+  assert.ok(check());
+  if (process.getuid?.() === 0) {
+    chownSync(`${directory}/own`, 12_345, 0);
+    assert.throws(check, /the script a cannot start: .*own belongs to another user/);
+  }
+  chmodSync(`${directory}/own`, 0o777);
+  assert.throws(check, /everybody may write/);
 });
 
 test.run();

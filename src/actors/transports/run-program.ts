@@ -11,7 +11,7 @@ export interface RunOptions {
   readonly signal: AbortSignal;
 }
 
-const HARMLESS = /^(?:PATH|HOME|USER|LOGNAME|TZ|LANG|LC_\w+)$/;
+const HARMLESS = /^(?:PATH|HOME|USER|LOGNAME|TMPDIR|TZ|LANG|LC_\w+)$/;
 /** A process that has left the group may hold the pipes open for ever. */
 const PIPES_MS = 1_000;
 

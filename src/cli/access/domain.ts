@@ -13,7 +13,8 @@ import type { Clock } from '../../streams/clock.ts';
 import type { Flags, Values } from '../common/flags.ts';
 import { say, warn } from '../common/log.ts';
 
-export const CHALLENGE_ADDRESS = '0.0.0.0:80';
+/** A dashboard that listens on IPv6 may have no other address. `[::]` takes IPv4, too. */
+export const challengeAddress = (listen = ''): string => (listen.startsWith('[') ? '[::]:80' : '0.0.0.0:80');
 
 export const domainFlags: Flags = {
   domain: {
@@ -27,8 +28,8 @@ export const domainFlags: Flags = {
   },
   'acme-listen': {
     value: 'ADDR',
-    default: CHALLENGE_ADDRESS,
-    help: 'with --domain: the address at which requests for port 80 of that name arrive',
+    default: challengeAddress(),
+    help: 'with --domain: the address at which requests for port 80 of that name arrive; [::]:80 if --listen is IPv6',
   },
   'acme-dir': {
     value: 'DIR',
@@ -68,7 +69,8 @@ export function domainSettingsOf(values: Values): DomainSettings | null {
   const directoryUrl = values.text('acme-url');
   if (!/^https?:$/.test(parseUrl(directoryUrl)?.protocol ?? ''))
     throw invalidArgument('acme-url', `--acme-url ${JSON.stringify(directoryUrl)} should begin with https://`);
-  const address = parseAddress(values.text('acme-listen'), 'acme-listen');
+  const written = values.isSet('acme-listen') ? values.text('acme-listen') : challengeAddress(values.text('listen'));
+  const address = parseAddress(written, 'acme-listen');
   return { domain: parseDomain(text), directoryUrl, address, directory: values.text('acme-dir') };
 }
 

@@ -7,6 +7,7 @@ import { type IsolatedRead, isolatedReads, PATHS_MAX } from '../../actors/stores
 import { runProgram } from '../../actors/transports/run-program.ts';
 import { describeError, describeFileError, invalidArgument } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
+import { UnsafeProgram } from '../../core/scripts/results.ts';
 import { parseScripts, type Script } from '../../core/scripts/script-file.ts';
 import { serviceUser } from '../install/unit.ts';
 import { warn } from './log.ts';
@@ -16,6 +17,7 @@ import { readYaml } from './yaml.ts';
 const GROUP_MAY_WRITE = 0o020;
 const ALL_MAY_WRITE = 0o002;
 const STICKY = 0o1000;
+const INTERPRETER = /(?:^|\/)(?:(?:ba|da|z)?sh|python|perl|ruby|php|node)[\d.]*$/;
 
 const parentsOf = (path: string): string[] => (path === '/' ? [] : [dirname(path), ...parentsOf(dirname(path))]);
 
@@ -26,15 +28,15 @@ function checkNotOpen(path: string): void {
   for (const place of placesOf(path)) {
     const stats = statSync(place);
     if (stats.mode & ALL_MAY_WRITE && !(stats.isDirectory() && stats.mode & STICKY))
-      throw new Error(`everybody may write ${place}, and so run commands as the agent. Run: chmod o-w ${place}`);
+      throw new UnsafeProgram(
+        `everybody may write ${place}, and so run commands as the agent. Run: chmod o-w ${place}`,
+      );
   }
 }
 
 /** @param owners the ids of the users who may choose the commands. */
 function checkPrivate(path: string, owners: readonly number[]): void {
   checkNotOpen(path);
-  if (statSync(path).mode & GROUP_MAY_WRITE)
-    throw new Error(`its group may write it, and so run commands as the agent. Run: chmod g-w ${path}`);
   // Many systems give each user a group of their own, and let it write their directories.
   const ownGroups = [0, process.getgid?.()];
   const shared = placesOf(path).find((place) => {
@@ -42,13 +44,13 @@ function checkPrivate(path: string, owners: readonly number[]): void {
     return mode & GROUP_MAY_WRITE && !(mode & STICKY) && !ownGroups.includes(gid);
   });
   if (shared !== undefined)
-    throw new Error(
+    throw new UnsafeProgram(
       `the group of ${shared} may replace it, and so run commands as the agent. Run: chmod g-w ${shared}`,
     );
   const foreign = placesOf(path).find((place) => !owners.includes(statSync(place).uid));
   if (foreign !== undefined)
-    throw new Error(
-      `${foreign} belongs to another user, who could run commands as the agent. Use a file of root, such as /etc/vedette/scripts.yaml`,
+    throw new UnsafeProgram(
+      `${foreign} belongs to another user, who could run commands as the agent. Use a file of root, in a folder such as /etc/vedette`,
     );
 }
 
@@ -72,11 +74,29 @@ async function untilMountsAnswer(paths: readonly string[], readSizes: IsolatedRe
 }
 
 /** @throws Error if the program must not run, or does not exist. */
-function findProgram(program: string, directory: string): string {
+function findProgram(program: string, directory: string, owners: readonly number[]): string {
   const path = pathsOf(program, directory).find((each) => existsSync(each));
   if (path === undefined) throw new Error(`${program} is not found`);
-  checkNotOpen(path);
+  checkPrivate(path, owners);
   return path;
+}
+
+/** A missing program costs only its own script. Which argument an interpreter runs is a guess. So both get only a warning. */
+function checkProgram({ name, command }: Script, directory: string, owners: readonly number[]): void {
+  const [program = '', ...args] = command;
+  const file = args.map((word) => resolve(directory, word)).find((each) => existsSync(each));
+  try {
+    findProgram(program, directory, owners);
+  } catch (error) {
+    const text = `the script ${name} cannot start: ${describeError(error)}`;
+    if (error instanceof UnsafeProgram) throw new Error(text);
+    warn(text);
+  }
+  try {
+    if (file !== undefined && INTERPRETER.test(program)) checkPrivate(file, owners);
+  } catch (error) {
+    warn(`the script ${name}: ${describeError(error)}`);
+  }
 }
 
 /** Returns null for a file without scripts. @throws VedetteError INVALID_ARGUMENT */
@@ -84,24 +104,21 @@ export function loadScripts(given: string, isCheck: boolean, readSizes = isolate
   const path = resolve(given);
   const directory = dirname(path);
   const text = readTextFile(path, 'scripts');
+  const owners = ownersOf(isCheck);
   let scripts: Script[];
   try {
-    checkPrivate(path, ownersOf(isCheck));
+    checkPrivate(path, owners);
+    if (statSync(path).mode & GROUP_MAY_WRITE)
+      throw new Error(`its group may write it, and so run commands as the agent. Run: chmod g-w ${path}`);
     scripts = parseScripts(readYaml(text) ?? {});
+    for (const script of isCheck ? scripts : []) checkProgram(script, directory, owners);
   } catch (error) {
     throw invalidArgument('scripts', `--scripts ${given}: ${describeError(error)}`);
   }
-  // A missing program costs only its own script.
-  for (const { name, command } of isCheck ? scripts : [])
-    try {
-      findProgram(command[0] ?? '', directory);
-    } catch (error) {
-      warn(`the script ${name} cannot start: ${describeError(error)}`);
-    }
   const run: ScriptPorts['run'] = async ([program = '', ...args], signal) => {
     await untilMountsAnswer([directory, ...pathsOf(program, directory)], readSizes);
     const options = { directory, bytesMax: limits.scripts.outputBytesMax, signal };
-    return runProgram([findProgram(program, directory), ...args], options).catch((error: unknown) => {
+    return runProgram([findProgram(program, directory, owners), ...args], options).catch((error: unknown) => {
       throw new Error(`it cannot start: ${describeFileError(program, error)}`);
     });
   };

@@ -1,7 +1,7 @@
 // The plan of `vedette install`: the files to write and the command to run. With --print, it is only printed.
 import { invalidArgument } from '../../core/errors.ts';
 import { parseNames } from '../../core/log-search/scope.ts';
-import { CHALLENGE_ADDRESS } from '../access/domain.ts';
+import { challengeAddress } from '../access/domain.ts';
 import { disksFileOf } from '../common/own-pages.ts';
 import { isPlainWord } from '../common/yaml.ts';
 import { disksTimerFiles } from './disks-timer.ts';
@@ -79,7 +79,7 @@ export function planInstall(role: Role, settings: ReadonlyMap<string, string>, p
 
   if (config.has('domain')) {
     config.set('acme-dir', ACME_DIRECTORY);
-    if (!config.has('acme-listen')) config.set('acme-listen', CHALLENGE_ADDRESS);
+    if (!config.has('acme-listen')) config.set('acme-listen', challengeAddress(config.get('listen')));
   }
 
   const home = homeOf(program);
@@ -92,7 +92,8 @@ export function planInstall(role: Role, settings: ReadonlyMap<string, string>, p
   const textFlags = isSet(config.get('journal')) ? ['--journal'] : [];
   const lineFlags = [...textFlags, ...logs.map((pattern) => `--logs=${pattern}`)];
   const readsJournal = lineFlags.length > 0;
-  const mayPing = isSet(config.get('run-checks'));
+  const runsScripts = Boolean(config.get('scripts'));
+  const mayPing = runsScripts || isSet(config.get('run-checks'));
   const groups = readsJournal ? `--groups=${JOURNAL_GROUP}` : '--clear-groups';
   const hasRelays = role === 'agent' && !/^(?:off|false)$/i.test(config.get('containers') ?? '');
   const countsLogs = config.has('count-logs') ? isSet(config.get('count-logs')) : config.get('watch') === 'all';
@@ -106,7 +107,7 @@ export function planInstall(role: Role, settings: ReadonlyMap<string, string>, p
       { path: configFile(role), text: yamlOf(config), secret: true },
       {
         path: unitFile(role),
-        text: unitText({ role, command, dataDirectory, listens, readsJournal, mayPing }),
+        text: unitText({ role, command, dataDirectory, listens, readsJournal, mayPing, runsScripts }),
         secret: false,
       },
       ...(hasRelays ? relayFiles(`${home}/bin/vedette`, relayFlags) : []),

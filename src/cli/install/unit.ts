@@ -18,8 +18,10 @@ export interface UnitOptions {
   /** Addresses that the process listens on. */
   readonly listens: readonly string[];
   readonly readsJournal: boolean;
-  /** True for an agent that runs checks. The program `ping` cannot gain its right in the sandbox, so it must inherit it. */
+  /** True for an agent that runs checks or scripts. The program `ping` cannot gain its right in the sandbox, so it must inherit it. */
   readonly mayPing: boolean;
+  /** Plugins need temporary files, and many ignore TMPDIR. */
+  readonly runsScripts: boolean;
 }
 
 /**
@@ -52,7 +54,8 @@ ProtectSystem=strict
 ProtectHome=yes
 PrivateTmp=yes`;
 
-export function unitText({ role, command, dataDirectory, listens, readsJournal, mayPing }: UnitOptions): string {
+export function unitText(options: UnitOptions): string {
+  const { role, command, dataDirectory, listens, readsJournal, mayPing, runsScripts } = options;
   const needsPrivilege = listens.some((address) => splitAddress(address).port < 1024);
   const capability = [...(needsPrivilege ? ['CAP_NET_BIND_SERVICE'] : []), ...(mayPing ? ['CAP_NET_RAW'] : [])].join(
     ' ',
@@ -79,7 +82,7 @@ WatchdogSignal=SIGKILL
 StateDirectory=vedette/${role}
 StateDirectoryMode=0750
 ${isElsewhere ? `ReadWritePaths=${quoted(dataDirectory)}\n` : ''}ProtectSystem=strict
-${(role === 'agent' ? ['ProtectHome=read-only'] : HIDE_HOST).join('\n')}
+${runsScripts ? 'ReadWritePaths=-/tmp -/var/tmp\nEnvironment=TMPDIR=/tmp\n' : ''}${(role === 'agent' ? ['ProtectHome=read-only'] : HIDE_HOST).join('\n')}
 CapabilityBoundingSet=${capability}
 AmbientCapabilities=${capability}
 RestrictAddressFamilies=AF_INET AF_INET6 AF_NETLINK AF_UNIX

@@ -43,6 +43,7 @@ function choicesText(given: Values): string {
     `Rights: it runs as the user ${serviceUser('agent')}, and changes no server.`,
     sendsLines && `  It has the group ${JOURNAL_GROUP}, and sends log lines.`,
     values.switch('run-checks') && '  It has CAP_NET_RAW, for checks that ping.',
+    Boolean(values.optional('scripts')) && '  It and its scripts have CAP_NET_RAW, and may write to /tmp and /var/tmp.',
     hasContainers && '  Once Docker or Podman runs, a relay without a network uses its socket.',
     values.switch('count-logs') &&
       '  A service without a network may read all files. It gives the agent counts of log lines.',

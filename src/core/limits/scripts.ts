@@ -16,7 +16,7 @@ export const scripts = {
   shownMs: 30_000,
   /** The output of a run. The rest is left out, with a line in the log. */
   outputBytesMax: 64 * KIB,
-  /** The characters of the first line, or of a disk's problem, that an alert shows. */
+  /** The characters of a script's text, or of a disk's problem, that an alert shows. */
   reasonMax: 300,
   /** The different labels of a script's figures since the agent's start, and their characters. Other figures are left out, with a line in the log. */
   labelsMax: 1_000,
@@ -33,7 +33,7 @@ export const disks = {
   idleEveryMs: 6 * 60 * 60_000,
   /** A count of errors that has grown is a problem for this time. */
   growthMs: 3 * 24 * 60 * 60_000,
-  /** A failing disk that was replaced is reported as well for this time, which ends its alert. */
+  /** A failing disk that was replaced is reported as well for this time, which ends its alert. A healthy one that is gone is missed for as long. */
   replacedMs: 24 * 60 * 60_000,
   /** An SSD is worn out at this percentage of its life. Many SATA disks never count to 100. */
   wornPercent: 99,

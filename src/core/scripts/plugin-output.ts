@@ -22,13 +22,14 @@ export interface Figure {
 }
 
 export interface PluginOutput {
-  readonly firstLine: string;
+  /** The text before the figures. */
+  readonly lines: readonly string[];
   readonly figures: readonly Figure[];
   /** The pieces of the performance data that are no figures. */
   readonly unread: readonly string[];
 }
 
-const { reasonMax, labelLengthMax } = limits.scripts;
+const { labelLengthMax } = limits.scripts;
 
 /** Plugins mean 1,024 by K, with or without the i. */
 const SIZES = ['K', 'M', 'G', 'T', 'P'].flatMap((prefix, at) =>
@@ -47,9 +48,9 @@ const UNITS = new Map<string, readonly [unit: string, factor: number]>([
   ...SIZES,
 ]);
 
-/** Many scripts forget the quotes around a label with spaces. */
+/** Many scripts forget the quotes around a label with spaces, and some put no space between their figures. */
 const FIGURE = new RegExp(
-  String.raw`(?:'((?:[^']|''){1,${labelLengthMax}})'|"([^"]{1,${labelLengthMax}})"|([^=]{1,${labelLengthMax}}))=(\S*)\s*|\S+\s*`,
+  String.raw`(?:'((?:[^']|''){1,${labelLengthMax}})'|"([^"]{1,${labelLengthMax}})"|([^=]{1,${labelLengthMax}}))=(\S*?)(?:[;,|](?=[^\s;,|=]{1,${labelLengthMax}}=)|\s+|$)|\S+\s*`,
   'g',
 );
 /** A plugin prints a decimal comma if its locale has one. */
@@ -109,6 +110,6 @@ export function parsePluginOutput(output: string): PluginOutput {
       if (figure === null) unread.push(whole.trim());
       else figures.set(label, figure);
     }
-  const [words = ''] = first.split('|', 1);
-  return { firstLine: plainText(words, reasonMax), figures: [...figures.values()], unread };
+  const lines = [first, others.join('\n')].flatMap((part) => part.replace(/\|.*/s, '').split('\n'));
+  return { lines, figures: [...figures.values()], unread };
 }

@@ -2,6 +2,7 @@
 //
 // Invariants
 //   1. The level rises as a check goes down (../checks/tries.ts). An unknown result counts as a warning, but never lowers the level.
+//      As in Nagios, a run that gives none of the four exit codes is critical.
 //   2. A warning that has become critical stays, so that nobody hears of a recovery while things get worse.
 //   3. The reason changes only with the level. So an output with a time or a count in it makes no new series.
 //   4. The level falls after two better runs in a row, and only once the rules have had the time to see the last failure.
@@ -28,8 +29,11 @@ export interface Exit {
   readonly isCut: boolean;
 }
 
-export interface Result extends PluginOutput {
+export interface Result extends Omit<PluginOutput, 'lines'> {
   readonly status: number;
+  /** OK, WARNING or CRITICAL. */
+  readonly level: number;
+  readonly text: string;
 }
 
 export interface Verdict {
@@ -44,9 +48,30 @@ export interface Verdict {
 
 const shortened = (text: string): string => plainText(text, limits.scripts.reasonMax);
 
-export const unknownResult = (why: string): Result => ({
+/** The agent will not run a program. That says nothing about what the program checks. */
+export class UnsafeProgram extends Error {}
+
+const TROUBLE = /crit|warn|unknown|error|exception|fail|fatal|denied|cannot|can't|\bnot\b|\bdown\b|degraded/i;
+const TRACEBACK = /^Traceback \(/;
+
+/** Joins the lines that tell the cause. It may be in the first line, in one of a long list, or at the end of a stack trace. */
+function causeIn(lines: readonly string[], stderr: string): string {
+  const plain = (all: readonly string[]) => all.flatMap((line) => shortened(line.trim()) || []);
+  const withoutFrames = (all: readonly string[]) => all.filter((line) => !/^\s/.test(line));
+  const said = plain(lines.some((line) => TRACEBACK.test(line)) ? withoutFrames(lines) : lines);
+  const errors = plain(withoutFrames(stderr.trimStart().split('\n')));
+  const all = [...new Set([...said, ...errors.filter((line) => said.length === 0 || TROUBLE.test(line))])];
+  const { reasonMax } = limits.scripts;
+  const telling = all.filter((line, at) => at === 0 || TROUBLE.test(line));
+  const text = (all.join(' / ').length > reasonMax && telling.length > 1 ? telling : all).join(' / ');
+  // The words before an unknown result need room, too.
+  return text.length > reasonMax ? `${text.slice(0, reasonMax / 2)}…${text.slice(-reasonMax / 3)}` : text;
+}
+
+export const unknownResult = (why: string, isMild = false): Result => ({
   status: UNKNOWN,
-  firstLine: shortened(`its result is unknown: ${why}`),
+  level: isMild ? WARNING : CRITICAL,
+  text: shortened(`its result is unknown: ${why}`),
   figures: [],
   unread: [],
 });
@@ -54,13 +79,13 @@ export const unknownResult = (why: string): Result => ({
 export function resultOf({ code, stdout, stderr, isCut }: Exit): Result {
   // The last figure may have lost digits.
   const whole = isCut ? stdout.slice(0, Math.max(stdout.lastIndexOf(' '), stdout.lastIndexOf('\n'))) : stdout;
-  const output = parsePluginOutput(whole);
-  const words = output.firstLine || parsePluginOutput(stderr).firstLine;
+  const { lines, ...output } = parsePluginOutput(whole);
+  const words = shortened(causeIn(lines, stderr));
   if (code === OK || code === WARNING || code === CRITICAL)
-    return { ...output, status: code, firstLine: words || `exit code ${code}, without output` };
+    return { ...output, status: code, level: code, text: words || `exit code ${code}, without output` };
   const end = typeof code === 'string' ? `killed by ${code}` : `exit code ${code}`;
   const why = code === UNKNOWN ? words || end : [end, words].filter((part) => part !== '').join(', ');
-  return { ...output, status: UNKNOWN, firstLine: unknownResult(why).firstLine };
+  return { ...unknownResult(why, code === UNKNOWN), ...output };
 }
 
 export class Judge {
@@ -79,14 +104,14 @@ export class Judge {
   }
 
   /** Returns true if further runs may change the verdict. @param at the monotonic time. */
-  take({ status, firstLine }: Result, now: Millis, at: Millis): boolean {
+  take({ status, level: own, text }: Result, now: Millis, at: Millis): boolean {
     const old = this.verdict;
-    const shown = status === UNKNOWN ? Math.max(old.level, WARNING) : status;
+    const shown = status === UNKNOWN ? Math.max(old.level, own) : own;
     let counted = Math.min(shown, old.level);
-    let reason = firstLine;
+    let reason = text;
     let unsteady = OK;
     for (const [level, tries] of this.#tries) {
-      const run = tries.judge({ up: shown < level, reason: firstLine });
+      const run = tries.judge({ up: shown < level, reason: text });
       if (tries.isUnsteady()) unsteady = level;
       if (run === null || run.up) continue;
       counted = Math.max(counted, level);

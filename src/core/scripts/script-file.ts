@@ -53,7 +53,8 @@ function parseScript(name: string, written: unknown): Script {
     name,
     command,
     everyMs: durationIn(written['every'] ?? '1m', 'every', everyMinMs),
-    timeoutMs: durationIn(written['timeout'] ?? '10s', 'timeout', timeoutMinMs),
+    // As in Nagios. Most plugins give up after 10 s, and then tell why.
+    timeoutMs: durationIn(written['timeout'] ?? '1m', 'timeout', timeoutMinMs),
     retries: retriesOf(written['retries'] ?? usualRetries),
   };
 }

@@ -15,6 +15,7 @@ import {
   resultOf,
   savedVerdict,
   unknownResult,
+  UnsafeProgram,
   type Verdict,
 } from '../../../core/scripts/results.ts';
 import type { Script } from '../../../core/scripts/script-file.ts';
@@ -57,7 +58,9 @@ class RunningScript {
   async runOnce(signal: AbortSignal): Promise<boolean> {
     const { clock } = this.#ports;
     const beganAt = clock.monotonic();
-    const result = await this.#run(signal).catch((error: unknown) => unknownResult(describeError(error)));
+    const result = await this.#run(signal).catch((error: unknown) =>
+      unknownResult(describeError(error), error instanceof UnsafeProgram),
+    );
     if (signal.aborted) return false;
     this.#durationMs = clock.monotonic() - beganAt;
     this.#result = result;

@@ -10,14 +10,14 @@ export const OF_SCRIPTS: Entries = {
     ...OF_SCRIPT,
     metric: 'script_problem{level=critical}',
     severity: 'critical',
-    words: 'A script reports a critical state, and its retries agree',
+    words: 'A script reports a critical state, hangs or crashes, and its retries agree',
     message: `${SCRIPT} fails: {reason}`,
     resolved: `${SCRIPT} no longer fails`,
   },
   'script-warning': {
     ...OF_SCRIPT,
     metric: 'script_problem{level=warning}',
-    words: 'A script warns or has no result, and its retries agree',
+    words: 'A script warns or reports an unknown state, and its retries agree',
     message: `${SCRIPT} warns: {reason}`,
   },
 };
