@@ -157,7 +157,7 @@ async function runAgent(values: Values): Promise<number> {
     const naming = containers && { listContainers: containers.listContainers };
     const servers = services.start({ hostId, clock, warn, inspector, intervalMs: scrapeMs, ...naming });
     const found = servers && withContainers(servers, containers, { clock, root: host.root, values });
-    const { nodeMetrics, server } = node?.start({ hostId, clock, warn, ...host, ...naming }) ?? {};
+    const { nodeMetrics, server, hasExporter } = node?.start({ hostId, clock, warn, ...host, ...naming }) ?? {};
     const all = found && { ...found, list: () => found.list()?.concat(counts?.unwatched() ?? []) ?? null };
     const listed = isInstalledAs('agent', values) ? keepOwnList(directory, clock, all) : all;
     const watchers = [containers, server, logs?.counter, errors, counts?.watchers].flatMap<Watcher>((one) => one ?? []);
@@ -180,6 +180,7 @@ async function runAgent(values: Values): Promise<number> {
         watchers,
         journalctl: journal?.journalctl,
         hasPrograms,
+        hasExporter,
         unitsFile: fileOf('unit-problems'),
         listenersFile: fileOf('listeners'),
         ...(tls && { tlsClient: tls.tlsClient, certificatesFile: fileOf('certificates') }),

@@ -21,6 +21,7 @@ const ALERT: NotifiedAlert = {
 };
 const PORTS = {
   lose() {},
+  note() {},
   readFile: (path: string) => path,
   findFiles: (pattern: string) => [pattern],
   localZone: 'UTC',

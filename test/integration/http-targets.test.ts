@@ -22,6 +22,7 @@ test.before(async (context) => {
     const [, fault, status] = url?.split('/') ?? [];
     if (fault === 'cut') return void response.writeHead(Number(status)).write('sorry', () => response.socket?.end());
     if (fault === 'endless') return void response.writeHead(Number(status)).write('x'.repeat(1_000));
+    if (fault === 'again') response.writeHead(Number(status), { Location: url?.split('?')[1] });
     if (url === '/old') response.writeHead(301, { Location: '/new' });
     response.end('{"code":200,"message":"success"}');
   }).listen(0, '127.0.0.1');
@@ -138,6 +139,11 @@ test('only the beginning of an endless answer to rows is read', async ({ url }) 
   // A reader that waits for the end does not return within the time of the test.
   const sent = openRemoteWriteTarget(`${url}/endless/503`, { timeoutMs: 3_600_000 }).send(new Uint8Array());
   await rejects(sent, { code: 'UNAVAILABLE', message: `HTTP 503: ${'x'.repeat(200)}` });
+});
+
+test('a message follows 307 and 308 with its login, but only on the same host', async ({ url }) => {
+  for (const status of [307, 308]) await send(`${url.replace('//', '//ops:p%40ss@')}/again/${status}/?${url}/private/`);
+  await rejects(send(`${url}/again/307/?${url.replace('127.0.0.1', 'localhost')}`), /it has moved/);
 });
 
 test.run();

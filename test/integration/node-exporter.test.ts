@@ -1,4 +1,5 @@
 // level: slow
+// watchdog: 120s
 // needs: node-exporter
 // The agent in place of Debian's node_exporter, and beside it, on this host.
 import { spawn } from 'node:child_process';
@@ -23,7 +24,8 @@ const [grpc, http, REAL, SERVED] = [1, 2, 3, 4].map((offset) => `127.0.0.1:${bas
 const WAIT_MS = 30_000;
 
 const program = process.env['VEDETTE_NODE_EXPORTER'] ?? 'prometheus-node-exporter';
-const exporter = spawn(program, [`--web.listen-address=${REAL}`], { stdio: 'ignore' });
+const startExporter = () => spawn(program, [`--web.listen-address=${REAL}`], { stdio: 'ignore' });
+let exporter = startExporter();
 process.on('exit', () => exporter.kill());
 const place = ['--grpc', grpc, '--http', http, '--data', join(directory, 'b1')];
 const broker = startVedette('broker', '--id', 'b1', ...place, '--peers', `b1=${grpc}`, '--shards', '1');
@@ -152,6 +154,17 @@ test('the served page has the text files, in lines that Prometheus can read, and
 
   startAgent();
   await until('the job of the flag has ended', async () => (await ask('up{job="served"}')).length === 0, WAIT_MS);
+});
+
+test('with --prefer-exporter, the agent measures the CPU and the memory only while the exporter does not', async () => {
+  exporter = startExporter();
+  startAgent('--prefer-exporter', '--scrape-config', join(directory, 'prometheus.yml'));
+  const has = async (metric: string) => (await ask(`count_over_time(${metric}{instance="web-1"}[3s])`)).length > 0;
+  const figures = async () =>
+    `${await Promise.all(['system_uptime_seconds', 'system_cpu_utilization_ratio', 'system_memory_utilization_ratio'].map(has))}`;
+  await until('the agent leaves them out', async () => (await figures()) === 'true,false,false', WAIT_MS);
+  exporter.kill();
+  await until('the agent measures again', async () => (await figures()) === 'true,true,true', WAIT_MS);
 });
 
 test.run();

@@ -2,7 +2,7 @@
 // Gives the same alertmanager.yml to Alertmanager and to a broker, and compares their routes and their messages.
 // needs: alertmanager amtool
 // watchdog: 240s
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -15,6 +15,7 @@ import { stringify } from 'yaml';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { managedBroker } from '../support/managed-broker.ts';
 import { fc } from '../support/fast-check.ts';
+import { CASE_LABELS, MESSAGE_CASES } from '../support/message-cases.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 import { startVedette } from '../support/vedette-process.ts';
@@ -72,7 +73,8 @@ test('a drill names the receivers that amtool names, in random trees', async () 
           stdio: 'pipe',
         });
         const told = (await broker.drill({ labels })).receivers.map((one) => one.name);
-        assert.equal(told, [...new Set(printed.trim().split(','))], words.join());
+        // Newer versions print warnings first.
+        assert.equal(told, [...new Set(printed.trim().split('\n').at(-1)?.split(','))], words.join());
       }
     },
   );
@@ -230,7 +232,7 @@ test('webhooks, Slack and PagerDuty get what Alertmanager sends them', async () 
   const exported = await alerts('export');
   assert.not.match(exported, /\/ours\/|: key/);
   const again = await alerts('apply', fileWith('export.yml', exported));
-  assert.not.match(again, /is stored\n/);
+  assert.not.match(again, /is stored\n|reach nobody/);
   const smaller = fileWith('ours.yml', {
     route: { receiver: 'db' },
     receivers: [{ name: 'db', webhook_configs: [{ url: dashboard }] }],
@@ -244,6 +246,25 @@ test('webhooks, Slack and PagerDuty get what Alertmanager sends them', async () 
     'db-pagerduty',
     'db-slack',
   ]);
+  const deaf = fileWith('ours.yml', { route: { receiver: 'null' }, receivers: [{ name: 'null' }] });
+  await fetch(`http://${http}/api/v1/alerts/receivers/feed`, { method: 'DELETE' });
+  assert.match(await alerts('apply', deaf), /host-offline, reach nobody.*cpu-high, reach nobody/s);
+});
+
+test('amtool fills in templates as the unit tests expect', () => {
+  const amtool = (...words: string[]) =>
+    spawnSync(process.env['VEDETTE_AMTOOL'] ?? 'amtool', words, { encoding: 'utf8' });
+  const version = Number(/version 0\.(\d+)/.exec(amtool('--version').output.join())?.[1]);
+  const flags = [
+    `--template.glob=${fileWith('none.txt', '')}`,
+    `--template.data=${fileWith('data.json', JSON.stringify({ commonLabels: CASE_LABELS }))}`,
+    '--template.type=html',
+  ];
+  const cases = MESSAGE_CASES.filter(([, , since = 0]) => !(version < since));
+  assert.equal(
+    cases.map(([source]) => amtool('template', 'render', ...flags, `--template.text=${source}`).stdout),
+    cases.map(([, text]) => text),
+  );
 });
 
 test.run();

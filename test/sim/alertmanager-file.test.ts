@@ -187,9 +187,9 @@ test('a group that fails keeps no other one waiting, and arrives when the servic
   assert.equal(await told(130), ['ops: +A']);
 });
 
-test('built-in alerts pass through the routes, and external labels count for the rules of Prometheus', async () => {
+test('built-in alerts pass through the routes, and all alerts have the external labels', async () => {
   const routes = [
-    { matchers: ['alertname="host-offline"', 'instance="web"', 'severity=~".+"'], receiver: 'hosts' },
+    { matchers: ['alertname="host-offline"', 'instance="web"', 'severity=~".+"', 'region="eu"'], receiver: 'hosts' },
     { match: { region: 'eu' }, receiver: 'eu' },
   ];
   const file = {
@@ -363,6 +363,41 @@ test('a receiver with groupBy gets a message for each group', async () => {
     return `${JSON.stringify(groupLabels)} ${sent.map(({ rule }) => rule).sort()}`;
   });
   assert.equal(groups.sort(), ['{"team":"db"} A,B', '{"team":"web"} C', '{} D']);
+});
+
+test('inhibit_rules see external labels, and a built-in alert is their source only by its name', async () => {
+  const file = {
+    route: {
+      receiver: 'null',
+      ...TIMES,
+      group_by: ['alertname'],
+      routes: [{ match: { env: 'prod' }, receiver: 'ops' }],
+    },
+    inhibit_rules: [
+      { source_match: { severity: 'critical' }, target_match: { severity: 'warning' }, equal: ['service'] },
+      { source_match: { alertname: 'redis-down' }, target_match: { env: 'prod', team: 'cache' } },
+    ],
+    receivers: [hook('ops'), { name: 'null' }],
+  };
+  const { add, fire, told, messages } = await brokerWith(file, 'redis-down');
+  add('agent', 'vedette', { 'vedette_external_label{name=env,value=prod}': 1 });
+  add('db', 'redis', { redis_up: 0 }, { everyMs: 5_000 });
+  assert.match((await messages(110_000))[0]?.body ?? '', /"alertname":"redis-down","env":"prod","instance":"db"/);
+  await Promise.all([fire('Slow', { severity: 'warning' }), fire('Cold', { team: 'cache' })]);
+  assert.equal(await told(40), ['ops: +Slow']);
+});
+
+test('a refused group is sent again at each interval, and so are a short failure and its end', async () => {
+  const broker = await brokerWith({ route: { receiver: 'ops', ...TIMES }, receivers: [hook('ops')] }, 'check-down');
+  let attempts = 0;
+  broker.service.faultOf = () => (++attempts % 2 === 1 ? 'message' : null);
+  await broker.fire('A');
+  await (await failingJob(broker))();
+  assert.equal([await broker.told(60), attempts], [[], 1]);
+  assert.equal(await broker.told(30), ['ops: +A +check-down']);
+  await broker.end('A');
+  assert.equal([await broker.told(90), attempts], [[], 3]);
+  assert.equal([await broker.told(120), attempts], [['ops: -A -check-down'], 4]);
 });
 
 test.run();

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { planReceivers } from '../../src/actors/provisioning/receiver-names.ts';
+import { emptyRuleFile } from '../../src/actors/provisioning/rule-file.ts';
 import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
 import { readRuleFiles } from '../../src/cli/alerts/rule-files.ts';
 import { parseRouteTree, routeTreeKind } from '../../src/core/alerts/alertmanager/route-tree.ts';
@@ -14,12 +15,13 @@ import { type Payload, payloadOf } from '../../src/core/alerts/messages/payloads
 import { ABOUT_CLUSTER, type NotifiedAlert } from '../../src/core/alerts/notification.ts';
 import { parseReceiver } from '../../src/core/alerts/receiver.ts';
 import type { DocumentKind, Fields } from '../../src/core/control/document-kind.ts';
+import { CASE_LABELS, MESSAGE_CASES } from '../support/message-cases.ts';
 import { tempDirectory } from '../support/temp.ts';
 
 const test = suite('alertmanager.yml');
 const directory = tempDirectory('alertmanager-file');
 const PATH = join(directory, 'alertmanager.yml');
-const read = (text: string) => parseRuleFile(text, 'am.yml', undefined, PATH);
+const read = (text: string) => parseRuleFile(text, 'am.yml', { ...emptyRuleFile(), localZone: 'Asia/Shanghai' }, PATH);
 const ROUTE = 'route: { receiver: ops }\n';
 
 test('each part that is not kept is named with its line, and without its secret', () => {
@@ -48,12 +50,13 @@ receivers:
     /:11: titel is not supported; did you mean title/,
     /:14: ops: this item of webhook_configs is left out: .*missing does not exist/,
     /:16: oauth2 is not supported/,
-    /:3: no file on this host matches none/,
     /:4: the labels of a route/,
     /:12: text gets its default.*no template "mine"/,
+    // This one is no loss.
+    /:3: no file on this host matches none/,
   ];
   for (const [at, pattern] of expected.entries()) assert.match(ignored[at] ?? '', pattern);
-  assert.equal([ignored.length, alertmanager?.losses], [expected.length, expected.length]);
+  assert.equal([ignored.length, alertmanager?.losses], [expected.length, expected.length - 1]);
   assert.not.match(ignored.join(), 'hunter2');
 });
 
@@ -187,7 +190,7 @@ const ALERT: NotifiedAlert = {
   annotations: { summary: 'a < b' },
 };
 
-function messageOf(field: string, config: object, templates = ''): Payload {
+function messageOf(field: string, config: object, templates = '', alerts = [ALERT]): Payload {
   writeFileSync(join(directory, 'own.tmpl'), templates);
   const file = read(
     JSON.stringify({
@@ -198,17 +201,18 @@ function messageOf(field: string, config: object, templates = ''): Payload {
   );
   const routed = createRouted(parseRouteTree(file.routes.get('alertmanager')), () => ({}));
   const receiver = { ...parseReceiver(file.alertmanager?.integrations[0]?.body), routed };
-  return payloadOf(receiver, [ALERT], ALERT.firedMs + 90_000);
+  return payloadOf(receiver, alerts, ALERT.firedMs + 90_000);
 }
 
-function slackText(text: string, templates = ''): string {
-  const { body } = messageOf('slack_configs', { api_url: 'http://a/', text }, templates);
+function slackText(text: string, templates = '', alerts = [ALERT]): string {
+  const { body } = messageOf('slack_configs', { api_url: 'http://a/', text }, templates, alerts);
   return (JSON.parse(body) as { attachments: { text: string }[] }).attachments[0]?.text ?? '';
 }
 
 test('templates have the functions of newer versions of Alertmanager', () => {
   const cases = {
     '{{ .StartsAt | tz "Europe/Berlin" | date "2.1.06 15:04 MST Z07:00" }}': '1.7.27 12:00 CEST +02:00',
+    '{{ .StartsAt.Local }} {{ .StartsAt | tz "Local" | date "15" }}': '2027-07-01 18:00:00.12 +0800 CST 18',
     '{{ since .StartsAt }} {{ since .StartsAt | humanizeDuration }}': '1m30s 1m 30s',
     '{{ dict "a" (append (list 1) .Annotations) | toJson }}': '{"a":[1,{"summary":"a < b"}]}',
     '{{ " ü? " | trimSpace | base64encode }} {{ "w7w_" | base64decode }} {{ "a+%26" | urlUnescape }}': 'w7w_ ü? a &',
@@ -248,6 +252,72 @@ test('without templates, each service gets the usual title and the text of vedet
     );
   const { url, body } = messageOf('pagerduty_configs', { service_key: 'k' });
   assert.match(`${url} ${body}`, /create_event.json {"service_key":"k".*"event_type":"trigger".*summary: a < b/);
+});
+
+const BUILT_IN: NotifiedAlert = {
+  ...ALERT,
+  rule: 'check-down',
+  text: 'Check shop is down: <!channel> @everyone',
+  why: 'Look.',
+  labels: { check: 'shop', reason: '<!here>' },
+  annotations: {},
+};
+
+test('a built-in alert says once what is broken, whatever the template reads', () => {
+  const fields = ['summary', 'description', 'message', 'title', 'other'].map((name) => `.Annotations.${name}`);
+  for (const field of [...fields, '.Labels.instance', '.Annotations.summary | toUpper'])
+    assert.is(
+      slackText(`{{ range .Alerts }}{{ ${field} }}{{ end }}`, '', [BUILT_IN]).match(/shop is down/gi)?.length,
+      1,
+      field,
+    );
+  assert.match(slackText('{{ .CommonAnnotations.summary }}', '', [ALERT, BUILT_IN]), /is full\nCheck shop is down/);
+});
+
+test("the words of a plugin call nobody, but those of a user's rule do", () => {
+  const text = '{{ .CommonAnnotations.summary }}';
+  assert.not.match(messageOf('slack_configs', { api_url: 'http://a/', text }, '', [BUILT_IN]).body, /<!|@everyone/);
+  assert.not.match(
+    messageOf('discord_configs', { webhook_url: 'http://a/', content: text }, '', [BUILT_IN]).body,
+    '@everyone',
+  );
+  assert.is(slackText(text, '', [{ ...ALERT, annotations: { summary: '<!here>' } }]), '<!here>');
+});
+
+test("PagerDuty's details may be nested, once all brokers can read that", () => {
+  const config = { routing_key: 'k', details: { a: { b: ['{{ .Status }}'] } } };
+  assert.match(messageOf('pagerduty_configs', config).body, '"a":{"b":["firing"]}');
+  const file = read(`${ROUTE}receivers: [{ name: ops, pagerduty_configs: [${JSON.stringify(config)}] }]`);
+  assert.is(
+    receiverKind.formats?.(parseReceiver(file.alertmanager?.integrations[0]?.body)).at(-1)?.feature,
+    'release-0.5',
+  );
+});
+
+test('templates, time intervals and the file itself have limits', () => {
+  const lists = `{{ $l := 1 }}${`{{ $l = list ${'$l '.repeat(30)}}}`.repeat(3)}`;
+  assert.match(
+    slackText(`${lists}{{ range 1000 }}{{ $m := list ${'$l '.repeat(30)}}}{{ end }}`),
+    /is full.*takes too long/s,
+  );
+  const fields = Array.from({ length: 20 }, () => ({ title: 'a', value: '{{ range 8000 }}{{ "" }}{{ end }}' }));
+  assert.match(messageOf('slack_configs', { api_url: 'http://a/', fields }).body, /is full.*too long together/);
+  const routes = Array.from({ length: 100 }, () => ({ mute_time_intervals: ['a'] }));
+  const intervals = [{ name: 'a', time_intervals: Array.from({ length: 1_000 }, () => ({})) }];
+  const tree = { route: { receiver: 'ops', routes }, time_intervals: intervals };
+  assert.throws(() => parseRouteTree(tree), /characters of time intervals/);
+  assert.is(routeTreeKind.read('alertmanager', tree, 1).root.routes.length, 100);
+  assert.match(
+    read(`${ROUTE}receivers:\n${'- name: a\n'.repeat(200_000)}`).problems.join(),
+    /may have 1048576 characters/,
+  );
+});
+
+test('titles, labels and links are as in Alertmanager', () => {
+  for (const [html, text] of MESSAGE_CASES) {
+    const config = { smarthost: 'a:25', from: 'a@b', to: 'a@b', html };
+    assert.is(messageOf('email_configs', config, '', [{ ...ALERT, labels: CASE_LABELS }]).mail?.html, text);
+  }
 });
 
 test.run();

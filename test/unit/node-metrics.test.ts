@@ -4,6 +4,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createNodePage, type NodePagePorts } from '../../src/actors/agent/node-metrics/node-page.ts';
 import { nodeMetricsOf } from '../../src/actors/agent/node-metrics/node-target.ts';
+import { preferExporter } from '../../src/actors/agent/node-metrics/prefer-exporter.ts';
 import type { ScrapedTarget } from '../../src/actors/agent/scrape/running-target.ts';
 import { createThreadReads } from '../../src/actors/stores/isolated-reads.ts';
 import { present } from '../../src/core/assert.ts';
@@ -299,6 +300,22 @@ test('the hint names the flag only for series that the agent has, and says which
     nodeMetricsHint(['node_systemd_units', 'sum(container_memory_rss)']),
     "agents report cAdvisor's series, such as container_memory_rss, with --node-metrics, but not node_systemd_units",
   );
+});
+
+test('the agent leaves its figures neither to a clone, nor to an exporter whose series are dropped', async () => {
+  const { root, write } = fakeHost();
+  write('proc/stat', 'cpu 1 0 0 1 0 0 0 0\nbtime 1700000000\nprocesses 500\n');
+  const { nodeMetrics, hasExporter } = preferExporter(HOST, root);
+  async function after(forks: number, problem: string | null): Promise<boolean> {
+    async function* read() {
+      yield* await Promise.resolve(`node_boot_time_seconds 1.7e+09\nnode_forks_total ${forks}\n`);
+      yield 'node_cpu_seconds_total{cpu="0"} 1\nnode_memory_MemTotal_bytes 1\n';
+    }
+    const target = { key: 'a', labels: {}, read, rules: { relabel: () => problem } } as unknown as ScrapedTarget;
+    for (const one of nodeMetrics.beside([target])) await textOf(one.read(() => null, new AbortController().signal));
+    return hasExporter();
+  }
+  assert.equal([await after(500, ''), await after(501, ''), await after(500, null)], [true, false, false]);
 });
 
 test.run();

@@ -59,9 +59,11 @@ const filesystemState = labelSets(
 );
 
 /** @param before the CPU times of the last sample; null for the first one. */
-export function addReadings(builder: SampleBuilder, readings: HostReadings, before: CpuReadings | null): void {
+type Added = Omit<HostReadings, 'memory'> & { readonly memory: Memory | null };
+
+export function addReadings(builder: SampleBuilder, readings: Added, before: CpuReadings | null): void {
   if (readings.stat !== null) addCpu(builder, readings, readings.stat, before);
-  addMemory(builder, readings.memory);
+  if (readings.memory !== null) addMemory(builder, readings.memory);
   for (const usage of readings.filesystems) addFilesystem(builder, usage);
   for (const counters of readings.disks.each) addDisk(builder, counters);
   for (const [direction, bytes] of Object.entries(readings.disks.total ?? {}))
@@ -98,7 +100,7 @@ function addCores(builder: SampleBuilder, after: CpuReadings | null, before: Cpu
 
 function addCpu(
   builder: SampleBuilder,
-  { load, processes }: HostReadings,
+  { load, processes }: Added,
   stat: KernelStat,
   before: CpuReadings | null,
 ): void {

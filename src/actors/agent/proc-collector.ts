@@ -47,6 +47,8 @@ export interface ProcCollectorPorts extends HealthPorts {
   readonly reads?: IsolatedReads;
   /** False leaves out the programs, their limits, and the disk I/O of units and containers. */
   readonly hasPrograms?: boolean;
+  /** True while a node_exporter reports the CPU, the memory and the disk space instead. */
+  readonly hasExporter?: (() => boolean) | undefined;
   /** The directory with /proc and /sys. Usually ''; different in a container that mounts those of the host. */
   readonly root?: string;
   /** True if all of the host's / is mounted at `root`. */
@@ -67,6 +69,7 @@ export interface ProcCollectorPorts extends HealthPorts {
 }
 
 const SAVE_EVERY_MS = 60_000;
+const LEFT_TO_EXPORTER = { stat: null, memory: null, filesystems: [] };
 
 /** @throws VedetteError FAILED_PRECONDITION if there is no /proc/stat. */
 function watchUptime(): Watcher {
@@ -157,7 +160,7 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
         temperatures: readTemperatures(now),
         containers: containers.usage(now),
       };
-      addReadings(builder, readings, cpuBefore);
+      addReadings(builder, ports.hasExporter?.() ? { ...readings, ...LEFT_TO_EXPORTER } : readings, cpuBefore);
       cpuBefore = stat ?? cpuBefore;
       if (arc !== null) builder.add('system.memory.zfs.arc', NO_LABELS, arc.size);
       for (const each of readings.filesystems) addFilesystemState(builder, each);

@@ -72,6 +72,8 @@ export interface Alerts {
   };
   /** The routes of alertmanager.yml. */
   readonly routes: AlertStores['routes'];
+  /** Returns the last ones that were read, and renews them. Null if no receiver needs them. */
+  externalLabels(): Readonly<Record<string, string>> | null;
   /** Sends a message that says it is a test. */
   testReceiver(name: string, draft?: ReceiverDraft): Promise<void>;
   /** Says who would be told of an imagined alert. */

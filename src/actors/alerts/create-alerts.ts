@@ -16,9 +16,10 @@ import { createEvaluator } from './evaluator.ts';
 import { createEvidence } from './evidence.ts';
 import { createExcuses } from './excuses.ts';
 import { createExplainer } from './explainer.ts';
-import { createExternalLabels, lastKnown, withExternalLabels } from './external-labels.ts';
+import { createExternalLabels, lastKnown } from './external-labels.ts';
 import { createInhibitions } from './inhibitions.ts';
 import { createKnownNames } from './known-names.ts';
+import { wantsExternalLabels, withExternalLabels } from './labelled-sender.ts';
 import { createNotifier } from './notifier.ts';
 import { createOverloadAlarm } from './overload-alarm.ts';
 import { createReadings } from './readings.ts';
@@ -78,7 +79,8 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   const hasFeature: AlertContext['hasFeature'] = (feature) => control.features.has(feature);
   const externalLabels = createExternalLabels(ports.promql, clock);
   const stores = openAlertStores({ ...ports, state });
-  const documents = createAlertDocuments(stores, hasFeature, lastKnown(externalLabels));
+  const knownLabels = lastKnown(externalLabels);
+  const documents = createAlertDocuments(stores, hasFeature, knownLabels);
   const base = { ...ports, ...documents, state, stores, externalLabels, hasFeature };
   const readings = createReadings({
     ...base,
@@ -105,11 +107,12 @@ export function createAlerts(ports: AlertsPorts): Alerts {
         receivers: documents.receivers(),
         silences: documents.silences(),
         inhibitions: stores.inhibitions.all(),
+        externalLabels: documents.routed() && knownLabels(),
         foresee: (of, causes) => alertTiesOf(of)?.prospectsUnder(causes) ?? [],
         versionOf: stores.receivers.versionOf,
         now: clock.now(),
       }),
-    send: withExternalLabels(createSender(ports.sendMessage, clock), externalLabels),
+    send: withExternalLabels(createSender(ports.sendMessage, clock), knownLabels, externalLabels),
   };
   const traffic = followTraffic(context);
   const alertTiesOf = createSurroundings(context, traffic.current);
@@ -149,6 +152,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     ...createReceivers(context),
     inhibitions: createInhibitions(context),
     routes: stores.routes,
+    externalLabels: () => ([...documents.receivers().values()].some(wantsExternalLabels) ? knownLabels() : null),
     completeness: stores.rules.completeness,
     runs: evaluator.runs,
     ruleHealth: () => ports.ruleErrors('alert'),

@@ -1,20 +1,18 @@
 // The `external_labels` of the agents' prometheus.yml. As in Prometheus, stored series do not have them: templates get them as
 // `$externalLabels`, and Alertmanager as labels of the alerts. The agents report them as series (core/scrape-targets/config-series.ts).
-import { isFromPrometheus } from '../../core/alerts/alert-log.ts';
-import { kindOf } from '../../core/alerts/receivers/all.ts';
 import { cached } from '../../core/cached.ts';
 import type { Millis } from '../../core/ids.ts';
+import { sameLabels } from '../../core/names.ts';
 import { CONFIG_ERROR, EXTERNAL_LABEL } from '../../core/scrape-targets/config-series.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { type RuleQueries, seriesAt } from './promql-values.ts';
-import type { SendAlerts } from './sender.ts';
 
 type Labels = Readonly<Record<string, string>>;
 /** Never rejects. */
 export type ExternalLabels = () => Promise<Labels>;
 
-/** Alertmanager knows an alert by its labels, so they must outlast an outage of the agents. */
-const QUERY = `group by (name, value) (${EXTERNAL_LABEL} or (last_over_time(${EXTERNAL_LABEL}[1h]) unless on () ${CONFIG_ERROR}))`;
+/** Alertmanager knows an alert by its labels, so they must outlast an outage of the agents. The result is empty only without any. */
+const QUERY = `group by (name, value) (${EXTERNAL_LABEL} or (last_over_time(${EXTERNAL_LABEL}[1h]) unless on () ${CONFIG_ERROR}) or ${CONFIG_ERROR})`;
 const KEPT_MS: Millis = 15_000;
 
 /** A label is left out while agents give it different values, because nothing says which one an alert should have. */
@@ -29,7 +27,9 @@ export function createExternalLabels(promql: RuleQueries, clock: Clock): Externa
     const agreed = [...values].flatMap(([name, [one, other]]) =>
       one && other === undefined ? [[name, one] as const] : [],
     );
-    return { ...(!complete && before), ...Object.fromEntries(agreed) };
+    const labels = { ...((!complete || series.length === 0) && before), ...Object.fromEntries(agreed) };
+    // Routes and inhibitions remember their answers for each object.
+    return sameLabels(labels, before) ? before : labels;
   }
 
   return () => {
@@ -50,18 +50,3 @@ export function lastKnown(externalLabels: ExternalLabels): () => Labels | null {
     return known;
   };
 }
-
-export const withExternalLabels =
-  (send: SendAlerts, externalLabels: ExternalLabels): SendAlerts =>
-  async (receiver, alerts) => {
-    const wantsThem = kindOf(receiver).managesAlerts || receiver.alertmanager !== undefined;
-    if (!wantsThem || !alerts.some(isFromPrometheus)) return send(receiver, alerts);
-    const external = await externalLabels();
-    const sent = alerts.map((alert) =>
-      isFromPrometheus(alert) ? { ...alert, labels: { ...external, ...alert.labels } } : alert,
-    );
-    const outcome = await send(receiver, sent);
-    if (outcome.type === 'sent' || outcome.arrived === undefined) return outcome;
-    const arrived = new Set(outcome.arrived);
-    return { ...outcome, arrived: alerts.filter((alert, at) => arrived.has(sent[at] ?? alert)) };
-  };

@@ -5,7 +5,8 @@
 //   1. No message is lost when a broker dies. One may be repeated if the broker dies between sending and recording; then it has the same id.
 //      A planned stop or transfer first waits for the messages that are on their way (control/leader-work.ts).
 //   2. If an alert ends before a receiver could be reached, the receiver is still told, unless that takes more than a day.
-//   3. A message that is refused for good keeps no other one waiting. Its alerts are sent again when somebody changes the receiver.
+//   3. A message that is refused for good keeps no other one waiting. Its alerts are sent again when somebody changes the receiver,
+//      or after the `retryMs` of its batch.
 //   4. A heartbeat means that alerts work. So it leaves only after the control group has recorded a change.
 import type { AgreedAlert } from '../../core/alerts/alert-log.ts';
 import { groupBatches } from '../../core/alerts/alertmanager/groups.ts';
@@ -67,6 +68,8 @@ interface Timing {
   toldAt: Millis;
   /** The time at which an Alertmanager gets its alerts again, or a watchdog its next call. */
   againAt: Millis;
+  /** The time until which each refused group waits. */
+  readonly refused: Map<string, Millis>;
 }
 
 const { retryBaseMs, retryMaxMs, giveUpAfterMs, resendMs, groupMaxMs, heartbeatMs, heartbeatRetryMs } = limits.alerts;
@@ -108,8 +111,9 @@ function plan(ports: NotifierPorts, to: Addressee, timing: Timing): Batch[] {
   if (isWatchdog) return at < timing.againAt ? [] : only([], true);
   const endedSince = timeRange(ports.clock).earliestMs - giveUpAfterMs;
   const due = dispatch.dueFor(name, endedSince).filter(({ alert }) => !ports.isAnnounced(alert));
-  if (receiver.alertmanager)
-    return receiver.routed?.isReady() === false ? only([], false) : groupBatches(to, due, endedSince);
+  for (const [key, until] of timing.refused) if (at >= until) timing.refused.delete(key);
+  if (receiver.routed?.isReady() === false) return only([], false);
+  if (receiver.alertmanager) return groupBatches(to, due, endedSince).filter(({ key }) => !timing.refused.has(key));
   const news = due.filter((each) => isRaising(each) || each.occasion === 'ended').map(({ alert }) => alert);
   const raised = due.filter(isRaising).map(({ alert }) => alert);
   const fading = managesAlerts || raised.length === 0 ? [] : fadingHosts(ports, dispatch, raised);
@@ -139,6 +143,8 @@ async function deliver(ports: NotifierPorts, former: FormerIncidents, to: Addres
     const sent = told.get(item.alert);
     const hasArrived = isSent || (sent !== undefined && arrived.has(sent));
     if (!hasArrived && outcome?.type === 'retry') return [];
+    // The record of an end cannot say that it was refused.
+    if (!hasArrived && sent && batch.retryMs && item.occasion === 'ended') return [];
     const marks = sent?.holds?.marks ?? deliveryOf(item.alert, name).named ?? [];
     return [{ ...item, atMs: batch.atMs, refusedVersion: hasArrived ? 0 : version, marks }];
   });
@@ -147,7 +153,7 @@ async function deliver(ports: NotifierPorts, former: FormerIncidents, to: Addres
 
 function createOutbox(ports: NotifierPorts, former: FormerIncidents, first: Addressee) {
   const { clock, inspector, random, warn } = ports;
-  const timing: Timing = { gathering: null, toldAt: Number.NEGATIVE_INFINITY, againAt: 0 };
+  const timing: Timing = { gathering: null, toldAt: Number.NEGATIVE_INFINITY, againAt: 0, refused: new Map() };
   let to = first;
   let planned = new Map<string, Batch>();
   let unrecorded: Receipt[] = [];
@@ -170,13 +176,13 @@ function createOutbox(ports: NotifierPorts, former: FormerIncidents, first: Addr
     },
   });
 
-  function note(outcome: Outcome): void {
+  function note(outcome: Outcome, { retryMs }: Batch): void {
     const where = `${to.name} (${maskedUrl(to.receiver.url)})`;
     const what = kindOf(to.receiver).isWatchdog ? 'heartbeats' : 'alerts';
     if (outcome.type === 'retry' && last?.type !== 'retry')
       warn(`${what} cannot be sent to ${where}, trying again: ${outcome.reason}`);
     if (outcome.type === 'refused' && (last?.type !== 'refused' || last.reason !== outcome.reason))
-      warn(`${where} has refused ${what}, which are not sent again: ${outcome.reason}`);
+      warn(`${where} has refused ${what}, which are ${retryMs ? '' : 'not '}sent again: ${outcome.reason}`);
     last = outcome;
   }
 
@@ -188,7 +194,8 @@ function createOutbox(ports: NotifierPorts, former: FormerIncidents, first: Addr
       return { type: 'failed', waitMs: heartbeatRetryMs };
     const { outcome, receipts } = await deliver(ports, former, to, batch);
     unrecorded = unrecorded.concat(receipts);
-    if (outcome !== null) note(outcome);
+    if (outcome !== null) note(outcome, batch);
+    if (outcome?.type === 'refused' && batch.retryMs) timing.refused.set(key, began + batch.retryMs);
     if (outcome?.type === 'retry') {
       const backoffMs = backoffDelay(failures + 1, { baseMs: retryBaseMs, maxMs: retryMaxMs }, random);
       return { type: 'failed', waitMs: outcome.afterMs ?? (isWatchdog ? heartbeatRetryMs : backoffMs) };
@@ -215,6 +222,7 @@ function createOutbox(ports: NotifierPorts, former: FormerIncidents, first: Addr
     to = current;
     if (isChanged) {
       timing.againAt = 0;
+      timing.refused.clear();
       chart.send({ type: 'receiver.changed', at: clock.monotonic() });
     }
     const batches = plan(ports, to, timing);

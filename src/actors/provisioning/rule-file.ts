@@ -22,6 +22,8 @@ export interface RuleFile extends Readonly<Record<Section, Map<string, RuleJson>
   readonly imported: ImportedRule[];
   /** Present if one of the files is an alertmanager.yml. `losses` counts its parts that are not kept. */
   alertmanager?: { readonly integrations: readonly ReadIntegration[]; readonly losses: number };
+  /** The time zone of that Alertmanager; by default that of this process. */
+  readonly localZone?: string | undefined;
   /** Changes each document before it is read. */
   readonly prepare?: ((content: unknown) => unknown) | undefined;
   /** The interval of recording rules whose group has none. */

@@ -1,11 +1,28 @@
 // Reads an alertmanager.yml with the files that it names.
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Json } from '../../core/alerts/alertmanager/fields.ts';
-import { type AlertmanagerFile, readAlertmanagerFile } from '../../core/alerts/alertmanager/read-file.ts';
-import type { ReadPorts } from '../../core/alerts/alertmanager/read-receivers.ts';
+import {
+  type AlertmanagerFile,
+  type FilePorts,
+  readAlertmanagerFile,
+} from '../../core/alerts/alertmanager/read-file.ts';
+import { limits } from '../../core/limits.ts';
 import { wildcardPattern } from '../../core/scrape-targets/wildcards.ts';
 import { type Mount, mountedNames, realPath } from '../common/mounts.ts';
 import { readTextFile } from '../common/read-file.ts';
+
+/** Go takes a zone that it does not know for UTC, too. @param timeZone by default that of this process. */
+export function knownZone(timeZone?: string): string {
+  try {
+    return new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone.replace('Etc/Unknown', 'UTC');
+  } catch {
+    return 'UTC';
+  }
+}
+
+/** Parsing YAML takes a hundred times its size in memory, so the text must tell what it is. Files with rules may be longer. */
+export const isOversized = (text: string): boolean =>
+  text.length > limits.alerts.routes.fileLengthMax && /\broute["']?:/.test(text) && !/\brules["']?:/.test(text);
 
 function namesIn(mounts: readonly Mount[], folder: string): string[] {
   try {
@@ -28,13 +45,12 @@ export function fromAlertmanager(
   content: Json,
   path: string,
   mounts: readonly Mount[],
-  lose: ReadPorts['lose'],
+  ports: Pick<FilePorts, 'lose' | 'note' | 'localZone'>,
 ): AlertmanagerFile {
   const located = (named: string): string => resolve(dirname(path), named);
   return readAlertmanagerFile(content, {
-    lose,
+    ...ports,
     readFile: (named) => readTextFile(realPath(mounts, located(named))),
     findFiles: (pattern) => matching(mounts, located(pattern)),
-    localZone: new Intl.DateTimeFormat().resolvedOptions().timeZone,
   });
 }

@@ -26,11 +26,12 @@ import { didYouMean } from '../../core/did-you-mean.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { hostMetrics } from '../../core/host-metrics.ts';
 import { isObject } from '../../core/is-object.ts';
+import { limits } from '../../core/limits.ts';
 import { recordingRuleKind } from '../../core/promql/recording-rule.ts';
 import type { Mount } from '../common/mounts.ts';
 import { checkWritten } from '../common/named-entries.ts';
 import { skipWarning } from '../common/neighbours.ts';
-import { fromAlertmanager } from './alertmanager-file.ts';
+import { fromAlertmanager, isOversized, knownZone } from './alertmanager-file.ts';
 
 const SECTIONS = Object.keys(KINDS) as readonly Section[];
 const MEASURED = { metrics: [...Object.keys(hostMetrics), ...BUILT_IN_METRICS] };
@@ -109,10 +110,12 @@ function addAlertmanager(
     throw invalidArgument('route', 'an earlier file has routes, too; a cluster has one tree of them');
   // Each integration that uses a field of `global` reports it.
   const losses = new Map<string, readonly [Path, string]>();
-  const read = fromAlertmanager(content, path, mounts, (place, text) =>
-    losses.set(`${place.join()} ${text}`, [place, text]),
-  );
-  for (const [place, text] of losses.values()) note(place, '', text);
+  const notes = new Map(losses);
+  const into = (list: typeof losses) => (place: Path, text: string) =>
+    list.set(`${place.join()} ${text}`, [place, text]);
+  const ports = { lose: into(losses), note: into(notes), localZone: knownZone(file.localZone) };
+  const read = fromAlertmanager(content, path, mounts, ports);
+  for (const [place, text] of [...losses.values(), ...notes.values()]) note(place, '', text);
   file.routes.set(TREE_NAME, read.tree);
   for (const [at, inhibition] of read.inhibitions.entries()) file.inhibitions.set(inhibitionName(at), inhibition);
   file.alertmanager = { integrations: read.integrations, losses: losses.size };
@@ -165,7 +168,8 @@ export function parseRuleFile(
   given: 'alone' | 'with others' | 'in a folder' = 'alone',
   mounts: readonly Mount[] = [],
 ): RuleFile {
-  const documents = readDocuments(text);
+  const message = `an alertmanager.yml may have ${limits.alerts.routes.fileLengthMax} characters; this one has ${text.length}`;
+  const documents = isOversized(text) ? { line: 1, message } : readDocuments(text);
   if (!Array.isArray(documents)) file.problems.push(`${path}:${documents.line}: ${documents.message}`);
   else
     for (const document of documents) {

@@ -21,6 +21,7 @@ import { warnOfFailingRules } from './active.ts';
 import { warnOfGaps } from './on-call.ts';
 import { print, timeText } from './output.ts';
 import { readRuleFiles } from './rule-files.ts';
+import { unroutedInCluster } from './unrouted.ts';
 
 /** Prints what people have stored, as a file for `apply`. */
 async function printSections(values: Values, sections: readonly Section[]): Promise<number> {
@@ -87,6 +88,8 @@ export async function apply(values: Values, words: readonly string[]): Promise<n
   const { remarks, ...plan } = await planChanges(ask, file, options);
   await runSteps(values, plan);
   if (file.receivers.size + file.rules.size > 0) await warnOfGaps(ask);
+  // All is stored by now, so a drill that fails is no failure of the command.
+  if (file.routes.size > 0) remarks.push(...(await unroutedInCluster(ask).catch(() => ['the routes were not tried'])));
   for (const remark of remarks) hint(`warning: ${remark}`);
   if (file.imported.length > 1 || file.alertmanager) hint(`Applied: ${countsText(file)}.`);
   return 0;

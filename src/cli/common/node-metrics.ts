@@ -1,4 +1,4 @@
-// The flags --node-metrics and --node-metrics-listen. The collectors are loaded only with one of them.
+// The flags about node_exporter. Their code is loaded only with one of them.
 import { resolve } from 'node:path';
 import type { NodePagePorts } from '../../actors/agent/node-metrics/node-page.ts';
 import { createProblemLog } from '../../actors/agent/problem-log.ts';
@@ -18,6 +18,9 @@ export const nodeMetricsFlags: Flags = {
     value: 'HOST:PORT',
     help: 'serve those series and those of --textfile at /metrics instead, for an existing prometheus.yml; such as 127.0.0.1:9100',
   },
+  'prefer-exporter': {
+    help: 'without those two: leave CPU, memory and disk space to a scraped node_exporter of this machine',
+  },
 };
 
 type Ports = Pick<NodePagePorts, 'hostId' | 'clock' | 'warn'> & Partial<Pick<NodePagePorts, 'root' | 'listContainers'>>;
@@ -26,6 +29,7 @@ interface Started {
   readonly nodeMetrics: NodeMetrics;
   /** It adds nothing to the rows, but stops with the agent. */
   readonly server: Watcher | null;
+  readonly hasExporter?: () => boolean;
 }
 
 /** Returns null without these flags. @throws VedetteError if the address is wrong. */
@@ -35,7 +39,11 @@ export async function nodeMetricsFrom(
   const text = values.optional('node-metrics-listen');
   const address = text === undefined ? null : parseAddress(text, 'node-metrics-listen');
   if (address !== null) checkAddress(values, 'node-metrics-listen', address);
-  else if (!values.switch('node-metrics')) return null;
+  else if (!values.switch('node-metrics')) {
+    if (!values.switch('prefer-exporter')) return null;
+    const { preferExporter } = await import('../../actors/agent/node-metrics/prefer-exporter.ts');
+    return { isScraped: false, start: ({ hostId, root }) => ({ ...preferExporter(hostId, root), server: null }) };
+  }
   const { createNodePage } = await import('../../actors/agent/node-metrics/node-page.ts');
   const { nodeMetricsOf } = await import('../../actors/agent/node-metrics/node-target.ts');
   const { servePage } = await import('../../actors/transports/serve-page.ts');

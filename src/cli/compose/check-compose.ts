@@ -6,23 +6,44 @@ import { nodeConfigFiles } from '../../actors/transports/scrape-world.ts';
 import { describeError, invalidArgument } from '../../core/errors.ts';
 import { listOf, textOf } from '../../core/loose-json.ts';
 import { countText } from '../../core/units.ts';
+import { knownZone } from '../alerts/alertmanager-file.ts';
+import { unroutedInFile } from '../alerts/unrouted.ts';
 import type { Values } from '../common/flags.ts';
 import { isWithin, mountAt, mountedFiles, realPath } from '../common/mounts.ts';
 import { readDashboards } from '../dashboards/dashboard-files.ts';
 import { examine, type Examined, type Remark, word } from '../prometheus/examine.ts';
+import { rulesAbout } from '../prometheus/own-series.ts';
 import { portFlags, type Stack } from './clients.ts';
+import { clientsOfAlertmanager, remarkOnDependents } from './dependents.ts';
 import { readAlertmanager } from './stack-files.ts';
 import { dashboardFolders, dashboardsBelow, provisioningOf } from './grafana-files.ts';
 import { addressesOf, configOf, OLD_ADDRESS, overrideText, pathOf, userOf, versionOf } from './override.ts';
-import { flagOf, isOurs, networksOf, type Project, readProject, type Service, servicesOf } from './project.ts';
+import {
+  flagOf,
+  isOff,
+  isOurs,
+  networksOf,
+  type Project,
+  readProject,
+  type Service,
+  servicesOf,
+  variableOf,
+} from './project.ts';
 import { createSharing, isSingleFile, mountsFor } from './sharing.ts';
 
 interface SharingStack extends Stack {
   readonly sharing: ReturnType<typeof createSharing>;
 }
 
+function zoneOf(service: Service): string {
+  const file = service.mounts.find(({ target }) => target === '/etc/localtime')?.source;
+  const named = variableOf(service, 'TZ') || (file ?? 'UTC');
+  return knownZone(named === '/etc/localtime' ? undefined : named.replace(/^.*zoneinfo\/|^:/, ''));
+}
+
 /** Returns no flags unless vedette can send every notification that Alertmanager would. */
-function alertmanagerFlags({ project, prometheus, sharing, viewOf, remark }: SharingStack): string[] {
+function alertmanagerFlags(stack: SharingStack, { config, rules = [] }: Partial<Examined>): string[] {
+  const { project, prometheus, sharing, viewOf, remark } = stack;
   const [service] = servicesOf(project, 'alertmanager');
   const wasRead = isOurs(project.override) && readFileSync(project.override, 'utf8').includes('--alertmanager-config');
   if (service === undefined && wasRead)
@@ -33,7 +54,12 @@ function alertmanagerFlags({ project, prometheus, sharing, viewOf, remark }: Sha
   if (service === undefined) return [];
   const path = configOf(service, 'alertmanager');
   const view = viewOf(service);
-  const { problems, ignored, alertmanager } = readAlertmanager(path, view);
+  const zone = zoneOf(service);
+  const file = readAlertmanager(path, view, zone);
+  const { problems, ignored, alertmanager } = file;
+  // A receiver that is lost here may still reach somebody through Alertmanager.
+  if (config && alertmanager?.losses === 0)
+    for (const warning of unroutedInFile(file, config.externalLabels)) remark('note', service, warning);
   const isPrivate = problems.length === 0 && (statSync(realPath(view, path)).mode & 0o004) === 0;
   const [reason] = [
     ...(existsSync(realPath(view, path)) ? problems : [`no mount has ${path}`]),
@@ -46,12 +72,23 @@ function alertmanagerFlags({ project, prometheus, sharing, viewOf, remark }: Sha
       .filter((host) => !listOf(prometheus.json['extra_hosts']).includes(host))
       .map((host) => `${prometheus.name} lacks its extra host ${textOf(host)}`),
   ];
-  if (reason !== undefined && Number(service.json['scale'] ?? 1) === 0)
+  if (reason !== undefined && isOff(service))
     throw invalidArgument('words', `${service.name} has "scale: 0", but vedette cannot notify in its place: ${reason}`);
-  if (reason !== undefined) {
-    remark('note', service, `must stay. vedette sends it the alerts, as Prometheus did, because ${reason}`);
+  const clients = clientsOfAlertmanager(stack, service).join(', ');
+  if (clients !== '' && isOff(service))
+    remark('unsupported', service, `is switched off, but must stay, for ${clients}`);
+  else if (reason !== undefined || clients !== '') {
+    const sent = `vedette sends it the alerts, as Prometheus did${reason === undefined ? '' : `, because ${reason}`}`;
+    remark('note', service, `must stay${clients && `, for ${clients}`}. ${sent}`);
+    if (file.inhibitions.size > 0)
+      remark(
+        'note',
+        service,
+        'built-in alerts can be sources of its inhibit_rules. The matcher alertname!~"[a-z]+-.+" excludes them',
+      );
     return [];
   }
+  for (const text of rulesAbout('alertmanager', rules)) remark(isOff(service) ? 'unsupported' : 'note', service, text);
   remark(
     'note',
     service,
@@ -59,7 +96,8 @@ function alertmanagerFlags({ project, prometheus, sharing, viewOf, remark }: Sha
   );
   const storage = pathOf(service, 'alertmanager', 'storage.path', '.');
   const mounts = service.mounts.filter(({ target }) => isWithin(target, path) || !isWithin(target, storage));
-  return [`--alertmanager-config=${path}`, ...sharing.flags('alertmanager-mount', mounts)];
+  const zoneFlags = zone === 'UTC' && zoneOf(prometheus) === zone ? [] : [`--alertmanager-zone=${zone}`];
+  return [`--alertmanager-config=${path}`, ...zoneFlags, ...sharing.flags('alertmanager-mount', mounts)];
 }
 
 function grafanaFlags({ project, sharing, viewOf, remark }: SharingStack): string[] {
@@ -92,6 +130,15 @@ function grafanaFlags({ project, sharing, viewOf, remark }: SharingStack): strin
 
 function remarkOnPrometheus({ project, prometheus, remark }: Stack): void {
   remark('note', prometheus, `people log in at ${addressesOf(project, prometheus).url}`);
+  const files = [...project.files, project.override]
+    .map((path) => relative(project.home, path))
+    .join(project.separator ?? ':');
+  if (!project.isFound)
+    remark(
+      'note',
+      prometheus,
+      `without -f, Compose brings Prometheus back. To prevent that, put COMPOSE_FILE=${files} into .env`,
+    );
   if (flagOf(prometheus, 'web.config.file') !== undefined)
     remark(
       'unsupported',
@@ -116,16 +163,18 @@ function choosePrometheus(project: Project, wanted: string | undefined): Service
 }
 
 function commandsFor({ project, prometheus: { name, json } }: Stack, again: string | null): string[] {
+  const naming = (flag: string, paths: readonly string[]) =>
+    paths.map((path) => `${flag} ${word(relative('.', path))}`);
   const files = project.isFound
     ? []
-    : [...project.files, project.override].map((path) => `-f ${word(relative('.', path))}`);
+    : [...naming('--env-file', project.envFiles), ...naming('-f', [...project.files, project.override])];
   const profile = listOf(json['profiles'])
     .slice(0, 1)
     .map((one) => `--profile ${word(textOf(one))}`);
   const compose = ['docker compose', ...files, ...profile].join(' ');
   return [
     ...(again === null ? [] : [again]),
-    ...(project.isFound && project.directory !== process.cwd() ? [`cd ${word(project.directory)}`] : []),
+    ...(project.isFound && project.home !== process.cwd() ? [`cd ${word(project.home)}`] : []),
     `${compose} up -d`,
     `${compose} exec ${name} vedette tokens create --role admin`,
     `${compose} up -d ${name}-old`,
@@ -142,7 +191,7 @@ async function checkStack(values: Values, paths: readonly string[], empty: strin
   const stack: SharingStack = {
     project,
     prometheus,
-    sharing: createSharing(project.directory),
+    sharing: createSharing(project.directory, prometheus.mounts),
     remark: (kind, { name }, message) => remarks.push({ kind, file: '', line: 0, message: `${name}: ${message}` }),
     viewOf: ({ name, mounts }) => [
       { target: '/', source: join(empty, name) },
@@ -172,18 +221,22 @@ async function checkStack(values: Values, paths: readonly string[], empty: strin
   if (isHidden(path)) stack.remark('note', prometheus, `${path} is not checked, because only its container has it`);
   const examined: Partial<Examined> = isHidden(path) ? {} : await examine(file, { mounts, isHidden });
   remarkOnPrometheus(stack);
+  remarkOnDependents(stack);
+  const retention = examined.config?.retention ?? {};
+  if (Object.keys(retention).length > 0) stack.remark('note', prometheus, 'the override has the retention of its file');
   const opened = portFlags(stack);
   const moved = prometheus.mounts.filter((mount) => mount.kind === 'copy' || isSingleFile(mount));
   const flags = [
     `--scrape-config=${path}`,
     ...stack.sharing.flags('scrape-mount', moved),
-    ...alertmanagerFlags(stack),
+    ...alertmanagerFlags(stack, examined),
     ...grafanaFlags(stack),
     ...opened,
   ];
   for (const note of stack.sharing.notes()) stack.remark('note', prometheus, note);
   const text = overrideText(project, prometheus, {
     image: values.text('image'),
+    retention,
     flags,
     shared: stack.sharing.fields(),
   });

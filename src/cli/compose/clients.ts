@@ -7,7 +7,7 @@ import { environmentName } from '../common/flags.ts';
 import { isWithin, type Mount, mountedNames } from '../common/mounts.ts';
 import { provisioned, provisioningOf } from './grafana-files.ts';
 import { addressesOf } from './override.ts';
-import { flagOf, networksOf, type Project, type Service, servicesOf, variableOf } from './project.ts';
+import { flagOf, isOff, networksOf, type Project, type Service, servicesOf, variableOf } from './project.ts';
 
 export interface Stack {
   readonly project: Project;
@@ -17,7 +17,7 @@ export interface Stack {
   remark(kind: 'note' | 'unsupported', service: Service, message: string): void;
 }
 
-const SETTINGS_FILE = /\.(?:ya?ml|json|toml|ini|conf|properties|alloy|river)$/;
+const SETTINGS_FILE = /\.(?:ya?ml|json|toml|ini|conf|properties|alloy|river|cfg|template)$|Caddyfile$/;
 const SETTINGS_BYTES_MAX = 1024 ** 2;
 const ADDRESS = /(\/\/)?(?<![\w.-])([\w.-]{1,253}):(\d+)(\/[\w/-]*)?/g;
 const WRITE_PATH = /\/api\/v1\/(?:write|otlp)/;
@@ -26,28 +26,34 @@ const FREE_PATH = /\/(?:metrics$|-\/)/;
 
 const portOf = ({ project, prometheus }: Stack): string => addressesOf(project, prometheus).listen.replace(/.*:/, '');
 
-/** The names by which this service reaches the port. */
-function hostsFor({ project, prometheus }: Stack, service: Service): string[] {
-  const own = [`service:${prometheus.name}`, ...networksOf(prometheus)];
+/** The names by which this service reaches a server. */
+export function hostsFor({ project, prometheus }: Stack, service: Service, server = prometheus): string[] {
+  const own = [`service:${server.name}`, ...networksOf(server)];
   const shared = [`service:${service.name}`, ...networksOf(service)].filter((name) => own.includes(name));
   if (shared.some((name) => name === 'host' || name.includes(':'))) return ['localhost', '127.0.0.1'];
-  if (shared.length === 0 || addressesOf(project, prometheus).isLocal) return [];
-  const aliases = Object.values(objectOf(prometheus.json['networks'])).flatMap((one) =>
-    listOf(objectOf(one)['aliases']),
-  );
+  if (shared.length === 0 || (server === prometheus && addressesOf(project, prometheus).isLocal)) return [];
+  const aliases = Object.values(objectOf(server.json['networks'])).flatMap((one) => listOf(objectOf(one)['aliases']));
   const links = listOf(service.json['links']).flatMap((link) => {
     const [name, alias] = textOf(link).split(':');
-    return name === prometheus.name ? alias : [];
+    return name === server.name ? alias : [];
   });
-  return [prometheus.name, prometheus.json['container_name'], prometheus.json['hostname'], ...aliases, ...links]
+  return [
+    server.name,
+    `${project.name}-${server.name}-1`,
+    server.json['container_name'],
+    server.json['hostname'],
+    ...aliases,
+    ...links,
+  ]
     .map(textOf)
     .filter((name) => name !== '');
 }
 
-/** The files of the project that a service mounts, alone or at the top of a folder. */
+/** The files that a service mounts, alone or at the top of a folder of the project. */
 function settingsOf({ directory }: Project, { mounts }: Service): string[] {
   return mounts.flatMap(({ kind, source, text }) => {
-    if ((kind !== 'bind' && kind !== 'copy') || !isWithin(directory, source)) return text ?? [];
+    if ((kind !== 'bind' && kind !== 'copy') || !(isWithin(directory, source) || SETTINGS_FILE.test(source)))
+      return text ?? [];
     try {
       return [source, ...mountedNames([], source).map((name) => join(source, name))]
         .filter((path) => SETTINGS_FILE.test(path))
@@ -60,10 +66,17 @@ function settingsOf({ directory }: Project, { mounts }: Service): string[] {
   });
 }
 
-/** The paths at the port that a service names. In a file, an address without a scheme is usually a target of scrapes. */
-function pathsNamedBy(stack: Stack, service: Service): string[] {
-  const hosts = hostsFor(stack, service);
-  const port = portOf(stack);
+/**
+ * The paths at a port that a service names, by default at that of Prometheus.
+ * @param bare fits the files in which an address needs no scheme. In others, that is usually a target of scrapes.
+ */
+export function pathsNamedBy(
+  stack: Stack,
+  service: Service,
+  hosts = hostsFor(stack, service),
+  port = portOf(stack),
+  bare?: RegExp,
+): string[] {
   const pathsIn = (text: string, needsScheme: boolean) =>
     [...text.matchAll(ADDRESS)].flatMap(([, slashes, host = '', named, path = '']) =>
       hosts.includes(host) && named === port && (slashes !== undefined || !needsScheme) ? path : [],
@@ -71,14 +84,14 @@ function pathsNamedBy(stack: Stack, service: Service): string[] {
   const variables = Object.values(objectOf(service.json['environment'])).map(textOf);
   return [
     ...[...service.words, ...variables].flatMap((text) => pathsIn(text, false)),
-    ...settingsOf(stack.project, service).flatMap((text) => pathsIn(text, true)),
+    ...settingsOf(stack.project, service).flatMap((text) => pathsIn(text, !bare?.test(text))),
   ].filter((path) => !FREE_PATH.test(path));
 }
 
-function dataSourcesOf({ viewOf }: Stack, grafana: Service) {
+export function dataSourcesOf({ viewOf }: Stack, grafana: Service, wanted = 'prometheus') {
   try {
     const all = provisioned(viewOf(grafana), join(provisioningOf(grafana), 'datasources'), 'datasources');
-    return all.filter(({ type }) => type === 'prometheus');
+    return all.filter(({ type }) => type === wanted);
   } catch {
     return [];
   }
@@ -110,7 +123,7 @@ function clientsOf(stack: Stack) {
   const readers: string[] = [];
   const writers: string[] = [];
   for (const service of project.services) {
-    if (skipped.includes(service) || Number(service.json['scale'] ?? 1) === 0) continue;
+    if (skipped.includes(service) || isOff(service)) continue;
     if (grafanas.includes(service)) {
       readers.push(...grafanaAsReader(stack, service));
       continue;

@@ -4,7 +4,7 @@ import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { Document, isNode, Scalar } from 'yaml';
 import { isLoopback } from '../../actors/transports/loopback.ts';
-import { objectOf, objectsOf, textOf } from '../../core/loose-json.ts';
+import { type Json, objectOf, objectsOf, textOf } from '../../core/loose-json.ts';
 import { promqlDuration } from '../../core/promql/literals.ts';
 import { DAY_MS, sizeOf } from '../../core/units.ts';
 import { parseUrl } from '../../core/url.ts';
@@ -34,7 +34,7 @@ export function configOf(service: Service, program: string): string {
 }
 
 /** With a command of its own, Prometheus has lost the image's flag, and uses its default. */
-const storageOf = (service: Service): string =>
+export const storageOf = (service: Service): string =>
   pathOf(service, 'prometheus', 'storage.tsdb.path', service.words.length > 0 ? 'data' : '.');
 
 export function versionOf(service: Service): 2 | 3 {
@@ -77,10 +77,12 @@ export function addressesOf({ services }: Project, service: Service) {
 }
 
 /** The import refuses what is older than the retention, and Prometheus keeps up to a tenth more than it is told. */
-function retentionOf(service: Service): Record<string, string> {
-  const time = flagOf(service, 'storage.tsdb.retention.time') ?? flagOf(service, 'storage.tsdb.retention');
-  const size = flagOf(service, 'storage.tsdb.retention.size')?.replace(/(?<=[KMGT])i?B$/, '') ?? '';
-  const hasSize = (sizeOf(size) ?? 0) > 0;
+function retentionOf(service: Service, inFile: Json): Record<string, string> {
+  const setting = (name: string) => textOf(inFile[name]) || flagOf(service, `storage.tsdb.retention.${name}`);
+  const time = setting('time') ?? flagOf(service, 'storage.tsdb.retention');
+  const percent = Number(setting('percentage'));
+  const size = percent > 0 ? `${percent}%` : (setting('size')?.replace(/(?<=[KMGT])i?B$/, '') ?? '');
+  const hasSize = percent > 0 || (sizeOf(size) ?? 0) > 0;
   const ms = promqlDuration(time ?? '') || (hasSize ? ROLLUP_DAYS : 15) * DAY_MS;
   const days = Math.ceil((1.1 * ms) / DAY_MS) + 1;
   return {
@@ -118,12 +120,14 @@ const oldService = (project: Project, service: Service) => ({
 
 export interface Choices {
   readonly image: string;
+  /** That of prometheus.yml, which counts before the flags. */
+  readonly retention: Json;
   /** Those that name files, or open the port. */
   readonly flags: readonly string[];
   readonly shared: ReturnType<ReturnType<typeof createSharing>['fields']>;
 }
 
-export function overrideText(project: Project, service: Service, { image, flags, shared }: Choices): string {
+export function overrideText(project: Project, service: Service, { image, retention, flags, shared }: Choices): string {
   const { name, json } = service;
   const { listen, url, ports, dashboardFlags } = addressesOf(project, service);
   // Compose hands an unnamed volume on to the new container only if that mounts the same path.
@@ -132,7 +136,7 @@ export function overrideText(project: Project, service: Service, { image, flags,
     VEDETTE_PROMETHEUS_VERSION: String(versionOf(service)),
     VEDETTE_PROMETHEUS_LISTEN: listen,
     VEDETTE_DASHBOARD_URL: url,
-    ...retentionOf(service),
+    ...retentionOf(service, retention),
     // These two are for the commands that people run in the container.
     VEDETTE_CERTS: `${DATA}/certs`,
     XDG_STATE_HOME: DATA,

@@ -13,6 +13,8 @@ export interface ServiceMount extends Mount {
   readonly kind: 'bind' | 'copy' | 'volume' | 'configs' | 'secrets';
   /** The content, if the Compose file has it. */
   readonly text?: string;
+  /** `z` or `Z`, if the engine labels it for SELinux. */
+  readonly selinux?: string;
 }
 
 export interface Service {
@@ -36,6 +38,12 @@ export interface Project {
   readonly override: string;
   /** True if Compose finds all these files without -f. */
   readonly isFound: boolean;
+  /** The folder in which people run Compose. */
+  readonly home: string;
+  /** That of COMPOSE_FILE, if it is set. */
+  readonly separator?: string;
+  /** The files with variables that Compose reads there, but would miss with -f. */
+  readonly envFiles: readonly string[];
   readonly services: readonly Service[];
 }
 
@@ -52,9 +60,9 @@ const OVERRIDES = [
 
 export const isOurs = (path: string): boolean => existsSync(path) && readFileSync(path, 'utf8').startsWith(FIRST_LINE);
 
-function askCompose(files: readonly string[]): Json {
-  const args = [...files.flatMap((file) => ['-f', file]), '--profile', '*', 'config', '--format', 'json'];
-  const options = { encoding: 'utf8', maxBuffer: limits.requests.fileBytesMax } as const;
+function askCompose(flags: readonly string[], input = ''): Json {
+  const args = [...flags, '--profile', '*', 'config', '--format', 'json'];
+  const options = { input, encoding: 'utf8', maxBuffer: limits.requests.fileBytesMax } as const;
   const hasPlugin = spawnSync('docker', ['compose', 'version']).status === 0;
   const { status, stdout, stderr, error } = hasPlugin
     ? spawnSync('docker', ['compose', ...args], options)
@@ -102,10 +110,11 @@ function readBuild({ context, dockerfile, dockerfile_inline: inline }: Json) {
 function readService(name: string, json: Json, model: Json): Service {
   const built = readBuild(objectOf(json['build']));
   const volumes = objectsOf(json['volumes']).map(
-    ({ type, source, target }): ServiceMount => ({
+    ({ type, source, target, bind }): ServiceMount => ({
       kind: type === 'bind' ? 'bind' : 'volume',
       source: textOf(source),
       target: resolve('/', textOf(target)),
+      selinux: textOf(objectOf(bind)['selinux']),
     }),
   );
   const attached = (['configs', 'secrets'] as const).flatMap((kind) =>
@@ -133,24 +142,57 @@ function readService(name: string, json: Json, model: Json): Service {
   };
 }
 
+const OWN_NAME = 'compose.vedette.yaml';
+const VARIABLES = 'services: { a: { image: a, command: ["${COMPOSE_FILE:-}", "${COMPOSE_PATH_SEPARATOR:-:}"] } }';
+
+/** The files of COMPOSE_FILE, for a Compose that runs in this folder. It then looks for no override. */
+function listedIn(folder: string): { readonly paths: readonly string[]; readonly separator?: string } {
+  if (!existsSync(join(folder, '.env')) && !process.env['COMPOSE_FILE'] && !process.env['COMPOSE_ENV_FILES'])
+    return { paths: [] };
+  const { services } = askCompose(['-p', 'a', '--project-directory', folder, '-f', '-'], VARIABLES);
+  const [list = '', separator = ':'] = listOf(objectOf(objectOf(services)['a'])['command']).map(textOf);
+  return { separator, paths: list === '' ? [] : list.split(separator).map((path) => resolve(folder, path)) };
+}
+
+function findFiles(first: string, given: readonly string[]) {
+  const directory = dirname(first);
+  let listed: readonly string[] = [];
+  for (const home of new Set([process.cwd(), directory])) {
+    const { paths, separator = ':' } = listedIn(home);
+    listed = paths;
+    if (!given.every((path) => paths.includes(path))) continue;
+    const own = listed.find((path) => isOurs(path) || basename(path) === OWN_NAME);
+    const files = listed.filter((path) => path !== own);
+    return { home, separator, files, override: own ?? join(home, OWN_NAME), isFound: own === listed.at(-1) };
+  }
+  const existing = (names: readonly string[]) => names.map((name) => join(directory, name)).find(existsSync);
+  const isUsual = listed.length === 0 && given.length === 1 && existing(USUAL) === first;
+  const found = isUsual ? existing(OVERRIDES) : undefined;
+  const files = found === undefined || isOurs(found) ? given : [...given, found];
+  const isFound = isUsual && files.length === 1;
+  const override = isFound ? (found ?? first.replace(/\.ya?ml$/, '.override$&')) : join(directory, OWN_NAME);
+  return { home: directory, files, override, isFound };
+}
+
 /** @param named as for -f. @throws VedetteError INVALID_ARGUMENT */
 export function readProject(named: readonly string[]): Project {
   const given = named.map((path) => resolve(path)).filter((path) => !isOurs(path));
   const [first] = given;
   if (first === undefined) throw invalidArgument('words', 'name the Compose file that has Prometheus');
-  const directory = dirname(first);
-  const existing = (names: readonly string[]) => names.map((name) => join(directory, name)).find(existsSync);
-  const isUsual = given.length === 1 && existing(USUAL) === first;
-  const found = isUsual ? existing(OVERRIDES) : undefined;
-  const files = found === undefined || isOurs(found) ? given : [...given, found];
-  const isFound = isUsual && files.length === 1;
-  const model = askCompose(files);
+  const found = findFiles(first, given);
+  const directory = dirname(found.files[0] ?? first);
+  const envFiles = (found.home === directory ? [] : [directory, found.home])
+    .map((one) => join(one, '.env'))
+    .filter(existsSync);
+  const model = askCompose([
+    ...envFiles.map((path) => `--env-file=${path}`),
+    ...found.files.flatMap((path) => ['-f', path]),
+  ]);
   return {
+    ...found,
     name: textOf(model['name']),
     directory,
-    files,
-    override: isFound ? (found ?? first.replace(/\.ya?ml$/, '.override$&')) : join(directory, 'compose.vedette.yaml'),
-    isFound,
+    envFiles,
     services: Object.entries(objectOf(model['services'])).map(([name, json]) =>
       readService(name, objectOf(json), model),
     ),
@@ -158,6 +200,9 @@ export function readProject(named: readonly string[]): Project {
 }
 
 export const variableOf = ({ json }: Service, name: string): string => textOf(objectOf(json['environment'])[name]);
+
+export const isOff = ({ json }: Service): boolean =>
+  Number(json['scale'] ?? objectOf(json['deploy'])['replicas'] ?? 1) === 0;
 
 export const networksOf = ({ json }: Service): string[] => [
   ...Object.keys(objectOf(json['networks'])),

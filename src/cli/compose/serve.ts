@@ -41,6 +41,7 @@ export const serveCommand: Command = {
       help: 'notify as this alertmanager.yml says; by default, alerts go to the Alertmanagers of prometheus.yml',
     },
     'alertmanager-mount': mountFlag('--alertmanager-config and the files that it names'),
+    'alertmanager-zone': { value: 'ZONE', help: 'the time zone that Local means in that file' },
     'grafana-provisioning': { value: 'DIR', help: "show the dashboards that this folder of Grafana's provides" },
     'grafana-mount': mountFlag('--grafana-provisioning and its dashboards'),
     'prometheus-listen': {
@@ -131,7 +132,7 @@ function childrenOf(values: Values, { certs, data, dashboard, config }: Settings
     ),
     agent: child(
       'agent',
-      `--brokers=${GRPC} --run-checks --scrape-config-may-fail --prometheus-version=${config.version}`,
+      `--brokers=${GRPC} --run-checks --prefer-exporter --scrape-config-may-fail --prometheus-version=${config.version}`,
       `--data=${join(data, 'agent')}`,
       `--token-file=${join(data, 'agent.token')}`,
     ),

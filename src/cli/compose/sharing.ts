@@ -28,12 +28,15 @@ export function mountsFor(mounts: readonly ServiceMount[], path: string): Servic
   return below.length > 0 ? below : [outer];
 }
 
-/** @param directory that of the project. */
-export function createSharing(directory: string) {
+/** @param directory that of the project. @param own the mounts that the service has already. */
+export function createSharing(directory: string, own: readonly ServiceMount[]) {
   const project = realpathSync(directory);
   const folders = new Set<string>();
   const named = new Map<string, ServiceMount>();
-  const unfollowed = new Set<string>();
+  /** The reason for each file. */
+  const unfollowed = new Map<string, string>();
+  const labelled = new Set<string>();
+  const locked = new Set<string>();
   /** The files whose folder is mounted in their place. */
   const widened = new Set<string>();
   const inside = (path: string): string =>
@@ -50,8 +53,17 @@ export function createSharing(directory: string) {
     const path = realpathSync(source);
     const parent = dirname(path);
     const isOpen = !['/', '/etc', homedir()].includes(parent) && (statSync(parent).mode & OPEN_TO_ALL) === OPEN_TO_ALL;
-    folders.add(isSingleFile(mount) && isOpen ? parent : path);
-    if (isSingleFile(mount)) (isOpen ? widened : unfollowed).add(path);
+    // The engine would label all that is in the folder, also the private data of other services.
+    const obstacle = mount.selinux
+      ? 'has no label for SELinux. Mount that folder with :z to avoid this'
+      : isOpen
+        ? ''
+        : 'is private';
+    folders.add(isSingleFile(mount) && obstacle === '' ? parent : path);
+    if (mount.selinux) labelled.add(path);
+    if (isSingleFile(mount) && obstacle === '') widened.add(path);
+    else if (isSingleFile(mount)) unfollowed.set(path, obstacle);
+    if (mount.selinux === 'Z' && !own.includes(mount)) locked.add(path);
     return [{ target, source: inside(path) }];
   }
 
@@ -60,7 +72,8 @@ export function createSharing(directory: string) {
 
   const outermost = (): string[] =>
     [...folders].filter(
-      (path) => ![...folders].some((other) => other !== path && isWithin(inside(other), inside(path))),
+      (path) =>
+        labelled.has(path) || ![...folders].some((other) => other !== path && isWithin(inside(other), inside(path))),
     );
 
   function notes(): string[] {
@@ -69,9 +82,10 @@ export function createSharing(directory: string) {
       if (names.length === 0) return [];
       return `can read all of ${folder}, which the override mounts read-only to follow edits of ${shortList(names, 3)}. Keep secrets out of that folder`;
     });
-    const restart = (path: string) =>
-      `restart it after ${path} was replaced, because the folder of that file is private`;
-    return [...wide, ...[...unfollowed].map(restart)];
+    const restart = ([path, obstacle]: readonly [string, string]) =>
+      `restart it after ${path} was replaced, because the folder of that file ${obstacle}`;
+    const unlock = (path: string) => `with SELinux, :Z keeps ${path} for another container. Change that mount to :z`;
+    return [...wide, ...[...unfollowed].map(restart), ...[...locked].map(unlock)];
   }
 
   return {
@@ -85,7 +99,8 @@ export function createSharing(directory: string) {
     fields: () => ({
       volumes: [
         ...outermost().map(
-          (path) => `${isWithin(project, path) ? `./${relative(project, path)}` : path}:${inside(path)}:ro`,
+          (path) =>
+            `${isWithin(project, path) ? `./${relative(project, path)}` : path}:${inside(path)}:ro${labelled.has(path) ? ',z' : ''}`,
         ),
         ...namedOf('volume').map(({ source, target }) => `${source}:${target}:ro`),
       ],

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { emptyRuleFile, type RuleFile } from '../../actors/provisioning/rule-file.ts';
 import type { StackFiles } from '../../actors/provisioning/stack/follow.ts';
+import { checkZone } from '../../core/alerts/weekly.ts';
 import { describeError } from '../../core/errors.ts';
 import { parseRuleFile } from '../alerts/rule-file.ts';
 import type { Values } from '../common/flags.ts';
@@ -23,8 +24,8 @@ function checkMounts(): void {
 }
 
 /** Its mistakes are in `problems`. */
-export function readAlertmanager(path: string, mounts: readonly Mount[]): RuleFile {
-  const file = emptyRuleFile();
+export function readAlertmanager(path: string, mounts: readonly Mount[], localZone?: string): RuleFile {
+  const file: RuleFile = { ...emptyRuleFile(), localZone };
   try {
     parseRuleFile(readTextFile(realPath(mounts, path)), path, file, path, 'alone', mounts);
   } catch (error) {
@@ -49,11 +50,14 @@ function findDashboards(provisioning: string, mounts: readonly Mount[]): ReturnT
 export function stackFilesOf(values: Values): StackFiles {
   const alertmanager = values.optional('alertmanager-config');
   const alertmanagerMounts = mountsOf(values, 'alertmanager-mount');
+  const zone = values.optional('alertmanager-zone');
+  if (zone !== undefined) checkZone(zone, 'alertmanager-zone');
   const grafana = values.optional('grafana-provisioning');
   const grafanaMounts = mountsOf(values, 'grafana-mount');
   return {
     parseRuleFile,
-    readAlertmanager: () => (alertmanager === undefined ? null : readAlertmanager(alertmanager, alertmanagerMounts)),
+    readAlertmanager: () =>
+      alertmanager === undefined ? null : readAlertmanager(alertmanager, alertmanagerMounts, zone),
     findDashboards: () => (grafana === undefined ? null : findDashboards(grafana, grafanaMounts)),
     readDashboards: (path) => readDashboards([path], () => {}),
     checkMounts,

@@ -6,6 +6,7 @@ import type { ConfigFile } from '../../actors/agent/scrape/config-ports.ts';
 import { findPaths, loadConfig, md5 } from '../../actors/agent/scrape/load-config.ts';
 import { foundInGroup } from '../../actors/agent/scrape/sources.ts';
 import { fileReader } from '../../actors/agent/scrape/target-files.ts';
+import type { ImportedRule } from '../../actors/provisioning/prometheus-rules.ts';
 import { describeError } from '../../core/errors.ts';
 import { ACCOUNT_DIRECTORY } from '../../core/kubernetes/kubeconfig.ts';
 import { nodeMetricsHint } from '../../core/prometheus/node-series.ts';
@@ -17,6 +18,7 @@ import { durationText } from '../../core/units.ts';
 import { finish } from '../../core/work.ts';
 import { readRuleFiles } from '../alerts/rule-files.ts';
 import { type Mount, realPath } from '../common/mounts.ts';
+import { rulesAbout } from './own-series.ts';
 
 /** One about a whole service has no file. */
 export type Remark = Omit<Finding, 'isInJob'>;
@@ -39,6 +41,8 @@ export interface Examined {
   readonly unread: readonly string[];
   readonly commands: readonly string[];
   readonly withoutAlertmanager: readonly string[];
+  readonly config?: Config;
+  readonly rules?: readonly ImportedRule[];
   readonly override?: { readonly path: string; readonly text: string; readonly isWritten: boolean };
 }
 
@@ -162,11 +166,15 @@ export async function examine(file: ConfigFile, container?: Container): Promise<
   remarks.push(...rules.problems.map((text) => ruleRemark('unsupported', text, file.path)));
   remarks.push(...rules.warnings.map((text) => ruleRemark('unsupported', text, file.path)));
   remarks.push(...rules.ignored.map((text) => ruleRemark('note', text, file.path)));
+  for (const text of rulesAbout('prometheus', rules.imported))
+    remarks.push({ kind: container ? 'unsupported' : 'note', file: '', line: 0, message: `Prometheus: ${text}` });
   const hint = nodeMetricsHint(rules.imported.map(({ body }) => String(body['promql'])));
   if (hint !== '')
     remarks.push(ruleRemark('note', `if no job scrapes the series that the rules read: ${hint}`, file.path));
   const commands = nextCommands(file, config, ruleFiles);
   return {
+    config,
+    rules: rules.imported,
     jobs,
     ruleFiles,
     remarks,

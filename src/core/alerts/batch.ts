@@ -40,6 +40,8 @@ export interface Batch {
   readonly key: string;
   readonly isReady: boolean;
   readonly group?: GroupName;
+  /** The time after which it is sent again if it is refused. Without it, a refusal is final. */
+  readonly retryMs?: Millis;
   /** The alerts of the message. Empty if there is nothing to say. */
   readonly shown: readonly Item[];
   /** The alerts that are dealt with afterwards, and the time to record for them. */

@@ -70,10 +70,14 @@ export const receiverKind = documentKind({
     refuseUnclearZone(receiver.rotation?.zone, undefined, 'rotation.zone');
     return withFormerKeys(receiver, before);
   },
-  formats: (receiver) =>
-    (['during', 'rotation', 'groupBy', 'alertmanager'] as const).flatMap((field): Format[] =>
+  formats: (receiver) => [
+    ...(['during', 'rotation', 'groupBy', 'alertmanager'] as const).flatMap((field): Format[] =>
       receiver[field] === undefined ? [] : [{ feature: 'release-0.4', field }],
     ),
+    ...Object.values(receiver.alertmanager?.['details'] ?? {}).flatMap((detail): Format[] =>
+      typeof detail === 'string' ? [] : [{ feature: 'release-0.5', field: 'alertmanager', what: 'a nested detail' }],
+    ),
+  ],
   shown: shownReceiver,
   secrets: receiverSecrets,
 });

@@ -48,6 +48,8 @@ export interface NotifiedAlert extends Pick<AgreedAlert, Recorded> {
   readonly lastSentMs?: Millis;
   /** The label `severity` for Alertmanager, if `labels` has none. Without it, the alert is known there by its other labels. */
   readonly severityLabel?: string;
+  /** Only for an Alertmanager, and for the integrations of its file. */
+  readonly externalLabels?: AgreedAlert['labels'];
   /** Who has acknowledged the alert. PagerDuty gets such an alert as an acknowledgement. */
   readonly acknowledged?: Omit<Acknowledgement, 'index'> | null;
   /** True if an acknowledgement was undone. PagerDuty then gets an end before the trigger. */

@@ -76,6 +76,12 @@ export const alerts = {
   routes: {
     /** The instructions in the regular expressions of all routes. More are refused. */
     regexSizesMax: 200_000,
+    /** The characters of the time intervals, counted for each use. More are refused. */
+    timesLengthMax: 200_000,
+    /** A longer alertmanager.yml is refused. */
+    fileLengthMax: MIB,
+    /** The work of all templates of one message. Further fields get their defaults. */
+    messageUnitsMax: 10_000_000,
     /** The groups that an integration has got within this time are recorded together. */
     unrecordedMs: 2_000,
   },

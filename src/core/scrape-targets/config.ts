@@ -1,6 +1,6 @@
 // Reads prometheus.yml, and the files of its `scrape_config_files`. The agent uses the jobs; `vedette prometheus check` also the rest.
 import { type ClusterSettings, readClusterSettings } from '../kubernetes/monitors/settings.ts';
-import { listOf, objectsOf } from '../loose-json.ts';
+import { type Json, listOf, objectOf, objectsOf } from '../loose-json.ts';
 import { type ConfigDocument, type Fields, type Finding, readFields } from './config-fields.ts';
 import { readHttpSettings } from './http-settings.ts';
 import { type Job, readJob, readShared, type Shared } from './job.ts';
@@ -20,6 +20,8 @@ export interface Config {
   readonly jobFiles: readonly string[];
   readonly ruleFiles: readonly string[];
   readonly evaluationMs: number;
+  /** `storage.tsdb.retention`, as it is written. */
+  readonly retention: Json;
   /** URLs without logins. */
   readonly alertmanagers: readonly string[];
   readonly cluster: ClusterSettings | null;
@@ -121,6 +123,7 @@ export function readConfig(file: string, document: ConfigDocument, context: Conf
       jobFiles: paths('scrape_config_files'),
       ruleFiles: paths('rule_files'),
       evaluationMs: fields.duration('evaluation_interval', 60_000),
+      retention: objectOf(objectOf(objectOf(top.values['storage'])['tsdb'])['retention']),
       alertmanagers: readAlertmanagers(top.map('alerting')),
       cluster: top.has('kubernetes') ? readClusterSettings(top.map('kubernetes'), context) : null,
     };

@@ -56,8 +56,9 @@ export function textOf(value: Value): string {
   if (typeof value === 'number') return floatText(value, 'g');
   if (value === null) return '<nil>';
   if (typeof value !== 'object') return String(value);
+  if ('text' in value) return value.text;
   if (isList(value)) return `[${joined(value, textOf)}]`;
-  if (isStruct(value)) return value.text ?? `{${joined(value.fields.values(), textOf)}}`;
+  if (isStruct(value)) return `{${joined(value.fields.values(), textOf)}}`;
   return `map[${joined(value, ([key, item]) => `${key}:${textOf(item)}`)}]`;
 }
 

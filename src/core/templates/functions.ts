@@ -11,6 +11,7 @@ import { isList, isMap, isStruct, isTrue, templateError, typeName, type Value } 
 
 export interface Surroundings {
   readonly nowMs: Millis;
+  readonly localZone?: string;
   /** Returns a list of samples (`sampleOf`). */
   query(promql: string): readonly Value[];
   /** Counts units of work (core/work.ts). @throws VedetteError if the template has used up its share. */

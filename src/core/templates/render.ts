@@ -2,7 +2,8 @@
 import { limits } from '../limits.ts';
 import { type Dialect, PROMETHEUS } from './dialect.ts';
 import { limited, textOf } from './format.ts';
-import { fieldOf, htmlEscaped, type Surroundings } from './functions.ts';
+import { fieldOf, type Surroundings } from './functions.ts';
+import { escapedIn, openTagAfter } from './html.ts';
 import type { Expression, Part, Pipeline, Template } from './parse.ts';
 import { isList, isMap, isTrue, mapOf, type Struct, templateError, typeName, type Value } from './values.ts';
 
@@ -41,8 +42,6 @@ export interface Rendering {
   readonly isHtml?: boolean;
 }
 
-const isEscaped = (value: Expression): boolean => value.type === 'call' && ['safeHtml', 'html'].includes(value.name);
-
 function createVariables(dialect: Dialect, data: Struct, spend: (units: number) => void) {
   /** The innermost variable comes last. */
   const variables = Object.entries(dialect.variables).map(([name, field]) => ({ name, value: fieldOf(data, field) }));
@@ -74,6 +73,7 @@ export function renderTemplate(
 ): string {
   let [output, spent] = ['', 0];
   let depth = 0;
+  let tag = '';
 
   function spend(units: number): void {
     spent += units;
@@ -138,13 +138,14 @@ export function renderTemplate(
 
   function runParts(parts: Template, dot: Value): Jump {
     for (const part of parts) {
-      spend(STEP_UNITS);
+      spend(STEP_UNITS + tag.length);
+      if (isHtml && typeof part === 'string') tag = openTagAfter(tag, part);
       if (typeof part === 'string') output = limited(output + part);
       else if (part.type === 'template') runNamed(part.name, evaluate(part.value, dot));
       else if (part.type === 'action') {
         const value = evaluate(part.value, dot);
         const text = part.names.length === 0 ? textOf(value) : '';
-        output = limited(output + (isHtml && !isEscaped(part.value) ? htmlEscaped(text) : text));
+        output = limited(output + (isHtml ? escapedIn(tag, text, part.value) : text));
         assign(part, value);
       } else if ('body' in part) {
         const { length } = variables;

@@ -79,6 +79,7 @@ agent:
   - disks
   - node-metrics
   - node-metrics-listen
+  - prefer-exporter
   - scrape-interval
   - run-checks
   - data

@@ -31,7 +31,7 @@ new Date(0).getTimezoneOffset();
 
 const { startAlarm } = import.meta.url.endsWith('.ts') ? await import('./blocked-alarm.ts') : readBundle();
 const { everyMs, twinPort } = workerData as ThreadData;
-const known: Required<SignOfLife> = { busyMs: 0, others: [], documents: [], prepared: {} };
+const known: Required<SignOfLife> = { busyMs: 0, others: [], externalLabels: {}, documents: [], prepared: {} };
 /** It grows with this thread's timer, so a pause of the whole process does not count. */
 let silentMs: Millis = 0;
 let hasStarted = false;

@@ -8,6 +8,7 @@ import { upkeep } from '../../../core/limits/upkeep.ts';
 import { splitAddress } from '../../../core/units.ts';
 import { createRealClock } from '../../../streams/real-clock.ts';
 import { type AlertDocuments, createAlertDocuments, openAlertStores } from '../../alerts/documents.ts';
+import { withExternalLabels } from '../../alerts/labelled-sender.ts';
 import { createSender } from '../../alerts/sender.ts';
 import { createUnrecordedAlarm, NO_WRITES } from '../../alerts/unrecorded-alarm.ts';
 import { openTcp, type Prepared } from '../outgoing/open-socket.ts';
@@ -29,12 +30,13 @@ export function startAlarm(known: Required<SignOfLife>, isBlocked: () => boolean
   const clock = createRealClock();
   const warn = (message: string) => parentPort?.postMessage(message);
   const refuse = () => Promise.reject(unavailable('this thread only reads'));
+  const labels = () => known.externalLabels;
   const parsed = new WeakMap<object, AlertDocuments>();
   const documents = (): AlertDocuments =>
     cached(parsed, known.documents, () => {
       const state = { documents: createDocuments(known.documents), features: new Set<never>() };
       const stores = openAlertStores({ state, change: refuse, caughtUp: refuse, slackMs: () => 0, clock, warn });
-      return createAlertDocuments(stores, () => true);
+      return createAlertDocuments(stores, () => true, labels);
     });
   const twin = twinAt(twinPort);
   // An end from this thread would also end the alarm of the main thread, which has the same id.
@@ -42,7 +44,8 @@ export function startAlarm(known: Required<SignOfLife>, isBlocked: () => boolean
   const isSeen = (): boolean => isBlocked() || isShared() || (alarm.hasFired() && known.busyMs >= upkeep.stalledMs);
   const reachAny = () => Promise.any(known.others.map((address) => reach(address, known.prepared))).catch(() => false);
   const isConfirmed = async (): Promise<boolean> => isShared() || !(await reachAny());
-  const send = createSender((receiver, payload) => sendMessage(receiver, payload, known.prepared), clock);
+  const sender = createSender((receiver, payload) => sendMessage(receiver, payload, known.prepared), clock);
+  const send = withExternalLabels(sender, labels);
   const silences = () => documents().silences();
   const receivers = () => documents().receivers();
   const ports = { hasLowestId: () => true, silences, receivers, send, clock, warn };

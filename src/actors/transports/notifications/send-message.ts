@@ -22,6 +22,7 @@ import { sendMail } from './send-mail.ts';
 const REASON_MAX = 250;
 /** The maximum number of bytes to read from a response. */
 const ANSWER_MAX = 16_384;
+const REDIRECTS_MAX = 10;
 const UNTRUSTED = /self.signed certificate|unable to (?:verify the first|get local issuer) certificate/;
 
 const DIGESTS: Digests = {
@@ -51,7 +52,12 @@ async function ask(request: HttpRequest, options: HttpOptions & Route): Promise<
   const { proxy, timeoutMs } = options;
   if (proxy !== '' && !isProxyUrl(proxy))
     throw new Error('the proxy in HTTPS_PROXY or HTTP_PROXY cannot be used: write http://USER:PASSWORD@HOST:PORT');
-  const response = await httpRequest(request, options).catch((error: unknown) => {
+  const response = await httpRequest(request, {
+    ...options,
+    redirectsMax: REDIRECTS_MAX,
+    trustsHost: true,
+    onlyResends: true,
+  }).catch((error: unknown) => {
     const why = error instanceof HttpTimeout ? `within ${durationText(timeoutMs)}` : `(${describeError(error)})`;
     throw new Error(`no answer ${proxy === '' ? '' : `through the proxy ${toUrl(proxy).host} `}${why}`);
   });

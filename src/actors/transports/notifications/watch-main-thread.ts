@@ -32,7 +32,8 @@ export interface SignOfLife {
   readonly busyMs: Millis;
   /** The gRPC addresses of the other brokers. */
   readonly others: readonly string[];
-  /** These two are missing if they have not changed. */
+  /** These may be missing if they have not changed. */
+  readonly externalLabels?: Readonly<Record<string, string>>;
   readonly documents?: readonly Document[];
   readonly prepared?: Prepared;
 }
@@ -47,7 +48,7 @@ interface WatchPorts {
 
 export interface MainThreadWatch {
   readonly ports: Pick<BrokerPorts, 'sendMessage' | 'alarmTwin'>;
-  start(broker: Pick<Broker, 'documents'>): void;
+  start(broker: Pick<Broker, 'documents' | 'alerts'>): void;
 }
 
 const EVERY_MS = 2_500;
@@ -74,7 +75,7 @@ export function watchMainThread({ self, identity, log, clock, warn }: WatchPorts
   const others = (): string[] =>
     Object.entries(identity.identity.memberList.members).flatMap(([id, at]) => (id === self ? [] : at));
 
-  function start({ documents }: Pick<Broker, 'documents'>): void {
+  function start({ documents, alerts }: Pick<Broker, 'documents' | 'alerts'>): void {
     // The alerts warn of a receiver that cannot be read.
     const receivers = openStore(receiverKind, { ...documents, warn: () => {} });
     /** A broker without receivers needs none. */
@@ -95,10 +96,13 @@ export function watchMainThread({ self, identity, log, clock, warn }: WatchPorts
       const lists = [receiverKind, silenceKind, routeTreeKind].map(({ name }) => documents.state.documents.all(name));
       if (thread === undefined && lists[0]?.length === 0) return;
       const prepared = preparation.current();
+      // This also keeps them at hand for the alarms of the main thread, which cannot query during an outage.
+      const externalLabels = isStalled() ? null : alerts.externalLabels();
       thread ??= startThread(twins.port2, warn);
       thread.postMessage({
         busyMs: busyMs(),
         others: others(),
+        ...(externalLabels && { externalLabels }),
         ...(lists.some((list, at) => list !== sent.lists[at]) && { documents: lists.flat() }),
         ...(prepared !== sent.prepared && { prepared }),
       } satisfies SignOfLife);

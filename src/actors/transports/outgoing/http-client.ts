@@ -21,8 +21,10 @@ export interface HttpOptions extends ConnectionOptions {
   readonly headers?: Readonly<Record<string, string>> | undefined;
   /** For the whole response, with its redirects, but without the time that the caller spends on the pieces of its body. */
   readonly timeoutMs: Millis;
-  /** Without it, a redirect is the response. Set it only for GET. */
+  /** Without it, a redirect is the response. Set it only for GET, or with `onlyResends`. */
   readonly redirectsMax?: number | undefined;
+  /** Follows only 307 and 308, which keep the body, and only on the same host, because the body may have a key. */
+  readonly onlyResends?: boolean;
   /** True if a redirect to another port or to HTTPS keeps the login, as in Prometheus. One from HTTPS to HTTP never does. */
   readonly trustsHost?: boolean;
   /** Requests with this same object share connections. If the server has just closed one, the request is sent again. */
@@ -124,9 +126,10 @@ async function follow(request: HttpRequest, options: HttpOptions, signal: AbortS
   const { ca, insecure, proxy, connectHeaders, tlsVersion, timeoutMs, redirectsMax } = options;
   const first = toUrl(request.url);
   let url = first;
+  const isSameHost = (to: URL | null): boolean =>
+    to?.hostname === first.hostname && (to.protocol === 'https:' || first.protocol === 'http:');
   for (let redirects = 0; ; redirects++) {
-    const isSameHost = url.hostname === first.hostname && (url.protocol === 'https:' || first.protocol === 'http:');
-    const isHome = url.origin === first.origin || (options.trustsHost === true && isSameHost);
+    const isHome = url.origin === first.origin || (options.trustsHost === true && isSameHost(url));
     if (isHome) [url.username, url.password] = [first.username, first.password];
     const headers = Object.entries(options.headers ?? {}).filter(isUsualHeader);
     const allowed = isHome
@@ -134,7 +137,10 @@ async function follow(request: HttpRequest, options: HttpOptions, signal: AbortS
       : { ca, insecure, proxy, connectHeaders, tlsVersion, timeoutMs, headers: Object.fromEntries(headers) };
     const answered = await send({ ...request, url: url.href }, allowed, signal);
     const { statusCode = 0, headers: received } = answered.response;
-    if (redirectsMax === undefined || !REDIRECTS.has(statusCode) || received.location === undefined)
+    const isFollowed = options.onlyResends
+      ? [307, 308].includes(statusCode) && isSameHost(redirectOf(received.location ?? '', url))
+      : REDIRECTS.has(statusCode);
+    if (redirectsMax === undefined || !isFollowed || received.location === undefined)
       return { ...answered, withoutLoginAt: !isHome && hasLogin(first, options) ? url.origin : '' };
     answered.close();
     const next = redirectOf(received.location, url);

@@ -5,6 +5,9 @@ import { ALERTMANAGER } from './dialect.ts';
 
 export const calling = (name: string): string => `{{ template "${name}" . }}`;
 
+/** Its text is the zone of `.Local`. Any broker may send a message, so none of their zones counts. Stored routes depend on this name. */
+export const ZONE_TEMPLATE = 'vedette.zone';
+
 const SUBJECT = [
   '{{ $others := .CommonLabels.Remove .GroupLabels.Names }}',
   '[{{ with .Alerts.Firing }}FIRING:{{ len . }}{{ else }}RESOLVED{{ end }}] {{ join " " .GroupLabels.Values }} ',

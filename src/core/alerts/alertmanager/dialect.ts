@@ -11,10 +11,11 @@ import {
   FUNCTIONS,
   MANY,
   ofText,
+  type Surroundings,
   type TemplateFunction,
 } from '../../templates/functions.ts';
 import { HUMANIZERS } from '../../templates/humanize.ts';
-import { isList, isMap, isStruct, templateError, type Value } from '../../templates/values.ts';
+import { isList, isMap, isStruct, mapOf, templateError, type Value } from '../../templates/values.ts';
 import {
   asTime,
   DURATION_METHODS,
@@ -32,7 +33,7 @@ type Texts = ReadonlyMap<string, Value>;
 type Methods<Of> = Readonly<Record<string, (of: Of, argument: Value | undefined) => Value>>;
 
 const SHARED =
-  'not eq ne lt le gt ge len index slice print println printf html urlquery title toUpper toLower match reReplaceAll safeHtml';
+  'not eq ne lt le gt ge len index slice print println printf html urlquery toUpper toLower match reReplaceAll safeHtml';
 /** The units of work (core/work.ts) for each item that a method or `toJson` goes through. */
 const ITEM_UNITS = 2;
 
@@ -54,6 +55,12 @@ const pairsText = (pairs: readonly Value[]): string =>
     ', ',
   );
 
+/** Labels and annotations are printed as `a=b, c=d`. Few templates ask for that, so it is made only then. */
+const printedAs = <Of extends object>(value: Of, get: () => string): Of =>
+  Object.defineProperty(value, 'text', { get });
+const asLabels = (texts: Texts): Texts => printedAs(texts, () => pairsText(pairsOf(texts)));
+export const labelMapOf = (labels: Readonly<Record<string, string>>): Texts => asLabels(mapOf(labels));
+
 const LIST_METHODS: Methods<readonly Value[]> = {
   Firing: withStatus('firing'),
   Resolved: withStatus('resolved'),
@@ -64,13 +71,13 @@ const LIST_METHODS: Methods<readonly Value[]> = {
 };
 
 const MAP_METHODS: Methods<Texts> = {
-  SortedPairs: pairsOf,
+  SortedPairs: (texts) => printedAs(pairsOf(texts), () => pairsText(pairsOf(texts))),
   Names: (texts) => column('Name')(pairsOf(texts)),
   Values: (texts) => column('Value')(pairsOf(texts)),
   String: (texts) => pairsText(pairsOf(texts)),
   Remove(texts, names) {
     const removed = new Set(asList(names));
-    return new Map([...texts].filter(([name]) => !removed.has(name)));
+    return asLabels(new Map([...texts].filter(([name]) => !removed.has(name))));
   },
 };
 
@@ -97,8 +104,9 @@ function dict(values: readonly Value[]): Value {
 }
 
 /** A loop could otherwise put a list into a list until printing it overflows the stack. */
-function flat(values: readonly Value[]): readonly Value[] {
+function flat(values: readonly Value[], { spend }: Surroundings): readonly Value[] {
   const isShallow = (value: Value, levels: number): boolean => {
+    spend(ITEM_UNITS);
     const items = isList(value) ? value : isMap(value) ? [...value.values()] : null;
     return items === null || (levels > 0 && items.every((item) => isShallow(item, levels - 1)));
   };
@@ -123,8 +131,14 @@ function urlUnescaped(text: string): string {
   return plain;
 }
 
+/** A single dot, colon or apostrophe does not end a word. */
+const WORD = /(\p{Cased})((?:[.:'’]?[\p{Cased}\p{M}\p{N}_])*)/gu;
+
 const OWN: Readonly<Record<string, TemplateFunction>> = {
   join: fn(2, 2, ([separator, list]) => join(asList(list), separator)),
+  title: ofText((text) =>
+    text.replace(WORD, (_, first: string, rest: string) => first.toUpperCase() + rest.toLowerCase()),
+  ),
   trimSpace: ofText((text) => text.trim()),
   safeUrl: ofText((text) => text),
   urlUnescape: ofText(urlUnescaped),
@@ -132,16 +146,18 @@ const OWN: Readonly<Record<string, TemplateFunction>> = {
   base64decode: ofText(base64Decoded),
   stringSlice: fn(0, MANY, (values) => values.map(asText)),
   list: fn(0, MANY, flat),
-  append: fn(1, MANY, ([list, ...values], { spend }) => {
-    spend(ITEM_UNITS * asList(list).length);
-    return [...asList(list), ...flat(values)];
+  append: fn(1, MANY, ([list, ...values], around) => {
+    around.spend(ITEM_UNITS * asList(list).length);
+    return [...asList(list), ...flat(values, around)];
   }),
-  dict: fn(0, MANY, (values) => dict(flat(values))),
+  dict: fn(0, MANY, (values, around) => dict(flat(values, around))),
   toJson: fn(1, 1, ([value = null], { spend }) => toJson(value, spend)),
-  now: fn(0, 0, (_, { nowMs }) => timeOf(nowMs)),
+  now: fn(0, 0, (_, { nowMs, localZone = 'UTC' }) => inZone(localZone, timeOf(nowMs))),
   since: fn(1, 1, ([time], { nowMs }) => durationOf(nowMs - asTime(time).atMs)),
   date: fn(2, 2, ([layout, time]) => formatTime(asText(layout), asTime(time).atMs, asTime(time).zone)),
-  tz: fn(2, 2, ([zone, time]) => inZone(asText(zone), asTime(time))),
+  tz: fn(2, 2, ([zone, time], { localZone = 'UTC' }) =>
+    inZone(zone === 'Local' ? localZone : asText(zone), asTime(time)),
+  ),
   humanizeDuration: fn(
     1,
     1,
@@ -149,16 +165,22 @@ const OWN: Readonly<Record<string, TemplateFunction>> = {
   ),
 };
 
+function callMethod(of: Value, name: string, argument: Value | undefined, localZone: string): Value | undefined {
+  if (isTime(of)) return name === 'Local' ? inZone(localZone, of) : callOn(TIME_METHODS, of, name, argument);
+  if (isDuration(of)) return callOn(DURATION_METHODS, of, name, argument);
+  if (isList(of)) return callOn(LIST_METHODS, of, name, argument);
+  return isMap(of) ? callOn(MAP_METHODS, of, name, argument) : undefined;
+}
+
+const sizeOf = (value: Value | undefined): number =>
+  isMap(value) ? value.size : isList(value) || typeof value === 'string' ? value.length : 0;
+
 export const ALERTMANAGER: Dialect = {
   functions: new Map([...[...FUNCTIONS].filter(([name]) => SHARED.split(' ').includes(name)), ...Object.entries(OWN)]),
   variables: {},
-  method(of, name, [argument], { spend }) {
-    if (isTime(of)) return callOn(TIME_METHODS, of, name, argument);
-    if (isDuration(of)) return callOn(DURATION_METHODS, of, name, argument);
-    if (isList(of)) {
-      spend(ITEM_UNITS * of.length);
-      return callOn(LIST_METHODS, of, name, argument);
-    }
-    return isMap(of) ? callOn(MAP_METHODS, of, name, argument) : undefined;
+  method(of, name, [argument], { spend, localZone = 'UTC' }) {
+    const result = callMethod(of, name, argument, localZone);
+    if (result !== undefined) spend(ITEM_UNITS * (sizeOf(of) + sizeOf(argument)));
+    return result;
   },
 };

@@ -3,10 +3,11 @@
 // Invariant: a template that fails costs only its own field. That gets its default, and the message says what has failed.
 import { VedetteError } from '../../errors.ts';
 import type { Millis } from '../../ids.ts';
+import { limits } from '../../limits.ts';
 import { parseTemplate, type Template } from '../../templates/parse.ts';
 import { renderTemplate } from '../../templates/render.ts';
-import type { Struct } from '../../templates/values.ts';
-import { defaultTemplates } from './default-templates.ts';
+import { type Struct, templateError } from '../../templates/values.ts';
+import { defaultTemplates, ZONE_TEMPLATE } from './default-templates.ts';
 import { ALERTMANAGER } from './dialect.ts';
 import type { Json } from './fields.ts';
 import { mapTexts } from './hidden-settings.ts';
@@ -20,6 +21,8 @@ export interface Filler {
   of(field: string, source: string): string;
   /** A sentence about the first template that has failed so far, or ''. */
   failure(): string;
+  /** The texts so far that people see beside the main one. */
+  headings(): string;
 }
 
 export interface Filling {
@@ -31,15 +34,28 @@ export interface Filling {
   readonly nowMs: Millis;
 }
 
+const HEADINGS = ['title', 'pretext', 'message_text', 'content', 'fields'];
+
 export function createFiller({ settings, data, templates = defaultTemplates(), isPlain, nowMs }: Filling): Filler {
-  const surroundings = { nowMs, query: () => [], spend() {} };
+  const [zone] = templates.get(ZONE_TEMPLATE) ?? [];
+  const free = { nowMs, localZone: typeof zone === 'string' ? zone : 'UTC', query: () => [], spend() {} };
+  let units = 0;
+  let headings = '';
   let failure = isPlain ? 'The service has refused the text of the templates.' : '';
+
+  function spend(more: number): void {
+    units += more;
+    if (units > limits.alerts.routes.messageUnitsMax) throw templateError('the templates take too long together');
+  }
 
   function fill(field: string, source: string, known: ReadonlyMap<string, Template>, isHtml = false): string | null {
     try {
       const defined = new Map(known);
       const template = parseTemplate(source, ALERTMANAGER, defined);
-      return renderTemplate(template, data, surroundings, { dialect: ALERTMANAGER, defined, isHtml });
+      const surroundings = known === defaultTemplates() ? free : { ...free, spend };
+      const text = renderTemplate(template, data, surroundings, { dialect: ALERTMANAGER, defined, isHtml });
+      if (HEADINGS.includes(field)) headings += text;
+      return text;
     } catch (error) {
       if (!(error instanceof VedetteError)) throw error;
       failure ||= `The template of ${field} has failed: ${error.message}.`;
@@ -58,5 +74,6 @@ export function createFiller({ settings, data, templates = defaultTemplates(), i
     nested: (field) => (isPlain ? undefined : mapTexts(settings[field], field, (text) => of(field, text))),
     of,
     failure: () => failure,
+    headings: () => headings,
   };
 }

@@ -1,4 +1,5 @@
 // Go's times and durations, as the templates of messages use them (https://pkg.go.dev/time).
+import { cached } from '../../cached.ts';
 import type { Millis } from '../../ids.ts';
 import { asNumber, asText } from '../../templates/functions.ts';
 import { isStruct, type Struct, templateError, typeName, type Value } from '../../templates/values.ts';
@@ -46,15 +47,22 @@ function offsetText(offset: Millis, form: string): string {
   return `${offset < 0 ? '-' : '+'}${padded(Math.floor(minutes / 60), 2)}${rest}`;
 }
 
-/** JavaScript knows only the abbreviations that are usual in a language. Other zones get their offset. */
-function zoneName(zone: string, at: Millis): string {
-  if (zone === 'UTC') return zone;
-  const names = ['en-US', 'en-GB'].map((language) =>
-    new Intl.DateTimeFormat(language, { timeZone: zone, timeZoneName: 'short' }).format(at).split(' ').at(-1),
-  );
-  return (
-    names.find((name) => /^[A-Z]+$/.test(name ?? '')) ?? offsetText(offsetAt(zone, at), '-0700').replace(/00$/, '')
-  );
+/** JavaScript knows only the abbreviations that are usual in a language. These are usual in none, and go by the zone's long name. */
+const ABBREVIATIONS: Readonly<Record<string, string>> = { China: 'CST', Taipei: 'CST', Korean: 'KST', Moscow: 'MSK' };
+const LANGUAGES = ['en-US', 'en-GB', 'en-IN', 'en-AU', 'en-ZA', 'en-HK', 'ja', 'id'];
+const zoneNames = new Map<string, string>();
+
+/** A zone without an abbreviation gets its offset. */
+function zoneName(timeZone: string, at: Millis): string {
+  if (timeZone === 'UTC') return timeZone;
+  const offset = offsetAt(timeZone, at);
+  const wordsIn = (language: string, timeZoneName: 'short' | 'long'): string[] =>
+    new Intl.DateTimeFormat(language, { timeZone, timeZoneName }).format(at).split(' ');
+  return cached(zoneNames, `${timeZone.toLowerCase()} ${offset}`, () => {
+    const names = LANGUAGES.map((language) => wordsIn(language, 'short').at(-1) ?? '');
+    const known = ABBREVIATIONS[wordsIn('en-US', 'long')[1] ?? ''] ?? names.find((name) => /^[A-Z]+$/.test(name));
+    return known ?? offsetText(offset, '-0700').replace(/00$/, '');
+  });
 }
 
 const LAYOUT =
@@ -125,8 +133,6 @@ export const TIME_METHODS: Methods<Time> = {
   UnixMilli: ({ atMs }) => BigInt(Math.floor(atMs)),
   UnixNano: ({ atMs }) => BigInt(Math.floor(atMs)) * 1_000_000n,
   UTC: ({ atMs }) => timeOf(atMs),
-  // Any broker may send the message, so none of their zones counts.
-  Local: ({ atMs }) => timeOf(atMs),
   String: ({ text = '' }) => text,
   Year: part('2006'),
   Month: part('January'),

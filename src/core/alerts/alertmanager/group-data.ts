@@ -1,13 +1,16 @@
 // The data of a message about a group. A webhook gets it as JSON, and templates as `.`.
 import type { Millis } from '../../ids.ts';
-import { mapOf, type Struct, type Value } from '../../templates/values.ts';
+import type { Struct, Value } from '../../templates/values.ts';
 import { isFromPrometheus } from '../alert-log.ts';
 import { managerAnnotations, pageOf } from '../messages/facts.ts';
 import { heldDetail } from '../messages/held.ts';
+import { alike, TAG } from '../messages/markup.ts';
 import type { NotifiedAlert } from '../notification.ts';
 import type { Receiver } from '../receiver.ts';
 import type { Labels } from '../selection.ts';
+import { labelMapOf } from './dialect.ts';
 import { formatTime, RFC_3339, timeOf, ZERO_TIME } from './go-time.ts';
+import { mapTexts } from './hidden-settings.ts';
 import type { Integration } from './integration.ts';
 import { cleaned, commonOf, compareLabels, fingerprintOf, managerLabels } from './labels.ts';
 import { groupAt, type GroupName, routesTo } from './routed.ts';
@@ -36,16 +39,23 @@ export interface GroupData {
   readonly truncatedAlerts: number;
 }
 
-function groupAlert(receiver: Receiver, alert: NotifiedAlert): GroupAlert {
+/** Built-in alerts quote plugins and logs, which must call nobody in a chat. The markup in a user's own annotations stays. */
+type Escape = ((plain: string) => string) | undefined;
+
+/** Labels also choose channels and make links, so only their tags are broken. */
+const shownLabels = (labels: Labels, alert: NotifiedAlert | undefined, escape: Escape): Labels =>
+  escape && alert && !isFromPrometheus(alert) ? (mapTexts(labels, '', (text) => alike(text, TAG)) as Labels) : labels;
+
+function groupAlert(receiver: Receiver, alert: NotifiedAlert, escape: Escape): GroupAlert {
   const { firedMs, endedMs } = alert;
   const labels = cleaned(managerLabels({ ...alert, severityLabel: alert.severity }));
   // A template that lists the annotations would show those that vedette adds.
   const isAsWritten = isFromPrometheus(alert) && !alert.logLines;
-  const annotations = isAsWritten ? { ...heldDetail([alert]), ...alert.annotations } : managerAnnotations(alert);
+  const added = isAsWritten ? heldDetail([alert]) : managerAnnotations(alert);
   return {
     status: endedMs === null ? 'firing' : 'resolved',
-    labels,
-    annotations,
+    labels: shownLabels(labels, alert, escape),
+    annotations: { ...(mapTexts(added, '', escape ?? String) as Labels), ...alert.annotations },
     startsAt: firedMs,
     endsAt: endedMs === null ? ZERO_TIME : Math.max(firedMs, endedMs),
     generatorURL: pageOf(receiver, alert),
@@ -54,9 +64,14 @@ function groupAlert(receiver: Receiver, alert: NotifiedAlert): GroupAlert {
 }
 
 /** The first `count` alerts. The last of them also names what the rest hold back, which no other message would name. */
-function listedAlerts(receiver: Receiver, notified: readonly NotifiedAlert[], count: number): GroupAlert[] {
+function listedAlerts(
+  receiver: Receiver,
+  notified: readonly NotifiedAlert[],
+  count: number,
+  escape: Escape,
+): GroupAlert[] {
   const all = notified
-    .map((alert) => ({ alert, listed: groupAlert(receiver, alert) }))
+    .map((alert) => ({ alert, listed: groupAlert(receiver, alert, escape) }))
     .sort((a, b) => compareLabels(a.listed.labels, b.listed.labels));
   const held = all.length > count ? heldDetail(all.slice(count - 1).map(({ alert }) => alert)) : {};
   return all
@@ -77,15 +92,20 @@ function groupOf({ routed }: Receiver, { receiver }: Integration, alert: Notifie
   return { ...groupAt(route, cleaned(managerLabels(alert))), key };
 }
 
-export function groupData(receiver: Receiver, integration: Integration, notified: readonly NotifiedAlert[]): GroupData {
+export function groupData(
+  receiver: Receiver,
+  integration: Integration,
+  notified: readonly NotifiedAlert[],
+  escape?: Escape,
+): GroupData {
   const group = groupOf(receiver, integration, notified[0]);
-  const alerts = listedAlerts(receiver, notified, Number(integration['max_alerts']) || notified.length);
+  const alerts = listedAlerts(receiver, notified, Number(integration['max_alerts']) || notified.length, escape);
   return {
     // Alertmanager escapes the name for a regular expression.
     receiver: integration.receiver.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&'),
     status: alerts.some(({ status }) => status === 'firing') ? 'firing' : 'resolved',
     alerts,
-    groupLabels: group.labels,
+    groupLabels: shownLabels(group.labels, notified[0], escape),
     commonLabels: commonOf(alerts.map(({ labels }) => labels)),
     commonAnnotations: commonOf(alerts.map(({ annotations }) => annotations)),
     externalURL: receiver.dashboard,
@@ -113,17 +133,17 @@ export const templateData = (data: GroupData, ownText: string): Struct =>
     Alerts: data.alerts.map((alert) =>
       struct({
         Status: alert.status,
-        Labels: mapOf(alert.labels),
-        Annotations: mapOf(alert.annotations),
+        Labels: labelMapOf(alert.labels),
+        Annotations: labelMapOf(alert.annotations),
         StartsAt: timeOf(alert.startsAt),
         EndsAt: timeOf(alert.endsAt),
         GeneratorURL: alert.generatorURL,
         Fingerprint: alert.fingerprint,
       }),
     ),
-    GroupLabels: mapOf(data.groupLabels),
-    CommonLabels: mapOf(data.commonLabels),
-    CommonAnnotations: mapOf(data.commonAnnotations),
+    GroupLabels: labelMapOf(data.groupLabels),
+    CommonLabels: labelMapOf(data.commonLabels),
+    CommonAnnotations: labelMapOf(data.commonAnnotations),
     ExternalURL: data.externalURL,
     VedetteText: ownText,
   });

@@ -9,6 +9,7 @@
 //   2. An alert that has ended untold is sent as firing, and its end follows in the next message. It may be an event, such as the failure
 //      of a job. Only the alerts of Prometheus's rules are dropped, as in Alertmanager.
 //   3. A muted route sends nothing. Afterwards it sends what is due, but not the alerts that fired and ended while it was muted.
+//   4. A group that is refused is sent again at each interval. A mail is not, because some of its recipients may have it.
 import { cached } from '../../cached.ts';
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
@@ -43,6 +44,9 @@ function groupsOf({ name, receiver, dispatch }: Addressee, due: readonly Due[], 
   const groups = new Map<string, Group>();
   const lanesOf = (alert: AgreedAlert): [string, TreeRoute][] =>
     routesTo(routed, integration.receiver, alert).map((route, at) => [at === 0 ? name : `${name}/${at + 1}`, route]);
+  const hasReached = ({ notified, deliveries }: AgreedAlert, lane: string): boolean =>
+    notified.includes(lane) &&
+    (integration.type === 'email' || !deliveries.some((last) => last.receiver === lane && last.refusedVersion > 0));
   // Two routes with the same matchers have one group, as in Alertmanager's log of messages.
   const add = (route: TreeRoute, member: Member): void => {
     const group = groupAt(route, routed.labelsOf(member.alert));
@@ -53,7 +57,7 @@ function groupsOf({ name, receiver, dispatch }: Addressee, due: readonly Due[], 
     const isNew = ['fired', 'escalation', 'update'].includes(occasions.get(alert) ?? '');
     if (!isNew && !(alert.notified.includes(name) && alert.to.includes(name))) continue;
     for (const [lane, route] of lanesOf(alert)) {
-      const isNews = lane === name ? isNew : !alert.notified.includes(lane);
+      const isNews = (lane === name && isNew) || !hasReached(alert, lane);
       add(route, { alert, lane, occasion: isNews ? 'fired' : 'reminder' });
     }
   }
@@ -62,7 +66,7 @@ function groupsOf({ name, receiver, dispatch }: Addressee, due: readonly Due[], 
     if (awaiting.includes(name) ? !occasions.has(alert) : !awaiting.some((lane) => lane.startsWith(`${name}/`)))
       continue;
     const lanes = lanesOf(alert);
-    const isOwed = !isFromPrometheus(alert) && !lanes.some(([lane]) => alert.notified.includes(lane));
+    const isOwed = !isFromPrometheus(alert) && !lanes.some(([lane]) => hasReached(alert, lane));
     const open = lanes.filter(
       ([, route]) => isOwed && !(isMuted(route, raisedAt(alert)) && isMuted(route, alert.sinceMs)),
     );
@@ -121,7 +125,8 @@ function batchOf({ name, receiver, dispatch }: Addressee, group: Group, now: Mil
   const fired = changed.filter(({ occasion }) => occasion === 'fired');
   if (now < repeatAt && owed.length === 0 && ![...fired, ...usual].some(isNews)) return quietly(changed);
   const shown = [...new Map([...usual, ...owed].map((member) => [member.alert, member])).values()];
-  return { key, isReady: true, group: { key, labels }, shown, settled: members, atMs: now };
+  const retry = receiver.alertmanager?.type !== 'email' && { retryMs: route.groupIntervalMs };
+  return { key, isReady: true, group: { key, labels }, shown, settled: members, atMs: now, ...retry };
 }
 
 /** @param due what `dispatch.dueFor` has returned for `endedSince`. */

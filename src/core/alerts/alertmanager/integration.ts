@@ -8,8 +8,8 @@ import type { ReceiverKind } from '../receivers/all.ts';
 import { checkFields, inside } from '../fields.ts';
 import { countIn, fieldsIn, flagIn, itemsIn, type Json, mapIn, pairsIn, textIn, within } from './fields.ts';
 
-/** A `text` is a template, and `texts` are templates by name. An array is a list of such items. */
-type Shape = 'text' | 'texts' | 'flag' | 'count' | Shapes | readonly ['text' | Shapes];
+/** A `text` is a template, and `texts` are templates by name, which a `tree` may nest. An array is a list of such items. */
+type Shape = 'text' | 'texts' | 'tree' | 'flag' | 'count' | Shapes | readonly ['text' | Shapes];
 interface Shapes {
   readonly [field: string]: Shape;
 }
@@ -49,7 +49,7 @@ export const TYPES = {
     sendsResolved: true,
     settings: {
       ...texts('description client client_url severity source class component group'),
-      details: 'texts',
+      details: 'tree',
       links: [texts('href text')],
       images: [texts('src alt href')],
       // The key is a `service_key`.
@@ -68,11 +68,21 @@ export interface Integration extends Json {
 
 export const takesTemplates = ({ type }: Integration): boolean => Object.values(TYPES[type].settings).includes('text');
 
+const TREE_DEPTH_MAX = 10;
+
+function treeOf(value: unknown, field: string, depth = 0): unknown {
+  if (typeof value !== 'object' || value === null) return textIn({ value }, 'value');
+  if (depth === TREE_DEPTH_MAX) throw invalidArgument(field, `${field} may have at most ${TREE_DEPTH_MAX} levels`);
+  if (Array.isArray(value)) return value.map((item) => treeOf(item, field, depth + 1));
+  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, treeOf(item, field, depth + 1)]));
+}
+
 function settingIn(json: Json, field: string, shape: Shape): unknown {
   if (shape === 'text') return textIn(json, field);
   if (shape === 'flag') return flagIn(json, field, false);
   if (shape === 'count') return countIn(json, field);
   if (shape === 'texts') return Object.fromEntries(pairsIn(json, field));
+  if (shape === 'tree') return treeOf(mapIn(json, field), field);
   const objectOf = (written: unknown, shapes: Shapes): Json =>
     settingsIn(fieldsIn(written, Object.keys(shapes), `item of ${field}`), shapes);
   if (!Array.isArray(shape)) return within(field, () => objectOf(json[field], shape as Shapes));

@@ -4,13 +4,17 @@ import { promqlLabel } from '../../prometheus/names.ts';
 import { alertLabels, isFromPrometheus } from '../alert-log.ts';
 import type { Labels, Selectable } from '../selection.ts';
 
-type Labelled = Pick<Selectable, 'rule' | 'subject' | 'labels'> & { readonly severityLabel?: string | undefined };
+type Labelled = Pick<Selectable, 'rule' | 'subject' | 'labels'> & {
+  readonly severityLabel?: string | undefined;
+  readonly externalLabels?: Labels;
+};
 
 /** The labels that an Alertmanager gets. Before version 0.27, it refuses names with dots. */
 export function managerLabels(alert: Labelled): Labels {
   const { severityLabel } = alert;
   const labels = Object.entries(alertLabels(alert)).map(([name, text]) => [promqlLabel(name), text] as const);
   return {
+    ...alert.externalLabels,
     ...(severityLabel !== undefined && !isFromPrometheus(alert) && { severity: severityLabel }),
     ...Object.fromEntries(labels),
   };

@@ -14,10 +14,12 @@ import { type Json, textIn } from './fields.ts';
 import { createFiller, type Filler, type Filling } from './filler.ts';
 import { groupData, templateData, webhookJson } from './group-data.ts';
 import type { Integration, IntegrationType } from './integration.ts';
+import { unsaidIn } from './unsaid.ts';
 
 interface Message {
   readonly receiver: Receiver;
   readonly settings: Integration;
+  readonly alerts: readonly NotifiedAlert[];
   readonly fill: Filler;
   /** Fills in a setting that has a default template of its name. */
   readonly usual: (field: string) => string;
@@ -45,10 +47,12 @@ function withFailure(fill: Filler, text: string, escape = (plain: string) => pla
   return fill.failure() === '' ? text : `${text}\n\n(${escape(oneLine(fill.failure()))})`.trimStart();
 }
 
-/** The lines about held alerts that a text lacks. Those alerts count as told, so no template may leave them out. */
-function heldAfter(text: string, { held, ownText }: Message, escape = (plain: string) => plain): string {
-  const isSaid = held === '' || text.includes(held) || (ownText !== '' && text.includes(ownText));
-  return isSaid ? '' : `\n\n${escape(held)}`;
+/** The lines that a text lacks about held and built-in alerts. Those count as told, so no template may leave them out. */
+function heldAfter(text: string, { held, ownText, fill, alerts }: Message, escape = (plain: string) => plain): string {
+  if (ownText !== '' && text.includes(ownText)) return '';
+  const hasHeld = text.includes(held) || text.includes(escape(held));
+  const lines = [unsaidIn(`${fill.headings()} ${text}`, alerts), hasHeld ? '' : held].filter(Boolean);
+  return lines.length === 0 ? '' : `\n\n${escape(lines.join('\n'))}`;
 }
 
 const withHeld = (text: string, message: Message, escape?: (plain: string) => string): string =>
@@ -125,10 +129,11 @@ function msteams(message: Message): Json {
 function msteamsv2(message: Message): Json {
   const { fill, usual, isFiring } = message;
   const heading = { weight: 'Bolder', size: 'Medium', style: 'heading', color: isFiring ? 'Attention' : 'Good' };
-  return cardMessage('1.2', [
+  const body = [
     { type: 'TextBlock', text: usual('title'), wrap: true, ...heading },
     { type: 'TextBlock', text: withFailure(fill, withHeld(usual('text'), message, card.escape)), wrap: true },
-  ]);
+  ];
+  return cardMessage('1.2', body, { msteams: { width: 'full' } });
 }
 
 function telegram(message: Message): Json {
@@ -218,20 +223,27 @@ const BODIES: Readonly<Record<Exclude<IntegrationType, 'webhook' | 'email'>, (me
   pagerduty,
 };
 
-interface Request extends Pick<Message, 'receiver' | 'settings' | 'ownText'>, Pick<Filling, 'isPlain' | 'nowMs'> {
-  readonly alerts: readonly NotifiedAlert[];
+/** The filler itself escapes for HTML. */
+function escapeFor(settings: Integration): ((plain: string) => string) | undefined {
+  const { type } = settings;
+  const mode = textIn(settings, 'parse_mode');
+  if (type === 'telegram') return mode.startsWith('Markdown') ? TELEGRAM_ESCAPES[mode] : undefined;
+  if (type === 'slack') return (plain) => slackMarkup.withCode?.(slackMarkup.escape(plain)) ?? '';
+  return type === 'discord' || type.startsWith('msteams') ? card.escape : undefined;
 }
+
+type Request = Pick<Message, 'receiver' | 'settings' | 'alerts' | 'ownText'> & Pick<Filling, 'isPlain' | 'nowMs'>;
 
 export function integrationPayload({ receiver, settings, alerts, ownText, isPlain, nowMs }: Request): Payload {
   const { type } = settings;
-  const data = groupData(receiver, settings, alerts);
+  const data = groupData(receiver, settings, alerts, escapeFor(settings));
   if (type === 'webhook') return { url: receiver.url, subject: '', body: JSON.stringify(webhookJson(data)) };
   const templates = receiver.routed?.tree.templates;
   const fill = createFiller({ settings, data: templateData(data, ownText), templates, isPlain, nowMs });
   const held = heldLines(alerts, HELD_LENGTH_MAX).join('\n');
   const isFiring = data.status === 'firing';
   const usual = (field: string): string => fill.text(field, calling(`${type}.default.${field.replace('_', '')}`));
-  const message = { receiver, settings, fill, usual, isFiring, groupKey: data.groupKey, ownText, held };
+  const message = { receiver, settings, alerts, fill, usual, isFiring, groupKey: data.groupKey, ownText, held };
   if (type === 'email') return email(message);
   const [address = ''] = type === 'telegram' ? receiver.url.split('?') : [receiver.url];
   return { url: address, subject: '', body: JSON.stringify(BODIES[type](message)) };

@@ -4,9 +4,11 @@
 import { didYouMean } from '../../did-you-mean.ts';
 import { invalidArgument } from '../../errors.ts';
 import { isObject } from '../../is-object.ts';
+import { limits } from '../../limits.ts';
 import { calledBy, parseTemplate, type Template } from '../../templates/parse.ts';
 import { orError } from '../fields.ts';
 import { inhibitionKind } from '../inhibitions/inhibition.ts';
+import { ZONE_TEMPLATE } from './default-templates.ts';
 import { ALERTMANAGER } from './dialect.ts';
 import { conditionsIn, fieldsIn, itemsIn, type Json, mapIn, textIn, textsIn, within } from './fields.ts';
 import {
@@ -21,7 +23,7 @@ import { INTERVAL_FIELDS, parseRouteTree, type RouteTree, type TreeRoute } from 
 export interface FilePorts extends ReadPorts {
   /** Returns the paths that a pattern with wildcards matches. */
   findFiles(pattern: string): readonly string[];
-  /** The time zone of this host. */
+  /** The time zone in which Alertmanager runs. */
   readonly localZone: string;
 }
 
@@ -99,15 +101,17 @@ function readInhibitions(content: Json): Json[] {
 }
 
 /** Returns the texts of the files that can be used. */
-function readTemplates(content: Json, { findFiles, readFile, lose }: FilePorts): string[] {
+function readTemplates(content: Json, { findFiles, readFile, lose, note }: FilePorts): string[] {
   const sources: string[] = [];
   for (const [at, pattern] of textsIn(content, 'templates').entries()) {
     const paths = findFiles(pattern);
     const hint = pattern.startsWith('/') ? '. If Alertmanager runs in a container, write the path on this host' : '';
-    if (paths.length === 0) lose(['templates', at], `no file on this host matches ${pattern}${hint}`);
+    if (paths.length === 0) note(['templates', at], `no file on this host matches ${pattern}${hint}`);
     for (const path of paths) {
       const failure = orError(() => {
         const source = readFile(path).replace(/\r\n?/g, '\n');
+        const { lengthMax } = limits.control.documents;
+        if (source.length > lengthMax) throw invalidArgument('templates', `it has more than ${lengthMax} characters`);
         parseTemplate(source, ALERTMANAGER, new Map());
         sources.push(source);
       });
@@ -141,6 +145,10 @@ function checkTemplates(value: unknown, path: Path, tree: RouteTree, lose: ReadP
   else if (OWN_PAGES.test(value)) lose(path, NO_PAGES);
 }
 
+const USES_ZONE = /\bLocal\b|[{(]-?\s*now\b/;
+const zoneText = ({ localZone }: FilePorts): string =>
+  `Local is taken as ${localZone}; the variable TZ names another zone`;
+
 /** Copies the routes or the time intervals without what a tree cannot have. */
 function kept(value: unknown, path: Path, ports: FilePorts): unknown {
   if (Array.isArray(value)) return value.map((item, at) => kept(item, [...path, at], ports));
@@ -151,7 +159,7 @@ function kept(value: unknown, path: Path, ports: FilePorts): unknown {
       return [];
     }
     if (field !== 'location' || item !== 'Local') return [[field, kept(item, [...path, field], ports)] as const];
-    ports.lose([...path, field], `Local is taken as ${ports.localZone}, the time zone of this host`);
+    ports.note([...path, field], zoneText(ports));
     return [[field, ports.localZone] as const];
   });
   return Object.fromEntries(fields);
@@ -173,6 +181,10 @@ export function readAlertmanagerFile(written: Json, ports: FilePorts): Alertmana
   const { names, integrations } = readReceivers(content, ports);
   const templates = readTemplates(content, ports);
   if (templates.some((source) => OWN_PAGES.test(source))) ports.lose(['templates'], NO_PAGES);
+  if (USES_ZONE.test(JSON.stringify([templates, content['receivers']]))) {
+    templates.unshift(`{{ define "${ZONE_TEMPLATE}" }}${ports.localZone}{{ end }}`);
+    ports.note(['receivers'], zoneText(ports));
+  }
   const parts = ['route', ...INTERVAL_FIELDS].filter((field) => (content[field] ?? null) !== null);
   const tree = parseRouteTree({
     ...Object.fromEntries(parts.map((field) => [field, kept(content[field], [field], ports)])),

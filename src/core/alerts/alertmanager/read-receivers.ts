@@ -19,6 +19,8 @@ export interface ReadPorts {
   readFile(path: string): string;
   /** Names a part of the file that is not kept. */
   lose(path: Path, text: string): void;
+  /** Names a difference that costs no message. */
+  note(path: Path, text: string): void;
 }
 
 /** A map of the file, which remembers the fields that were asked for. */
@@ -110,7 +112,9 @@ function overHttp(config: Config, address: string, key = ''): Json {
     proxy: ask(http, 'proxy_url'),
     ca: caOf(below(http, 'tls_config'), config),
   };
-  // A redirect is reported as a failure, and every server knows HTTP/1.1.
+  if (!flagIn(http.json, 'follow_redirects', true))
+    config.note([...http.path, 'follow_redirects'], '307 and 308 are still followed on the same host');
+  // Every server knows HTTP/1.1.
   loseUnasked(http, ['follow_redirects', 'enable_http2', 'proxy_from_environment'], config);
   for (const place of [login, authorization]) loseUnasked(place, [], config);
   return fields;

@@ -113,7 +113,7 @@ function parseRoute(
   written: unknown,
   parent: Inherited,
   intervals: Intervals,
-  count: (size: number) => void,
+  count: (regexSize: number, timesLength?: number) => void,
 ): TreeRoute {
   const json = fieldsIn(written, ROUTE_FIELDS, 'route');
   const conditions = conditionsIn(json);
@@ -124,10 +124,12 @@ function parseRoute(
     const hint = didYouMean(name, [...intervals.keys()], '');
     throw invalidArgument(field, `there is no time interval ${JSON.stringify(name)}${hint}`);
   }
-  const timesIn = (field: string): TimeInterval[] => textsIn(json, field).flatMap((name) => named(name, field));
+  const namesIn = (field: string): string[] => [...new Set(textsIn(json, field))];
+  const timesIn = (field: string): TimeInterval[] => namesIn(field).flatMap((name) => named(name, field));
+  for (const { text } of TIME_FIELDS.flatMap(timesIn)) count(0, text.length);
   const textOf = (times: readonly TimeInterval[]): string => times.map(({ text }) => text).join('; ');
   const wordsOf = (field: string, verb: string): string[] =>
-    textsIn(json, field).map((name) => `${verb} in ${name} (${textOf(named(name, field))})`);
+    namesIn(field).map((name) => `${verb} in ${name} (${textOf(named(name, field))})`);
   const own: Inherited = {
     receiver: textIn(json, 'receiver') || parent.receiver,
     groupBy: (json['group_by'] ?? null) === null ? parent.groupBy : textsIn(json, 'group_by'),
@@ -149,11 +151,15 @@ function parseRoute(
   };
 }
 
-function parseRoot(written: unknown, intervals: Intervals): TreeRoute {
+function parseRoot(written: unknown, intervals: Intervals, timesMax: number): TreeRoute {
   const { regexSizesMax } = limits.alerts.routes;
   let total = 0;
-  const root = parseRoute(written, DEFAULTS, intervals, (size) => {
+  let times = 0;
+  const root = parseRoute(written, DEFAULTS, intervals, (size, timesLength = 0) => {
     total += size;
+    times += timesLength;
+    if (times > timesMax)
+      throw invalidArgument('body', `the routes use more than ${timesMax} characters of time intervals; name fewer`);
     if (total > regexSizesMax)
       throw invalidArgument('body', tooLarge('the regular expressions of all routes need', total, regexSizesMax));
   });
@@ -167,7 +173,7 @@ function parseRoot(written: unknown, intervals: Intervals): TreeRoute {
 }
 
 /** @throws VedetteError INVALID_ARGUMENT whose field is a path with dots. */
-export function parseRouteTree(written: unknown): RouteTree {
+export function parseRouteTree(written: unknown, timesMax: number = limits.alerts.routes.timesLengthMax): RouteTree {
   const json = fieldsIn(written, ['route', ...INTERVAL_FIELDS, 'templates'], 'tree of routes');
   const { lengthMax } = limits.control.documents;
   const { length } = JSON.stringify(json);
@@ -180,7 +186,7 @@ export function parseRouteTree(written: unknown): RouteTree {
   const templates = new Map(defaultTemplates());
   for (const [at, source] of textsIn(json, 'templates').entries())
     within(`templates.${at}`, () => parseTemplate(source, ALERTMANAGER, templates));
-  return { written: json, root: within('route', () => parseRoot(json['route'], intervals)), templates };
+  return { written: json, root: within('route', () => parseRoot(json['route'], intervals, timesMax)), templates };
 }
 
 const withTemplates = (written: Json, change: (texts: unknown) => unknown): Json =>
@@ -191,7 +197,7 @@ export const routeTreeKind = documentKind({
   plural: 'routes',
   path: '/api/v1/alerts/routes',
   keepsVersion: true,
-  read: (_, stored) => parseRouteTree(stored),
+  read: (_, stored) => parseRouteTree(stored, Number.POSITIVE_INFINITY),
   parse(name, written): RouteTree {
     if (name === TREE_NAME) return parseRouteTree(written);
     throw invalidArgument(

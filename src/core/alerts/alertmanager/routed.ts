@@ -4,7 +4,6 @@
 import { remembered } from '../../cached.ts';
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
-import { isFromPrometheus } from '../alert-log.ts';
 import { sentLabels } from '../notification.ts';
 import type { Labels, Selectable } from '../selection.ts';
 import { cleaned, labelsText, managerLabels } from './labels.ts';
@@ -36,7 +35,7 @@ export function createRouted(tree: RouteTree, externalLabels: () => Labels | nul
   const known = new WeakMap<Labels, Known>();
 
   function find(alert: Selectable): Known {
-    const external = isFromPrometheus(alert) ? externalLabels() : null;
+    const external = externalLabels();
     const inputs = [alert.rule, alert.subject, alert.severity, alert.seriesLabels, external];
     const before = known.get(alert.labels);
     if (before?.inputs.every((input, at) => input === inputs[at])) return before;

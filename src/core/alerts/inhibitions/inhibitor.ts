@@ -48,6 +48,8 @@ export interface InhibitorState {
   readonly alerts: Pick<AlertLog, 'active' | 'past'>;
   readonly rules: ReadonlyMap<string, Rule>;
   readonly inhibitions?: ReadonlyMap<string, Inhibition>;
+  /** For `inhibit_rules`. */
+  readonly externalLabels?: AgreedAlert['labels'] | null | undefined;
   readonly now: Millis;
 }
 
@@ -166,7 +168,7 @@ export function createInhibitor(
   hasReceiver: (alert: Timed) => boolean,
 ): Inhibitor {
   const { alerts, rules, now } = state;
-  const wholeTable = tableOf(state.inhibitions ?? NO_INHIBITIONS, rules);
+  const wholeTable = tableOf(state.inhibitions ?? NO_INHIBITIONS, rules, state.externalLabels ?? undefined);
   const table = withoutIdleSources(wholeTable);
   const { isNamed, isRelapse, outageOf } = outagesIn(alerts.past, rules, now);
   const ageOf = ({ sinceMs }: AgreedAlert): Millis => Math.abs(now - sinceMs);

@@ -7,7 +7,7 @@ import { isFromInhibitRules } from '../alertmanager/inhibit-rules.ts';
 import { labelsOfAlert } from '../alertmanager/routed.ts';
 import { parseMatchers } from '../matchers.ts';
 import type { Rule } from '../rule.ts';
-import { selectAlerts, valuesOf } from '../selection.ts';
+import { type Labels, selectAlerts, valuesOf } from '../selection.ts';
 import type { Timed } from '../stand-ins.ts';
 import { BUILT_IN_ROWS, type Row } from './built-in.ts';
 import type { Inhibition } from './inhibition.ts';
@@ -21,36 +21,50 @@ interface Key {
 
 export type Table = (alert: Timed) => Readonly<Record<SideName, readonly Key[]> & { rule: Rule | undefined }>;
 
-/** Sees only the labels that Alertmanager would get. So a rule of Prometheus without a severity has none. */
-const exactly = (matchers: readonly string[]) => (alert: Timed) =>
-  parseMatchers(matchers).every(({ label, matches }) => matches(labelOf(labelsOfAlert(alert), label) ?? ''));
-
 /** As in Alertmanager, an alert that fits both sides is not held by another one that does. */
-function rowOf([name, { source, target, equal }]: readonly [string, Inhibition]): Row {
+function rowOf([name, { source, target, equal }]: readonly [string, Inhibition], external: Labels): Row {
   const isFromFile = isFromInhibitRules(name);
+  // The file sees only the labels that Alertmanager would get. So a rule of Prometheus without a severity has none.
+  const sentValue = (alert: Timed, label: string) =>
+    labelOf(labelsOfAlert(alert), label) ?? labelOf(external, label) ?? '';
+  const exactly = (matchers: readonly string[]) => (alert: Timed) =>
+    parseMatchers(matchers).every(({ label, matches }) => matches(sentValue(alert, label)));
+  // The file was written for other alerts. A built-in one that fits by chance would hide what Alertmanager has sent.
+  const isMeant = (rule: Rule | undefined): boolean =>
+    !isFromFile || !rule?.isBuiltIn || source.some((matcher) => matcher.includes(rule.name));
   // Like a silence, the row must cover every series of an alert to hide it.
   const isSource = isFromFile ? exactly(source) : selectAlerts([], {}, source, 'some');
   const isTarget = isFromFile ? exactly(target) : selectAlerts([], {}, target, 'every');
   const valueOf = (alert: Timed, label: string) =>
-    isFromFile ? (labelOf(labelsOfAlert(alert), label) ?? '') : valuesOf(alert, label, false);
+    isFromFile ? sentValue(alert, label) : valuesOf(alert, label, false);
   const keysOf = (alert: Timed, kinds: readonly string[]) =>
     kinds.map((kind) => JSON.stringify([kind, ...equal.map((label) => valueOf(alert, label))]));
   return {
     ...(isFromFile && { isFromFile }),
-    source: (alert) => (isSource(alert) ? keysOf(alert, [isTarget(alert) ? 'both' : 'source']) : []),
+    source: (alert, rule) =>
+      isSource(alert) && isMeant(rule) ? keysOf(alert, [isTarget(alert) ? 'both' : 'source']) : [],
     target: (alert) => (isTarget(alert) ? keysOf(alert, isSource(alert) ? ['source'] : ['source', 'both']) : []),
   };
 }
 
-const tables = new WeakMap<object, WeakMap<object, Table>>();
+const tables = new WeakMap<object, WeakMap<object, WeakMap<object, Table>>>();
+const NO_LABELS: Labels = {};
 
 /** The table remembers the keys of each alert, because most alerts stay the same for many rounds. */
-export const tableOf = (inhibitions: ReadonlyMap<string, Inhibition>, rules: ReadonlyMap<string, Rule>): Table =>
+export const tableOf = (
+  inhibitions: ReadonlyMap<string, Inhibition>,
+  rules: ReadonlyMap<string, Rule>,
+  external = NO_LABELS,
+): Table =>
   cached(
-    cached(tables, inhibitions, () => new WeakMap()),
+    cached(
+      cached(tables, inhibitions, () => new WeakMap()),
+      external,
+      () => new WeakMap(),
+    ),
     rules,
     () => {
-      const rows = [...Object.values(BUILT_IN_ROWS), ...Array.from(inhibitions, rowOf)];
+      const rows = [...Object.values(BUILT_IN_ROWS), ...Array.from(inhibitions, (entry) => rowOf(entry, external))];
       const known = new WeakMap<Timed, ReturnType<Table>>();
       function describe(alert: Timed): ReturnType<Table> {
         const rule = rules.get(alert.rule);

@@ -84,9 +84,10 @@ export const logTextsOf = ({ logLines = [] }: NotifiedAlert): string[] =>
     return `${new Date(atMs).toISOString().slice(11, 19)} ${from}${text}`;
   });
 
-/** The annotations that an Alertmanager gets. */
+/** The annotations that an Alertmanager gets. A template may read only one of the usual ones, so each says what is broken. */
 export function managerAnnotations(alert: NotifiedAlert): NotifiedAlert['annotations'] {
   const { text, why, annotations } = alert;
+  const description = [text, alert.cause ? causeText(alert) : '', why].filter(Boolean).join('\n');
   return {
     ...(changesOf(alert) !== '' && { changes: changesOf(alert) }),
     ...(alert.cause && { cause: alert.cause.text }),
@@ -94,7 +95,7 @@ export function managerAnnotations(alert: NotifiedAlert): NotifiedAlert['annotat
     ...(alert.logLines && { log_lines: logTextsOf(alert).join('\n') }),
     ...(Object.keys(annotations).length > 0 || isFromPrometheus(alert)
       ? annotations
-      : { summary: text, ...(why === '' ? {} : { description: why }) }),
+      : { summary: text, title: text, description, message: description }),
   };
 }
 

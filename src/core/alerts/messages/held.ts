@@ -18,7 +18,7 @@ const { foldedFrom, inhibitions } = limits.alerts;
 const TEXT_LENGTH_MAX = 150;
 
 /** As many items as fit into the length, and the number of the others. */
-function listText(items: readonly string[], separator: string, length: number): string {
+export function listText(items: readonly string[], separator: string, length: number): string {
   let used = 0;
   const listed = items.slice(0, inhibitions.listedMax).filter((item) => (used += item.length + 2) <= length);
   const more = items.length - listed.length;

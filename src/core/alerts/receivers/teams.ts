@@ -9,9 +9,9 @@ const RETIRED =
 /** A card of Teams also has functions, such as `{{DATE(…)}}`. */
 export const card: Markup = { ...markdown, escape: (text) => markdown.escape(text).replace(/\{(?=\{)/g, '{\u200b') };
 
-export function cardMessage(version: string, body: readonly object[]): Readonly<Record<string, unknown>> {
+export function cardMessage(version: string, body: readonly object[], more = {}): Readonly<Record<string, unknown>> {
   const $schema = 'http://adaptivecards.io/schemas/adaptive-card.json';
-  const content = { $schema, type: 'AdaptiveCard', version, body };
+  const content = { $schema, type: 'AdaptiveCard', version, body, ...more };
   return { type: 'message', attachments: [{ contentType: 'application/vnd.microsoft.card.adaptive', content }] };
 }
 

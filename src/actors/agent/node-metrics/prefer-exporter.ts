@@ -1,0 +1,57 @@
+// --prefer-exporter: finds out whether the agent scrapes a node_exporter of its own machine. An agent in a container sees less than that one.
+//
+// Containers have their own names, and clones boot in the same second. So the kernel's count of new processes must agree, too.
+import { remembered } from '../../../core/cached.ts';
+import { AGENT_INFO, BOOT_SLACK_SECONDS } from '../../../core/host-figures/derived.ts';
+import { parseStat } from '../../../core/linux-proc.ts';
+import { readText } from '../host/files.ts';
+import type { ScrapedTarget } from '../scrape/running-target.ts';
+import type { NodeMetrics } from '../scrape/scraper.ts';
+
+const FIGURES = ['node_cpu_seconds_total', 'node_memory_MemTotal_bytes'];
+const NEEDED = ['node_boot_time_seconds', 'node_forks_total', ...FIGURES];
+const TELLING = new RegExp(`^(${NEEDED.join('|')}|${AGENT_INFO})[ {](.*)\\n`, 'gm');
+const LINE_MAX = 2_000;
+
+const keepsFigures = ({ rules, labels }: ScrapedTarget): boolean =>
+  FIGURES.every((name) => rules?.relabel(new Map(Object.entries({ ...labels, __name__: name }))) !== null);
+
+export function preferExporter(
+  hostId: string,
+  root = '',
+): { readonly nodeMetrics: NodeMetrics; readonly hasExporter: () => boolean } {
+  const found = new Set<string>();
+  const readStat = () => parseStat(readText(`${root}/proc/stat`));
+  const watch = remembered(
+    (target: ScrapedTarget): ScrapedTarget => ({
+      ...target,
+      async *read(pace, signal) {
+        const values = new Map<string, number>();
+        const before = readStat();
+        let rest = '';
+        let isOwn = false;
+        try {
+          for await (const piece of target.read(pace, signal)) {
+            const text = rest + piece;
+            for (const [, name = '', value] of text.matchAll(TELLING)) values.set(name, Number(value));
+            rest = text.slice(text.lastIndexOf('\n') + 1).slice(0, LINE_MAX);
+            yield piece;
+          }
+          // Brokers derive no figures from a page that names an agent.
+          if (before === null || values.has(AGENT_INFO) || values.size < NEEDED.length) return;
+          const [boot = 0, forks = 0] = NEEDED.map((name) => values.get(name));
+          const isBetween = before.processesCreated <= forks && forks <= (readStat() ?? before).processesCreated;
+          isOwn = isBetween && keepsFigures(target) && Math.abs(boot - before.bootSeconds) <= BOOT_SLACK_SECONDS;
+        } finally {
+          found[isOwn ? 'add' : 'delete'](target.key);
+        }
+      },
+    }),
+  );
+  function beside(targets: readonly ScrapedTarget[]): ScrapedTarget[] {
+    for (const key of found) if (!targets.some((target) => target.key === key)) found.delete(key);
+    // Brokers derive no figures for the agent's own host.
+    return targets.map((target) => (target.labels['instance'] === hostId ? target : watch(target)));
+  }
+  return { nodeMetrics: { read: undefined, beside }, hasExporter: () => found.size > 0 };
+}
