@@ -91,6 +91,18 @@ test('a leader that keeps stalling hands its groups over, and gets none back whi
   assert.is(cluster.broker(first).shards.get(0)?.raft.status.term, term);
 });
 
+test('a stalling leader hands over to another broker if the disk of its first choice hangs', async () => {
+  const { cluster, first } = await withReceiver(3);
+  await cluster.advance(3_000);
+  const bad = cluster.broker(first).view.status().leader as BrokerId;
+  const [hung, healthy] = cluster.ids.filter((id) => id !== bad) as [BrokerId, BrokerId];
+  cluster.diskFaults(hung).inject({ kind: 'hang' });
+  for (const stallMs of [150, 200, 260, 330]) await stall(cluster, bad, stallMs, 30, 3);
+  await stall(cluster, bad, 420, 30, 22);
+  assert.match(cluster.warnings.join('\n'), `hands control over to ${hung}`);
+  assert.is(cluster.broker(healthy).view.status().leader, healthy);
+});
+
 test('if all brokers keep stalling, no leader changes, even if one is silent for seconds', async () => {
   const { cluster, first } = await withReceiver(3);
   await cluster.advance(3_000);

@@ -1,6 +1,10 @@
 // A broker that keeps stalling hands its groups over to brokers that are fit. No election would replace it, because it is heard between
 // its stalls, and sends pulses during them. If no other broker is fit, it keeps them: a change of leaders would only add work.
-import { type BrokerId, groupNumber } from '../../core/ids.ts';
+//
+// Invariant: attempts that keep failing are followed by a rest. During an attempt, the group takes no proposals, and the leader of the
+// control group sends no messages.
+import { cached } from '../../core/cached.ts';
+import { type BrokerId, groupNumber, type Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
@@ -16,23 +20,33 @@ export interface StallingLeaderPorts {
   readonly warn: (message: string) => void;
 }
 
+const { attemptsMax, restMs } = limits.slowness;
+
 export function handOverWhenStalling({ self, raft, control, clock, warn }: StallingLeaderPorts): { stop(): void } {
   const transferring = new Set<RaftGroup>();
+  const failures = new Map<RaftGroup, { count: number; restsUntil: Millis }>();
 
   function handOver(group: RaftGroup): void {
+    const failed = cached(failures, group, () => ({ count: 0, restsUntil: 0 }));
+    if (clock.monotonic() < failed.restsUntil) return;
     const { voters } = group.status.configuration.configuration;
     const fit = voters.filter((voter) => raft.fitness.isFit(voter) && group.keepsUp(voter));
-    const to = fit[groupNumber(group.id) % fit.length];
+    // A broker whose disk hangs looks fit, so each attempt goes to the next one.
+    const to = fit[(groupNumber(group.id) + failed.count) % fit.length];
     if (to === undefined) return;
     warn(`${self} hands ${group.id} over to ${to}, because ${self} keeps stalling`);
     transferring.add(group);
-    const begin = () => group.transfer(to, () => transferring.delete(group));
+    function ended(error: Error | null): void {
+      transferring.delete(group);
+      if (error !== null && ++failed.count % attemptsMax === 0) failed.restsUntil = clock.monotonic() + restMs;
+    }
+    const begin = () => group.transfer(to, ended);
     if (group.id === 'control') control.work.finish(begin);
     else begin();
   }
 
   const timer = repeat(clock, limits.moving.everyMs, () => {
-    if (!raft.fitness.isStalling()) return;
+    if (!raft.fitness.isStalling()) return failures.clear();
     for (const group of raft.groups.values()) if (group.status.serving && !transferring.has(group)) handOver(group);
   });
   return { stop: () => timer.cancel() };

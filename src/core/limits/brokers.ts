@@ -112,6 +112,9 @@ export const slowness = {
   stallingShare: 0.6,
   /** A broker that has been stalling is given no group for this time. */
   unfitForMs: 30_000,
+  /** After this many failed attempts to hand a group over, a stalling broker keeps it for `restMs`. */
+  attemptsMax: 8,
+  restMs: 30_000,
 } as const;
 
 /** Links between brokers. */

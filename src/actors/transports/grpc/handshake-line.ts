@@ -34,7 +34,7 @@ export function spaceHandshakes(server: Server, isBroker: (ip: string) => boolea
     return sockets.shift();
   }
 
-  /** A busy event loop runs timers late, so the line is slower when the broker has more to do. But it keeps a least pace. */
+  /** A busy event loop runs timers late, so the line is slower when the broker has more to do. But it has a minimum pace. */
   function tickLater(): void {
     if (isTicking || allowed >= handshakeBurst) return;
     isTicking = true;
