@@ -10,6 +10,7 @@ import type { BrokerId } from '../../src/core/ids.ts';
 import type { vedette } from '../../src/core/proto.ts';
 import { hostRows } from '../support/rows.ts';
 import { allReady, answerOf, commit, startAgent } from '../support/scenes.ts';
+import { scrapedBroker } from '../support/scraped-broker.ts';
 
 const LOAD: SeriesDefinition = { metric: 'load', labels: {}, unit: '1', kind: 'gauge' };
 const world = createWorld({ brokers: 3, shards: 8, replicas: 1, seed: 1 });
@@ -31,6 +32,17 @@ test('shards return the hosts beyond a limit, and those that have an alert', asy
   }
   assert.equal(await hostsFor({ limit: 117, kept: ['h5', 'gone'] }), ['h118', 'h119', 'h5']);
   assert.equal(await hostsFor({ limit: 2, isBelow: true }), ['h0', 'h1']);
+});
+
+test('a host with an alert is still read when its value is normal, so a short recovery does not end the alert', async () => {
+  const { cluster, put, add, alerts } = await scrapedBroker();
+  const { page } = add('web-1', 'app', { load: 9 }, { everyMs: 1_000 });
+  await put('busy', { metric: 'load', fn: 'last', window: '10s', threshold: 5, for: '12s' });
+  const state = () => alerts().list().alerts[0]?.state;
+  await cluster.until('it fires', () => state() === 'firing', 30_000);
+  page['load'] = 1;
+  await cluster.until('it no longer fires', () => state() !== 'firing', 60_000);
+  assert.is(state(), 'recovering');
 });
 
 test('a list that is kept up by its changes equals a new one, also with an older broker and a missing shard', async () => {
