@@ -7,7 +7,7 @@ import { limits } from '../../src/core/limits.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 
-function isSlowAfter(pauses) {
+function isSlowAfter(pauses: number[]) {
   const slowness = new Slowness();
   let at = 0;
   for (const ms of pauses) slowness.paused(ms, (at += ms + 50));
@@ -24,7 +24,7 @@ test('an overloaded broker that is idle for a moment does not let a tenth of its
   const turns = new Turns({ clock, random: createRandom(1), paceMs: () => 8_000, wake() {} });
   const seats = Array.from({ length: 1_000 }, () => turns.join(() => {}));
   const admitted = () => seats.filter((seat) => seat.window(8) > 0);
-  function round(isStrained) {
+  function round(isStrained: boolean) {
     clock.advance(limits.pacing.checkEveryMs);
     for (const seat of admitted()) {
       seat.arrived();

@@ -15,7 +15,7 @@ import type { RaftGroup } from '../raft/raft-group.ts';
 export interface StallingLeaderPorts {
   readonly self: BrokerId;
   readonly raft: Pick<RaftGroups, 'groups' | 'fitness'>;
-  readonly control: Pick<ControlGroup, 'work'>;
+  readonly control: Pick<ControlGroup, 'work' | 'features'>;
   readonly clock: Clock;
   readonly warn: (message: string) => void;
 }
@@ -47,6 +47,8 @@ export function handOverWhenStalling({ self, raft, control, clock, warn }: Stall
 
   const timer = repeat(clock, limits.moving.everyMs, () => {
     if (!raft.fitness.isStalling()) return failures.clear();
+    // Earlier releases do not say when they are slow, so they would always look fit.
+    if (!control.features.has('release-0.5')) return;
     for (const group of raft.groups.values()) if (group.status.serving && !transferring.has(group)) handOver(group);
   });
   return { stop: () => timer.cancel() };
