@@ -13,6 +13,8 @@ export interface DockerMachine extends Commands, Pick<Sandbox, 'pid' | 'director
   readonly socket: string;
   /** Runs the client. @returns its stdout, without the last line break. @throws Error if it fails. */
   docker(...args: string[]): Promise<string>;
+  /** Ends the engine in good order, and resolves when it answers again. */
+  restart(): Promise<void>;
 }
 
 /** The only image. It has the commands of BusyBox, such as sh and httpd. */
@@ -48,8 +50,8 @@ END
 echo '{"deprecated-key-path": "/run/docker-key.json"}' >docker.json
 containerd --config containerd.toml &
 until [ -S /run/containerd/containerd.sock ]; do kill -0 $!; sleep 0.05; done
-exec "\${VEDETTE_DOCKERD:-dockerd}" --config-file docker.json --data-root "$PWD/docker" --containerd /run/containerd/containerd.sock \\
-  --host unix:///run/docker.sock --host "unix://$PWD/docker.sock" --group root --iptables=false --ip-masq=false --oom-score-adjust 0`;
+while "\${VEDETTE_DOCKERD:-dockerd}" --config-file docker.json --data-root "$PWD/docker" --containerd /run/containerd/containerd.sock \\
+  --host unix:///run/docker.sock --host "unix://$PWD/docker.sock" --group root --iptables=false --ip-masq=false --oom-score-adjust 0; do :; done`;
 
 /** The image has no libraries, so it needs the BusyBox of the package busybox-static. */
 const MAKE_IMAGE = `
@@ -81,5 +83,9 @@ export async function startDocker(): Promise<DockerMachine> {
   await sandbox.until('Docker answers', () => existsSync(socket) && commands.succeeds('docker version'));
   await sandbox.until('Docker has its image', () => commands.run(MAKE_IMAGE).then(() => true));
   const docker = async (...args: string[]) => (await commands.run(`docker ${args.map(quoted).join(' ')}`)).trimEnd();
-  return { ...commands, pid, directory, socket, docker, stop };
+  async function restart(): Promise<void> {
+    await commands.run('pid=$(cat /run/docker.pid); kill $pid; while [ -e /proc/$pid ]; do sleep 0.1; done');
+    await sandbox.until('Docker answers again', () => commands.succeeds('docker version'));
+  }
+  return { ...commands, pid, directory, socket, docker, restart, stop };
 }

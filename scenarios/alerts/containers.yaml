@@ -37,7 +37,13 @@ steps:
     metric: "container.memory.utilization{container.name=search}"
     value: 0.98
   - { at: 1s, fault: metric, target: "agent:host-2", metric: "container.engine.ok{container.runtime=docker}", value: 0 }
+  - at: 1s
+    fault: metric
+    target: "agent:host-1"
+    metric: "container.problem{container.name=mail,container.problem=lacking}"
+    value: 1
 expect:
+  - { alert-once: swarm-service-down }
   - { alert-once: container-failed }
   - { alert-once: container-restarting }
   - { alert-once: container-unhealthy }

@@ -230,7 +230,7 @@ export const hostMetrics = {
   'container.exit_code': gauge('', 0),
   /**
    * 1 while a container has a problem, and then 0 for five minutes. Labels: `container.name`, `container.problem` (`failed` `restarting`
-   * `unhealthy` `paused`), and if it has them, `container.project`, `container.ports` and `reason`.
+   * `unhealthy` `paused`, Swarm's `lacking`), and perhaps `container.project`, `container.ports`, `systemd.unit.name` and `reason`.
    */
   'container.problem': flag,
   /** 1 if Docker or Podman answers, or has been stopped on purpose. Label: `container.runtime` (`docker` `podman`). */

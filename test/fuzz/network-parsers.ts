@@ -10,6 +10,7 @@ import { findToken, hashOf, parseToken } from '../../src/actors/access/tokens.ts
 import { parseAggregate, parseTopK } from '../../src/actors/queries/aggregate-messages.ts';
 import { parseEvent, parseList } from '../../src/core/containers/docker-api.ts';
 import { lastLinesOf } from '../../src/core/containers/last-lines.ts';
+import { findLacking } from '../../src/core/containers/swarm.ts';
 import { describeContainer } from '../support/memory-engine.ts';
 import { checkConfig } from '../../src/actors/control/cluster-config.ts';
 import { idOf, parseBrowserMessage } from '../../src/actors/dashboard/browser-messages.ts';
@@ -578,6 +579,16 @@ export const networkParsers: readonly Parser[] = [
     'events of containers',
     [{ Action: 'die', Actor: { ID: inspected.Id, Attributes: { exitCode: '3' } } }],
     parseEvent,
+  ),
+  ofValues(
+    'nodes, services and tasks of Swarm',
+    [
+      [
+        { ID: 'a', Spec: { Name: 'web', Mode: { Replicated: { Replicas: 1 } } } },
+        { ServiceID: 'a', Slot: 1, DesiredState: 'ready', Status: { State: 'failed', Err: 'non-zero exit (1)' } },
+      ],
+    ],
+    (json) => findLacking(json, json, json, NOW),
   ),
   ofBytes('logs of containers', [containerLog], (log) => lastLinesOf(inspected, log)),
   ofBytes('Huffman codes', [Buffer.from('f1e3c2e5f23a6ba0ab90f4ff', 'hex')], decodeHuffman),

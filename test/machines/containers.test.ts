@@ -1,6 +1,6 @@
 // level: slow
 // watchdog: 600s
-// needs: dockerd podman busybox ip mmdebstrap systemd-nspawn
+// needs: compose dockerd podman busybox ip mmdebstrap systemd-nspawn
 // Containers crash and are stopped in a real Docker and a real Podman. The stories run at the same time, because they mostly wait.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -11,6 +11,7 @@ import { watchEngines } from '../../src/actors/agent/containers/containers.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
 import { askEngine } from '../../src/actors/transports/containers/docker-engine.ts';
 import type { Runtime } from '../../src/core/containers/container.ts';
+import { createLogParser } from '../../src/core/log-search/container-log.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRealClock } from '../../src/streams/real-clock.ts';
 import { until } from '../support/until.ts';
@@ -36,6 +37,7 @@ function watch(runtime: Runtime, socket: string) {
     boot: '',
     warn: () => {},
     findEngine: async (one) => (one === runtime ? askEngine(socket, machine.directory) : null),
+    runsUnit: () => false,
     startOf: () => 'on demand',
     fileOf: () => ({ load: () => '', save: () => {} }),
   });
@@ -86,7 +88,7 @@ async function tryEngine(runtime: Runtime, socket: string, client: Client): Prom
     'killed failed killed (exit code 137)',
     'loop restarting exit code 0',
     'sick unhealthy',
-    'temporary failed exit code 3',
+    `temporary failed exit code 3${runtime === 'podman' ? ', after a crash or a stop' : ''}`,
   ];
   const hasAll = () => wanted.every((one) => series('container.problem').includes(one));
   await until('all are told', hasAll, WAIT_MS).catch(() => {});
@@ -110,6 +112,23 @@ async function tryEngine(runtime: Runtime, socket: string, client: Client): Prom
   assert.equal(await linesOf('sick'), ['health check: no answer']);
   assert.ok(series('container.info').includes(`${IMAGE} before exited`));
   await client('rm', '--force', 'loop', 'sick');
+  for (const tty of ['--tty=false', '--tty=true']) {
+    const id = (await client('run', '--detach', tty, IMAGE, 'printf', '%040000d\\n', '7')).trim();
+    await client('wait', id);
+    const parser = createLogParser('');
+    const texts: string[] = [];
+    const log = await askEngine(socket, machine.directory).openLog(
+      id,
+      { fromMs: 0, toMs: 0, tail: 0 },
+      AbortSignal.timeout(WAIT_MS),
+    );
+    for await (const piece of log) texts.push(...parser.add(piece).map(({ text }) => text.trim()));
+    assert.equal(
+      texts.map((text) => text.replace(/0{99,}/g, ({ length }) => `(${length})`)),
+      ['(39999)7'],
+      tty,
+    );
+  }
 }
 
 async function tryInstalledAgent(): Promise<void> {
@@ -143,8 +162,62 @@ async function tryInstalledAgent(): Promise<void> {
   }
 }
 
+/** `db` is healthy only in version 1 before Compose gives up. */
+const stackOf = (version: number) => {
+  const common = { image: IMAGE, network_mode: 'none', command: ['sh', '-c', SERVICE], environment: { version } };
+  const healthcheck = { test: `[ ${version} = 1 -o -e /tmp/up ]`, interval: '3s', retries: 1 };
+  const web = { ...common, depends_on: { db: { condition: 'service_healthy' } } };
+  return JSON.stringify({
+    services: { db: { ...common, healthcheck }, web, debug: { ...common, profiles: ['debug'] } },
+  });
+};
+
+async function tryWhatShouldRun(): Promise<void> {
+  const { docker, run, restart, socket, stop } = await startDocker();
+  test.after(stop);
+  const { watcher, series } = watch('docker', socket);
+  await watcher.listContainers();
+  for (const name of ['reloaded', 'returns', 'retired']) await serve(docker, name, '--restart', 'unless-stopped');
+  await docker('kill', '--signal', 'HUP', 'reloaded');
+  await docker('stop', 'retired');
+  await until('the stop is known', () => series('container.info').includes(`${IMAGE} retired exited`), WAIT_MS);
+  await restart();
+
+  await docker('swarm', 'init', '--advertise-addr', '127.0.0.1');
+  const image = await docker('inspect', '--format={{.Id}}', IMAGE);
+  const service = (name: string, script: string, ...flags: string[]) =>
+    docker('service', 'create', '--detach', '--network=host', '--name', name, ...flags, image, 'sh', '-c', script);
+  await service('loop', 'sleep 3; exit 1');
+  await service('unmounted', SERVICE, '--mode=global', '--mount=type=bind,src=/missing,dst=/data');
+  await service('homeless', SERVICE, '--constraint=node.labels.disk==ssd');
+  await service('job', 'true', '--mode=replicated-job');
+  await service('off', SERVICE);
+  await service('undone', SERVICE, '--update-failure-action=rollback', '--update-order=start-first');
+  await service('updated', SERVICE);
+
+  const up = (version: number) =>
+    run(`${process.env['VEDETTE_COMPOSE']} --project-name shop --file - up --detach`, stackOf(version));
+  await up(1);
+  assert.match(await up(2).catch(String), 'dependency failed to start');
+  await docker('exec', 'shop-db-1', 'touch', '/tmp/up');
+  await docker('service', 'scale', '--detach', 'off=0');
+  await docker('service', 'update', '--detach', '--args=false', 'undone');
+  await docker('service', 'update', '--detach', '--force', 'updated');
+  const wanted = [
+    'homeless lacking no node is suitable',
+    'loop.1 restarting exit code 1',
+    'reloaded failed it has not returned after a restart of its engine or host',
+    'shop-web-1 failed shop it was created, but not started',
+    'unmounted lacking a mount is missing or invalid',
+  ];
+  const told = () => series('container.problem').filter((one) => one !== 'shop-db-1 unhealthy shop');
+  await until('all are told', () => wanted.every((one) => told().includes(one)), 120_000).catch(() => {});
+  assert.equal(told(), wanted);
+}
+
 const podman = await startPodman(machine);
 const stories = {
+  'what Swarm, Compose and a restart of Docker leave down is told, and updates are not': tryWhatShouldRun(),
   'an agent installed under real systemd reports a crashed container': tryInstalledAgent(),
   'crashes in Docker are told, and stops and jobs are not': tryEngine('docker', machine.socket, machine.docker),
   'crashes in Podman are told, and stops and jobs are not': tryEngine('podman', podman.socket, podman.podman),

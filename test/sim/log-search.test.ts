@@ -48,9 +48,9 @@ function createLogs({ clock }: World, allowed: readonly string[]) {
     log(unit: string, MESSAGE: string, more: Record<string, string> = {}): void {
       entries.unshift({ MESSAGE, _SYSTEMD_UNIT: unit, __REALTIME_TIMESTAMP: String(clock.now() * 1000), ...more });
     },
-    print(stream: 1 | 2, line: string): void {
-      const text = Buffer.from(`${new Date(clock.now()).toISOString()} ${line}\n`);
-      frames.push(Buffer.concat([Buffer.from([stream, 0, 0, 0, 0, 0, 0, text.length]), text]));
+    print(stream: 1 | 2, line: string, end = '\n'): void {
+      const text = Buffer.from(`${new Date(clock.now()).toISOString()} ${line}${end}`);
+      frames.push(Buffer.concat([Buffer.from([stream, 0, 0, 0, 0, 0, text.length >> 8, text.length]), text]));
     },
   };
   const ports: LogPorts = {
@@ -310,6 +310,34 @@ test('patterns count each new line once, from 0', async () => {
   assert.match(await refused({ a: '(' }), /^"a": .*missing closing \)/);
   assert.match(await refused({ a: { pattern: 'x', unit: 'ssh' } }), 'Add --logs ssh');
   assert.match(await refused({ a: { patern: 'x' } }), 'is not one of pattern');
+});
+
+test('a long line is searched and counted as its program wrote it, and shown around the text', async () => {
+  const cluster = await started();
+  const web = startHost(cluster, 'web-1');
+  const counter = countPatterns(
+    { ...web.ports, warn: assert.unreachable },
+    parsePatterns({ orders: 'order-123' }, ['*']),
+  );
+  await cluster.advance(3_000);
+  web.print(1, `${'x'.repeat(16_378)}order-`, '');
+  web.print(2, 'between the parts');
+  web.print(1, '123 paid');
+  web.log('app.service', `${'x'.repeat(6_000)}order-123 paid${'y'.repeat(6_000)}`);
+  await cluster.advance(10_000);
+  const found = texts(await searcher(cluster)('text=ORDER-123'));
+  assert.equal(found.map((text) => text.replace(/([xy])\1+/g, '$1')).sort(), [
+    '…xorder-123 paid',
+    '…xorder-123 paidy…',
+  ]);
+  await cluster.until('both lines are counted', () => {
+    let count = 0;
+    counter.addTo(
+      { add: (metric, _, value) => void (metric === 'log.matches' && (count = value)) },
+      cluster.clock.monotonic(),
+    );
+    return count === 2;
+  });
 });
 
 test.run();

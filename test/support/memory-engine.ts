@@ -2,6 +2,7 @@
 import { Readable } from 'node:stream';
 import type { Engine } from '../../src/actors/agent/containers/engine.ts';
 import { parseContainer, parseEvent, parseList } from '../../src/core/containers/docker-api.ts';
+import { findLacking } from '../../src/core/containers/swarm.ts';
 import type { Clock } from '../../src/streams/clock.ts';
 
 export interface RunOptions {
@@ -37,6 +38,11 @@ export function createMemoryEngine(clock: Clock) {
     status: 'running' as 'running' | 'stopped' | 'crashed' | 'hanging',
     events: [] as { timeNano: number }[],
     inspections: 0,
+    isPodman: false,
+    hasQuorum: true,
+    nodes: ['a', 'b'].map((ID) => ({ ID, Status: { State: 'ready' }, Spec: { Availability: 'active' } })),
+    services: [] as object[],
+    tasks: [] as object[],
   };
   let count = 0;
   const time = () => new Date(clock.now()).toISOString();
@@ -87,6 +93,23 @@ export function createMemoryEngine(clock: Clock) {
     return container;
   }
 
+  /** Returns a function that adds a task to a slot, or to a node. */
+  function service(Name: string, Mode: object, Condition = 'any') {
+    world.services.push({ ID: Name, Spec: { Name, Mode, TaskTemplate: { RestartPolicy: { Condition } } } });
+    return (slot: number | string, state: string, error = '') => {
+      const task = { ServiceID: Name, [typeof slot === 'number' ? 'Slot' : 'NodeID']: slot, CreatedAt: time() };
+      function become(State: string, Err = '', isWanted = !/failed|rejected|complete|shutdown/.test(State)): void {
+        Object.assign(task, {
+          DesiredState: isWanted ? 'running' : 'shutdown',
+          Status: { State, Err, Timestamp: time() },
+        });
+      }
+      become(state, error);
+      world.tasks.unshift(task);
+      return become;
+    };
+  }
+
   const engine: Engine = {
     status: () => answer(() => (world.status === 'hanging' ? 'running' : world.status)),
     list: () =>
@@ -100,7 +123,18 @@ export function createMemoryEngine(clock: Clock) {
     inspect: (id) =>
       answer(() => {
         world.inspections++;
-        return all.has(id) ? parseContainer(all.get(id), false) : null;
+        const json = all.get(id);
+        if (json === undefined) return null;
+        const isMarked = world.isPodman && json.State['Status'] === 'exited';
+        return {
+          ...parseContainer(json, world.isPodman),
+          ...(isMarked && { isStoppedByUser: json.State['StoppedByUser'] === true }),
+        };
+      }),
+    lackingServices: () =>
+      answer(() => {
+        if (!world.hasQuorum) throw new Error('no leader');
+        return findLacking(world.nodes, world.services, world.tasks, clock.now());
       }),
     openLog: () => answer(() => Readable.from([])),
     lastLines: (id) => answer(() => [{ atMs: clock.now(), text: `last words of ${all.get(id)?.Name}` }]),
@@ -120,6 +154,7 @@ export function createMemoryEngine(clock: Clock) {
     engine,
     world,
     create,
+    service,
     run: (name: string, options?: RunOptions) => create(name, options).start(),
     endEvents() {
       for (const end of followers.values()) end();

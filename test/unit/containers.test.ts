@@ -14,6 +14,9 @@ import { until } from '../support/until.ts';
 
 const test = suite('containers');
 const COMPOSE = { 'com.docker.compose.project': 'shop', 'com.docker.compose.service': 'web' };
+const TASK = { 'com.docker.swarm.task.id': 't' };
+const NOT_BACK = 'it has not returned after a restart of its engine or host';
+const replicas = (Replicas: number) => ({ Replicated: { Replicas } });
 
 function createHost(root = '/nowhere') {
   const clock = createVirtualClock({ startMs: 1_700_000_000_000 });
@@ -62,6 +65,7 @@ function createHost(root = '/nowhere') {
       boot: state.boot,
       warn: (message) => void state.warnings.push(message),
       findEngine: async (runtime) => (runtime === 'docker' && state.hasEngine ? docker.engine : null),
+      runsUnit: (unit) => unit === 'web.service',
       startOf: () => state.start,
       fileOf: (runtime) => ({
         load: () => (runtime === 'docker' ? state.saved : ''),
@@ -511,6 +515,201 @@ test('a container has the TCP ports that it publishes', () => {
   const on = (...ports: string[]) => ports.map((HostPort) => ({ HostPort }));
   const PortBindings = { '443/tcp': on('8443', '8443'), '80/tcp': on('880', ''), '53/udp': on('53'), '1/tcp': null };
   assert.is(parseContainer({ Id: 'a'.repeat(64), HostConfig: { PortBindings } }, false).ports, '880,8443');
+});
+
+test('a task that Swarm replaces at once is one loop, which speaks for its service until Swarm gives up', async () => {
+  const { create, service, pass, problems, told } = await watchedHost();
+  const task = service('web', replicas(1));
+  for (const letter of 'abcdefghijklm') {
+    const container = create(`web.1.${letter.repeat(25)}`, { labels: TASK });
+    const become = task(1, 'ready');
+    await pass(5);
+    container.start();
+    become('running');
+    await pass(3);
+    container.exit(1);
+    become('failed', 'task: non-zero exit (1)');
+  }
+  assert.equal(told(), ['web.1 restarting exit code 1']);
+  await pass(180);
+  assert.equal(problems(), ['web lacking exit code 1']);
+});
+
+test('a container that a script removes and runs again after each crash is a loop', async () => {
+  const { run, pass, told } = await watchedHost();
+  for (let round = 0; round < 5; round++) {
+    const web = run('web');
+    await pass(8);
+    web.exit(1);
+    web.remove();
+  }
+  assert.equal(told(), ['web restarting exit code 1']);
+});
+
+test('a service of Swarm that lacks tasks is told within two minutes, and stays so without a quorum or an agent', async () => {
+  const { service, pass, problems, world, state, stopAgent, startAgent } = await watchedHost();
+  service('mount', replicas(1))(1, 'rejected', `invalid mount config for type "bind": /${SECRET}`);
+  const half = service('half', replicas(2));
+  half(1, 'running');
+  half(2, 'pending', 'no suitable node (insufficient resources on 2 nodes)');
+  const global = service('global', { Global: {} });
+  global('a', 'running');
+  global('b', 'rejected', 'No such image: shop:2');
+  const hangs = service('hangs', replicas(1));
+  hangs(1, 'shutdown');
+  hangs(1, 'starting');
+  service('on-dead-node', replicas(1))(1, 'running')('running', '', false);
+  const quits = service('quits', replicas(1));
+  for (let round = 0; round < 11; round++) {
+    const become = quits(1, 'running');
+    await pass(10);
+    become('complete');
+  }
+  const lacking = [
+    'global lacking its image is missing',
+    'half lacking no node is suitable',
+    'hangs lacking a task has not started',
+    'mount lacking a mount is missing or invalid',
+    'on-dead-node lacking a task has not started',
+    'quits lacking exit code 0',
+  ];
+  assert.equal(problems(), lacking);
+  stopAgent();
+  assert.not.match(state.saved, SECRET);
+  world.hasQuorum = false;
+  await startAgent();
+  await pass(60);
+  assert.equal([problems(), state.warnings], [lacking, ['watching the services of Swarm: no leader']]);
+  Object.assign(world, { hasQuorum: true, services: [] });
+  await pass(20);
+  assert.equal(problems(), []);
+});
+
+test('jobs of Swarm, no replicas, a task that moves, a rollback and a slow update are quiet', async () => {
+  const { run, service, pass, told } = await watchedHost();
+  service('job', { ReplicatedJob: {} })(1, 'failed');
+  service('once', replicas(1), 'on-failure')(1, 'complete');
+  service('off', replicas(0))(1, 'failed');
+  service('global', { Global: {} })('removed-node', 'failed');
+  const hourly = service('hourly', replicas(1));
+  hourly(1, 'complete');
+  hourly(1, 'ready');
+  const moved = service('moved', replicas(1));
+  run(`moved.1.${'a'.repeat(25)}`, { labels: TASK }).exit(1);
+  moved(1, 'failed');
+  moved(1, 'running');
+  const undone = service('rolled-back', replicas(1));
+  undone(1, 'running');
+  undone(1, 'failed');
+  const task = service('updated', replicas(2));
+  for (const [index, old] of [task(1, 'running'), task(2, 'running')].entries()) {
+    old('shutdown');
+    const become = task(index + 1, 'starting');
+    await pass(200);
+    become('running');
+  }
+  assert.equal(told(), []);
+});
+
+test('what a deploy creates and does not start is told, but not what is only prepared or waits for its first start', async () => {
+  const { run, create, pass, problems, told } = await watchedHost();
+  const of = (project: string) => ({ labels: { ...COMPOSE, 'com.docker.compose.project': project } });
+  const old = run('web', of('shop'));
+  run('cache', of('shop'));
+  await pass(15);
+  old.stop();
+  old.remove();
+  const web = create('web', of('shop'));
+  create('of-a-profile', of('shop'));
+  create('prepared', of('later'));
+  create('blog', of('blog'));
+  run('blog-db', of('blog'));
+  const wiki = create('wiki', of('wiki'));
+  const db = run('wiki-db', of('wiki'));
+  db.health('starting');
+  await pass(100);
+  const left = ['blog failed blog', 'web failed shop'].map((one) => `${one} it was created, but not started`);
+  assert.equal(problems(), left);
+  await pass(100);
+  db.health('healthy');
+  await pass(2);
+  wiki.start();
+  await pass(100);
+  assert.equal(told(), left);
+  web.start();
+  await pass(2);
+  assert.equal(problems(), left.slice(0, 1));
+});
+
+for (const how of ['a silent engine', 'an engine that answers to the end', 'the host'])
+  test(`a service that does not return after a restart of ${how} is told, unless it was stopped before`, async () => {
+    const { run, pass, told, problems, world, state, endEvents, stopAgent, startAgent } = await watchedHost();
+    const quick = run('quick', { labels: COMPOSE });
+    const slow = run('slow', { restart: 'always' });
+    const late = run('late', { labels: COMPOSE });
+    const stopped = run('stopped', { labels: COMPOSE });
+    const shell = run('shell');
+    await pass(15);
+    stopped.stop();
+    await pass(2);
+    if (how === 'a silent engine') world.status = 'stopped';
+    slow.emit('kill', { signal: '15' });
+    for (const one of [quick, late, shell]) one.stop(0);
+    await pass(10);
+    slow.stop();
+    Object.assign(world, { status: 'stopped', events: [] });
+    if (how === 'the host') {
+      stopAgent();
+      state.boot = 'second';
+      await startAgent();
+    } else endEvents();
+    await pass(200);
+    assert.equal(told(), []);
+    world.status = 'running';
+    await pass(40);
+    late.start();
+    await pass(60);
+    assert.equal(told(), [`quick failed shop ${NOT_BACK}`, `slow failed ${NOT_BACK}`]);
+    quick.start();
+    slow.remove();
+    await pass(2);
+    assert.equal(problems(), []);
+  });
+
+test('a stop is quiet if only the connection to the engine was lost', async () => {
+  const { run, pass, told, endEvents } = await watchedHost();
+  const web = run('web', { labels: COMPOSE });
+  await pass(15);
+  endEvents();
+  web.stop();
+  await pass(200);
+  assert.equal(told(), []);
+});
+
+test('the mark of Podman tells a stop from a crash, and a watched unit speaks for the container that it removes', async () => {
+  const { run, pass, told, world } = await watchedHost();
+  world.isPodman = true;
+  const ofUnit = (name: string, unit: string, rm: boolean) => run(name, { rm, labels: { PODMAN_SYSTEMD_UNIT: unit } });
+  const marked = [run('stopped'), run('reloaded')];
+  const terminated = run('terminated');
+  const inUnits = [
+    ofUnit('quadlet', 'web.service', true),
+    ofUnit('kube', 'web.service', false),
+    ofUnit('rootless', 'own.service', true),
+  ];
+  await pass(15);
+  marked[1]?.emit('kill');
+  await pass(200);
+  for (const one of marked) one.set({ StoppedByUser: true });
+  for (const one of [...marked, ...inUnits]) one.exit(1);
+  terminated.exit(143);
+  await pass(15);
+  assert.equal(told(), [
+    'kube failed exit code 1 web.service',
+    'reloaded failed exit code 1',
+    'rootless failed exit code 1, after a crash or a stop',
+    'terminated failed exit code 143',
+  ]);
 });
 
 test.run();

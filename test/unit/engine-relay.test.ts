@@ -159,4 +159,47 @@ test('the relay passes on the log of a container only if its own --logs allows t
   assert.is(await logOf(UNLISTED, ['*']), '');
 });
 
+/** Returns a client that has pinged a server with these headers and answers. */
+async function pinged(headers: Record<string, string>, answers: Record<string, unknown>) {
+  const { root, socket, server, asked } = await startEngine();
+  const connections = new Set<unknown>();
+  server.removeAllListeners('request').on('request', ({ url = '', socket: connection }, response) => {
+    asked.push(url);
+    connections.add(connection);
+    response.writeHead(200, headers).end(JSON.stringify(answers[url]));
+  });
+  const engine = askEngine(socket, root);
+  await engine.status(signal);
+  return { engine, asked, connections };
+}
+
+test('Podman is asked in its own versions, and each time on a new connection', async () => {
+  const { engine, connections } = await pinged(
+    { 'Api-Version': '1.41', 'Libpod-Api-Version': '5.4.2' },
+    {
+      [`/v1.41/containers/${WEB}/json`]: { Id: WEB, State: { Status: 'exited' } },
+      [`/v5.4.2/libpod/containers/${WEB}/json`]: { State: { StoppedByUser: true } },
+    },
+  );
+  assert.is((await engine.inspect(WEB, signal))?.isStoppedByUser, true);
+  assert.equal(await engine.lackingServices(signal), []);
+  assert.is(connections.size, 3);
+});
+
+test('only the leader of a Swarm is asked for its services', async () => {
+  async function questions(Swarm: string, NodeID: string) {
+    const nodes = [{ ID: 'a', ManagerStatus: { Leader: true } }, { ID: 'b' }];
+    const info = { Swarm: { NodeID, ControlAvailable: true } };
+    const { engine, asked } = await pinged(
+      { Swarm },
+      { '/info': info, '/nodes': nodes, '/services': [], '/tasks': [] },
+    );
+    await engine.lackingServices(signal);
+    return asked.slice(1);
+  }
+  assert.equal(await questions('active/worker', 'c'), []);
+  assert.equal(await questions('active/manager', 'b'), ['/info', '/nodes']);
+  assert.equal(await questions('active/manager', 'a'), ['/info', '/nodes', '/services', '/tasks']);
+});
+
 test.run();

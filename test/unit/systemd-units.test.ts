@@ -16,6 +16,11 @@ const RUNS: Properties = { ActiveState: 'active', SubState: 'running', Result: '
 const STOPPED: Properties = { ActiveState: 'inactive', SubState: 'dead', Result: 'success' };
 const FAILED: Properties = { ActiveState: 'failed', SubState: 'failed', Result: 'exit-code', ExecMainStatus: 1 };
 const STARTS: Properties = { ...RUNS, ActiveState: 'activating', SubState: 'start' };
+const QUADLET: Properties = {
+  Type: 'notify',
+  UnitFileState: 'generated',
+  ExecStop: '{ path=/usr/bin/podman ; argv[]=podman rm }',
+};
 
 const loop =
   (runs: number, waits: number, more: Properties = {}): Life =>
@@ -214,6 +219,8 @@ test('so does an error that follows the request to stop, unless the service may 
   assert.not.ok(await isStop({ InactiveExitTimestampMonotonic: 8 }), 'a restart that fails');
   assert.not.ok(await isStop({ Result: 'watchdog' }));
   assert.not.ok(await isStop({ Type: 'notify' }));
+  assert.ok(await isStop(QUADLET));
+  assert.ok(await isStop({ Type: '' }), 'its file is removed');
 });
 
 test('a daemon that ends by itself without an error is told until it runs again; stops and jobs are not', async () => {
@@ -231,10 +238,16 @@ test('a daemon that ends by itself without an error is told until it runs again;
   });
   const changesAfter = async (end: Properties) => (await ofApp((second) => (second < 200 ? end : RUNS), 300)).changes;
   const killedBy = (signal: number) => ({ ExecMainCode: 2, ExecMainStatus: signal });
-  for (const end of [ended(7_200), ended(90, { Restart: 'on-failure' }), ended(20, killedBy(15))])
+  for (const end of [
+    ended(7_200),
+    ended(90, { Restart: 'on-failure' }),
+    ended(20, killedBy(15)),
+    ended(7_200, { ...QUADLET, WantedBy: 'default.target' }),
+  ])
     assert.equal(await changesAfter(end), ['problem app.service exited=1', 'problem app.service exited=0']);
   const quiet = {
     'a stop': ended(7_200, { ActiveExitTimestampMonotonic: 7_199e6 }),
+    'a Quadlet that is started by hand': ended(7_200, QUADLET),
     'a job': ended(900),
     'a short job that may be tried again': ended(20, { Restart: 'on-failure' }),
     'a stop between two runs': ended(7_200, { Restart: 'always' }),
@@ -249,6 +262,7 @@ test('a unit that has crashed and waits long for its restart is told at once, an
   const { changes, times } = await ofApp(loop(0, 600, { RestartUSec: '10min' }), 1_500);
   assert.equal(changes, ['problem app.service crashed=1']);
   assert.ok((times[0] ?? 0) - 50 <= 10);
+  assert.equal((await ofApp(loop(0, 600, { RestartUSec: '1s', RestartUSecNext: '10min' }))).changes, changes);
   assert.equal((await ofApp(loop(2, 600, { RestartUSec: '10min', Result: 'success' }))).changes, []);
   assert.equal((await ofApp(loop(0, 60, { RestartUSec: '1min' }))).changes, [`${RESTARTING}=1`]);
 });

@@ -5,6 +5,7 @@ import { withUnwatched } from '../../actors/agent/containers/unwatched-services.
 import { countUnwatched } from '../../actors/agent/containers/unwatched.ts';
 import { counterFileAt } from '../../actors/agent/host/counter-file.ts';
 import { readWord } from '../../actors/agent/host/files.ts';
+import { runOf } from '../../actors/agent/units/runs.ts';
 import { findEngine, startOf } from '../../actors/transports/containers/find-engine.ts';
 import { isInstalledAs } from '../install/paths.ts';
 import type { Flag, Values } from './flags.ts';
@@ -32,6 +33,8 @@ export const startContainers = ({ clock, inspector, warn, root = '', directory, 
     boot: readWord(`${root}/proc/sys/kernel/random/boot_id`),
     findEngine: (runtime) => findEngine(runtime, root, process.env),
     startOf: (runtime) => startOf(runtime, root, process.env),
+    // With --host-root, the agent watches no units.
+    runsUnit: (unit) => root === '' && runOf(root, unit) !== '',
     fileOf: (runtime) => counterFileAt(`${directory}/containers-${runtime}`, { mayWrite }),
   });
 

@@ -33,8 +33,12 @@ export interface Container extends Listed {
   readonly isOomKilled: boolean;
   /** True with `--rm`. */
   readonly isAutoRemoved: boolean;
-  /** What its settings say that it is for. `attached` was made for a client that waits for it, and a `pod` is the kubelet's business. */
-  readonly use: 'service' | 'job' | 'attached' | 'pod' | 'unknown';
+  /** What its settings say that it is for. `attached` was made for a client that waits for it, a `task` is Swarm's, and a `pod` the kubelet's. */
+  readonly use: 'service' | 'job' | 'attached' | 'task' | 'pod' | 'unknown';
+  /** The unit of systemd that Podman's label names, or ''. podman-compose names one that need not exist. */
+  readonly unit?: string;
+  /** True if somebody has stopped this run, or sent it any signal. Only newer versions of Podman tell. */
+  readonly isStoppedByUser?: boolean | undefined;
   readonly isOfPodman: boolean;
 }
 
@@ -46,6 +50,8 @@ export interface ContainerEvent {
   /** Only `died` has one. */
   readonly exitCode: number;
 }
+
+export const hasEnded = ({ state }: Listed): boolean => state === 'exited' || state === 'created';
 
 export const isContainerId = (text: string): boolean => /^[0-9a-f]{64}$/.test(text);
 

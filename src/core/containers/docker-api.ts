@@ -9,8 +9,8 @@ const PORTS_MAX = 10;
 
 export const fieldOf = (json: unknown, ...path: readonly string[]): unknown =>
   path.reduce((value, name) => (isObject(value) ? value[name] : undefined), json);
-const textOf = (value: unknown): string => (typeof value === 'string' ? value.slice(0, TEXT_LENGTH_MAX) : '');
-const numberOf = (value: unknown): number => (typeof value === 'number' && Number.isFinite(value) ? value : 0);
+export const textOf = (value: unknown): string => (typeof value === 'string' ? value.slice(0, TEXT_LENGTH_MAX) : '');
+export const numberOf = (value: unknown): number => (typeof value === 'number' && Number.isFinite(value) ? value : 0);
 /** The engines write the year 1 for never. */
 export const timeOf = (value: unknown): Millis => Math.max(0, Date.parse(textOf(value)) || 0);
 
@@ -54,6 +54,7 @@ function healthOf(health: unknown): Container['health'] {
 function useOf(json: unknown): Container['use'] {
   const label = (name: string) => textOf(fieldOf(json, 'Config', 'Labels', name));
   if (label('io.kubernetes.pod.name') !== '') return 'pod';
+  if (label('com.docker.swarm.task.id') !== '') return 'task';
   if (/^true$/i.test(label('com.docker.compose.oneoff'))) return 'job';
   const policy = textOf(fieldOf(json, 'HostConfig', 'RestartPolicy', 'Name'));
   if (label('com.docker.compose.service') !== '' || (policy !== '' && policy !== 'no')) return 'service';
@@ -106,6 +107,7 @@ export function parseContainer(json: unknown, isOfPodman: boolean): Container {
     isOomKilled: ofState('OOMKilled') === true,
     isAutoRemoved: fieldOf(json, 'HostConfig', 'AutoRemove') === true,
     use: useOf(json),
+    unit: label('PODMAN_SYSTEMD_UNIT'),
     isOfPodman,
   };
 }

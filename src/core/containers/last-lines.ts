@@ -2,30 +2,12 @@
 import { limits } from '../limits.ts';
 import { chooseLines } from '../log-lines/choose-lines.ts';
 import { type Line, plainLine } from '../log-lines/lines.ts';
+import { createLogParser } from '../log-search/container-log.ts';
 import { fieldOf, parseContainer, timeOf } from './docker-api.ts';
 
-const HEADER_BYTES = 8;
-
-/** Without a terminal, each piece has a header with its stream and its length. With one, the log is plain, and begins with a time. */
-function withoutHeaders(bytes: Uint8Array): string {
-  const decoder = new TextDecoder();
-  if ((bytes[0] ?? 0) > 3) return decoder.decode(bytes);
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  let text = '';
-  for (let at = 0; at + HEADER_BYTES <= bytes.length; ) {
-    const end = at + HEADER_BYTES + view.getUint32(at + 4);
-    text += decoder.decode(bytes.subarray(at + HEADER_BYTES, end), { stream: true });
-    at = end;
-  }
-  return text;
-}
-
 function parseLog(bytes: Uint8Array): Line[] {
-  const lines = withoutHeaders(bytes).split('\n');
-  return lines.slice(-limits.containers.logLines - 1).map((line) => {
-    const [time = ''] = line.split(' ', 1);
-    return { atMs: timeOf(time), text: line.slice(time.length + 1) };
-  });
+  const parser = createLogParser('');
+  return [...parser.add(bytes), ...parser.end()].slice(-limits.containers.logLines);
 }
 
 /** @param inspected the engine's description of the container. @param log with a time in each line. @throws VedetteError UNAVAILABLE */

@@ -1,10 +1,10 @@
-// Decides whether a container has a problem. Its state alone does not tell: `docker stop` and a crash may leave the same exit code. Events
-// do, and where they are lost, a code that a stop would leave counts as a stop.
+// Decides whether a container has a problem. Its state alone does not tell: `docker stop` and a crash may leave the same exit code. Podman's
+// own mark or the events do, and without them, a code that a stop would leave counts as a stop.
 //
 // Invariant: a container has one problem at a time. A restart loop stays one, also between two runs and after the engine has given up.
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
-import type { Container, ContainerEvent } from './container.ts';
+import { type Container, type ContainerEvent, hasEnded } from './container.ts';
 
 /** What is known about a container beside its state. The agent saves it. */
 export interface History {
@@ -14,10 +14,18 @@ export interface History {
   exitCode: number | null;
   /** The run (`runOf`) whose end or pause is no news: it was before the first watch, or the host has rebooted. */
   excused: string;
-  /** The run during which the engine went away. It may have stopped the container unheard. */
+  /** The run during which the engine or the host went away. It may have stopped the container unheard. */
   interrupted: string;
   /** The run during which the engine crashed. It stops such a container when it returns, but nobody has asked for that. */
   lost: string;
+  /** The time of the first signal of the last stop. */
+  stopBeganMs?: Millis;
+  /** The time by which it must run (expected.ts); 0 for none. */
+  dueMs?: Millis;
+  /** True from that time on, until it runs. */
+  isOverdue?: boolean;
+  /** The unit that runs it, if the agent watches that. */
+  unit?: string;
   /** The last ones, oldest first. */
   crashes: readonly { readonly atMs: Millis; readonly runMs: Millis; readonly reason: string }[];
   /** The reason with which its restart loop began; null outside of one. */
@@ -31,7 +39,7 @@ export interface Problem {
   readonly reason: string;
 }
 
-const { youngMs, loopCrashes, loopWithinMs, loopSpanMs, burstMs, plannedRunMs, stableMs } = limits.containers;
+const { youngMs, loopCrashes, loopWithinMs, loopSpanMs, burstMs, plannedRunMs, stableMs, startMs } = limits.containers;
 /** The events and the engine's own times of one change may differ by this much. */
 const SKEW_MS: Millis = 2_000;
 /** A container that ends this long after a signal has not ended because of it. */
@@ -59,9 +67,13 @@ export const runOf = ({ startedMs, cannotStart }: Container): string => `${start
 
 export function hear(history: History, { kind, atMs, exitCode }: ContainerEvent): void {
   const { heard } = history;
+  // Docker forgets its events when it ends. So only the connection was lost.
+  if (kind === 'died') Object.assign(history, { interrupted: '', dueMs: 0 });
   // After a gap, the engine repeats events.
   if (atMs <= (heard[kind] ?? 0)) return;
-  // Podman 4.3 has no event for `podman stop`. But that cleans up once more than a crash does.
+  if (kind === 'stopAsked' && (heard.stopAsked ?? 0) < Math.max(heard.started ?? 0, atMs - STOP_MS))
+    history.stopBeganMs = atMs;
+  // Podman 4.3 has neither a mark nor an event for `podman stop`. But that cleans up once more than a crash does.
   if (kind === 'cleaned' && (heard.cleaned ?? 0) > (heard.died ?? atMs) && atMs - (heard.died ?? 0) < BETWEEN_MS)
     heard.stopAsked = atMs;
   if (kind === 'died') history.exitCode = exitCode;
@@ -70,7 +82,7 @@ export function hear(history: History, { kind, atMs, exitCode }: ContainerEvent)
 
 /** True if whoever has started the container waits for it, and so gets its exit code. */
 export function isJob({ use, startedMs, createdMs }: Container, { heard }: History): boolean {
-  if (use !== 'attached' && use !== 'unknown') return use !== 'service';
+  if (use !== 'attached' && use !== 'unknown') return use === 'job' || use === 'pod';
   const { attached = 0, started } = heard;
   // `docker create` also prepares for a client, so only the events are certain.
   if (started === undefined) return use === 'attached';
@@ -81,25 +93,35 @@ const wasOutOfMemory = ({ isOomKilled, finishedMs }: Container, { heard }: Histo
   isOomKilled || Math.abs((heard.outOfMemory ?? 0) - finishedMs) < SKEW_MS;
 
 function wasStopped(container: Container, history: History): boolean {
-  const { exitCode, startedMs, finishedMs, isOfPodman, isAutoRemoved } = container;
+  const { exitCode, startedMs, finishedMs, isOfPodman, isAutoRemoved, isStoppedByUser } = container;
   const { stopAsked = 0, died = 0 } = history.heard;
   if (stopAsked > Math.max(startedMs, finishedMs - STOP_MS)) return true;
+  // A signal for a reload sets the mark, too.
+  if (isStoppedByUser !== undefined && stopAsked <= startedMs) return isStoppedByUser;
   if (wasOutOfMemory(container, history)) return false;
   const hasEvents = died >= Math.max(startedMs, finishedMs - SKEW_MS);
   if (!hasEvents && history.interrupted === runOf(container)) return exitCode !== LOST;
   if (INTERRUPTED_OR_TERMINATED.includes(exitCode)) return !hasEvents || isOfPodman;
-  return exitCode === KILLED && (!hasEvents || (isOfPodman && isAutoRemoved));
+  return exitCode === KILLED && (!hasEvents || isStoppedByUser === true || (isOfPodman && isAutoRemoved));
 }
 
 function reasonOf(container: Container, history: History, exitCode: number | null): string {
   if (exitCode === null) return '';
   if (exitCode !== 0 && wasOutOfMemory(container, history)) return 'out of memory';
+  // Podman removes its mark with the container, and has the same events for both.
+  if (container.isOfPodman && container.isAutoRemoved) return `exit code ${exitCode}, after a crash or a stop`;
   return exitCode === KILLED ? `killed (exit code ${KILLED})` : `exit code ${exitCode}`;
 }
 
 /** The reason why the container is down against its owner's will; null if it is not. */
 export function failureOf(container: Container, history: History): string | null {
   const { state, exitCode, startedMs, finishedMs, isAutoRemoved } = container;
+  // Such a unit ends with its container, and only systemd knows whether somebody has stopped it.
+  if (history.unit && isAutoRemoved) return null;
+  if (history.isOverdue && !container.cannotStart)
+    return startedMs === 0
+      ? 'it was created, but not started'
+      : 'it has not returned after a restart of its engine or host';
   if (history.excused === runOf(container) || isJob(container, history)) return null;
   if (container.cannotStart) return 'it cannot start';
   if (state === 'exited' && history.lost === runOf(container)) return 'its engine has crashed';
@@ -115,6 +137,15 @@ function addCrash(history: History, crash: History['crashes'][number]): void {
     history.loop ??= crash.reason;
 }
 
+/** Counts the end of a run that the engine does not restart. Somebody else may. Returns false if it is no crash. */
+export function noteEnd(container: Container, history: History): boolean {
+  const { startedMs, finishedMs } = container;
+  const reason = failureOf(container, history);
+  if (reason !== null && container.state === 'exited')
+    addCrash(history, { atMs: finishedMs, runMs: finishedMs - startedMs, reason });
+  return reason !== null;
+}
+
 /** Call this with each new state of a container. */
 export function noteChange(before: Container, after: Container, history: History): void {
   if (after.state === 'running') {
@@ -122,6 +153,7 @@ export function noteChange(before: Container, after: Container, history: History
     history.interrupted = '';
     history.lost = '';
   }
+  if (!hasEnded(after) || after.startedMs !== before.startedMs) Object.assign(history, { dueMs: 0, isOverdue: false });
   const count = after.restarts - before.restarts;
   if (count <= 0) return;
   const isBetweenRuns = after.state === 'restarting' || after.state === 'exited';
@@ -133,13 +165,14 @@ export function noteChange(before: Container, after: Container, history: History
 
 /** Also notes in `history` when a problem begins or ends by the passing of time. */
 export function judge(container: Container, history: History, nowMs: Millis): Problem | null {
-  const { state, health, startedMs, finishedMs } = container;
-  const failure = state === 'running' ? null : failureOf(container, history);
-  const downMs = state === 'exited' || state === 'restarting' ? nowMs - finishedMs : 0;
-  const isLeftDown = state === 'exited' && downMs > BETWEEN_MS;
-  // Somebody other than the engine may restart it, such as Swarm.
-  if (failure !== null && downMs > SKEW_MS)
-    addCrash(history, { atMs: finishedMs, runMs: finishedMs - startedMs, reason: failure });
+  const { state, health, createdMs, startedMs, finishedMs, use } = container;
+  if (history.dueMs && nowMs >= history.dueMs && hasEnded(container) && failureOf(container, history) === null)
+    history.isOverdue = true;
+  // Swarm may have replaced a task on another node. Its leader knows (swarm.ts).
+  const failure = state === 'running' || use === 'task' ? null : failureOf(container, history);
+  const downMs = hasEnded(container) || state === 'restarting' ? nowMs - (finishedMs || createdMs) : 0;
+  const isLeftDown = hasEnded(container) && downMs > (use === 'task' || state === 'created' ? startMs : BETWEEN_MS);
+  if (downMs > SKEW_MS) noteEnd(container, history);
   // Docker waits so long only after many crashes, which may have been before the first watch.
   if (state === 'restarting' && downMs >= loopSpanMs) history.loop ??= reasonOf(container, history, container.exitCode);
   if (history.loop !== null) {

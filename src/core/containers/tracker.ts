@@ -2,13 +2,26 @@
 //
 // Invariants
 //   1. Events are only noted. The state of a container comes from an inspection, so a lost or repeated event cannot make it wrong.
-//   2. Of the containers with one name, the newest counts. It inherits the crashes of the one before.
+//   2. Of the containers with one name, the newest counts. It inherits the crashes of the one before, and the duty to run.
 //   3. Short-lived containers take no lasting room, and get no series unless they have a problem.
 import type { Millis } from '../ids.ts';
 import { isObject } from '../is-object.ts';
 import { limits } from '../limits.ts';
-import { type Container, type ContainerEvent, lastingName, type Listed } from './container.ts';
-import { failureOf, hear, type History, isJob, judge, newHistory, noteChange, type Problem, runOf } from './problem.ts';
+import { type Container, type ContainerEvent, hasEnded, lastingName, type Listed } from './container.ts';
+import { expectProjects, expectStart, type Known, runningAtShutdown } from './expected.ts';
+import {
+  failureOf,
+  hear,
+  type History,
+  isJob,
+  judge,
+  newHistory,
+  noteChange,
+  noteEnd,
+  type Problem,
+  runOf,
+} from './problem.ts';
+import { followLacks, type Lack, type LackingService } from './swarm.ts';
 
 interface Followed {
   /** Null until it has been inspected. */
@@ -23,6 +36,7 @@ interface Followed {
 export interface Judged {
   readonly container: Container;
   readonly problem: Problem | null;
+  readonly unit?: string | undefined;
 }
 
 export interface Tracker {
@@ -32,7 +46,7 @@ export interface Tracker {
   hasAnswered(): boolean;
   hear(event: ContainerEvent): void;
   /** Marks the containers that run: `interrupted` when the engine has ended the events, and `lost` when it has crashed. */
-  interrupt(how: 'interrupted' | 'lost'): void;
+  interrupt(how: 'interrupted' | 'lost', nowMs: Millis): void;
   /** @param list newest first. @param isAfterGap true if events may have been lost. */
   listed(list: readonly Listed[], isAfterGap: boolean, nowMs: Millis): void;
   /** Takes the next container that must be inspected. */
@@ -44,8 +58,11 @@ export interface Tracker {
   /** The containers that are old enough or have a problem. Those with a problem come first, and those that have ended last. */
   judge(nowMs: Millis): Judged[];
   containers(): Container[];
+  heardOfSwarm(found: readonly LackingService[], nowMs: Millis): void;
+  /** The services of Swarm that have lacked tasks for too long. */
+  lacking(): LackingService[];
   /** The text for the next `createTracker`. */
-  save(): string;
+  save(nowMs: Millis): string;
 }
 
 interface Saved {
@@ -54,9 +71,11 @@ interface Saved {
   /** The time of the first list. */
   readonly firstMs: Millis;
   readonly followed: readonly (readonly [string, Followed])[];
+  readonly savedMs?: Millis;
+  readonly lacks?: readonly Lack[];
 }
 
-const { followedMax, youngMs, removedMs } = limits.containers;
+const { followedMax, youngMs, removedMs, startMs, loopWithinMs } = limits.containers;
 const { containersMax } = limits.agent;
 /** A container that fails this shortly before a reboot has lost what it needs in the shutdown. */
 const SHUTDOWN_MS: Millis = 30_000;
@@ -72,16 +91,29 @@ const isFollowed = (value: unknown): boolean =>
   Array.isArray(value['history']['crashes']) &&
   value['history']['crashes'].every(isObject);
 
+const isKnown = (one: Followed): one is Followed & Known => one.container !== null;
+
 /** A damaged text counts as none. */
 function restore(text: string, boot: string): Saved {
   try {
     const saved = JSON.parse(text) as Saved;
     if (!(saved.heardMs >= 0 && saved.followed.every(([, one]) => isFollowed(one)))) throw new TypeError('damaged');
+    if (saved.lacks?.every(isObject) === false) throw new TypeError('damaged');
+    // Release 0.4.0 has left this mark on containers that somebody stopped long ago.
+    if (saved.savedMs === undefined)
+      for (const [, { container, history }] of saved.followed)
+        if (container && hasEnded(container) && history.interrupted && failureOf(container, history) === null)
+          Object.assign(history, { excused: history.interrupted, interrupted: '' });
     if (saved.boot === boot) return saved;
-    for (const [, { container, history }] of saved.followed) {
-      if (container === null) continue;
-      const hasFailed = failureOf(container, history) !== null && container.finishedMs < saved.heardMs - SHUTDOWN_MS;
-      if (!hasFailed) history.excused = runOf(container);
+    const all = saved.followed.map(([, one]) => one).filter(isKnown);
+    const running = new Set(runningAtShutdown(all, saved.savedMs ?? saved.heardMs));
+    for (const one of all) {
+      const { container, history } = one;
+      const hasFailed = failureOf(container, history) !== null;
+      if (hasFailed && container.finishedMs < saved.heardMs - SHUTDOWN_MS) continue;
+      history.excused = runOf(container);
+      if (hasFailed || running.has(one) || history.dueMs)
+        Object.assign(history, { interrupted: runOf(container), dueMs: 0 });
     }
     return { ...saved, heardMs: 0 };
   } catch {
@@ -96,15 +128,54 @@ const mayHaveChanged = (known: Container, { state, exitCode }: Listed): boolean 
   known.health === 'starting' ||
   (state === 'exited' && known.exitCode !== exitCode);
 
-const hasEnded = ({ state }: Listed): boolean => state === 'exited' || state === 'created';
-
-/** A container with `--rm` is gone before it can be inspected, so the event about its end must do. */
-function asRemoved({ container, history }: Followed): Container | null {
+/** A container may be gone before it can be inspected, so the event about its end must do. */
+function lastStateOf({ container, history }: Known): Container {
   const { died = 0 } = history.heard;
-  if (container?.isAutoRemoved !== true || died < container.startedMs) return null;
-  const exitCode = history.exitCode ?? 0;
-  const last: Container = { ...container, state: 'exited', health: '', exitCode, finishedMs: Math.floor(died) };
-  return failureOf(last, history) === null ? null : last;
+  if (hasEnded(container) || died < container.startedMs) return container;
+  return { ...container, state: 'exited', health: '', exitCode: history.exitCode ?? 0, finishedMs: Math.floor(died) };
+}
+
+function asRemoved(one: Followed): Container | null {
+  if (!isKnown(one) || !one.container.isAutoRemoved) return null;
+  const last = lastStateOf(one);
+  return last.state === 'exited' && failureOf(last, one.history) !== null ? last : null;
+}
+
+function inherit(heir: Known, before: Known): void {
+  const last = lastStateOf(before);
+  const { createdMs, startedMs } = heir.container;
+  const ranLately = !hasEnded(last) || createdMs - last.finishedMs < startMs;
+  // Podman's mark of a stop is removed with the container.
+  const isUnclear = last.isOfPodman && last !== before.container;
+  const hasCrashed = !isUnclear && noteEnd(last, before.history);
+  if (hasCrashed && createdMs - last.finishedMs < loopWithinMs)
+    Object.assign(heir.history, { crashes: before.history.crashes, loop: before.history.loop });
+  if (startedMs === 0 && (ranLately || hasCrashed || before.history.dueMs)) expectStart(heir, createdMs);
+}
+
+/** Keeps invariant 2, also if the one before was removed first. */
+function createNames(followed: Map<string, Followed>) {
+  /** The last ones by their names, oldest first. */
+  const removed = new Map<string, Known>();
+  return {
+    free({ container, history }: Known): void {
+      if (!isJob(container, history)) removed.set(lastingName(container.name), { container, history });
+      if (removed.size > containersMax) removed.delete(removed.keys().next().value ?? '');
+    },
+    take(heir: Known): void {
+      const { id, createdMs } = heir.container;
+      const name = lastingName(heir.container.name);
+      let before = removed.get(name);
+      removed.delete(name);
+      for (const [otherId, other] of followed) {
+        if (!isKnown(other) || otherId === id || lastingName(other.container.name) !== name) continue;
+        if (other.container.createdMs > createdMs) return void followed.delete(id);
+        followed.delete(otherId);
+        before = other;
+      }
+      if (before !== undefined) inherit(heir, before);
+    },
+  };
 }
 
 function judgeAll(followed: Map<string, Followed>, nowMs: Millis): Judged[] {
@@ -112,6 +183,7 @@ function judgeAll(followed: Map<string, Followed>, nowMs: Millis): Judged[] {
   const running: Judged[] = [];
   const stopped: Judged[] = [];
   const others: Judged[] = [];
+  expectProjects([...followed.values()].filter(isKnown), nowMs);
   for (const [id, one] of followed) {
     const { container, history } = one;
     if (container === null) continue;
@@ -121,12 +193,13 @@ function judgeAll(followed: Map<string, Followed>, nowMs: Millis): Judged[] {
     if (one.isRemoved && (problem === null || nowMs - container.finishedMs > removedMs)) followed.delete(id);
     else if (container.use === 'pod') {
       if (hasEnded(container) && isOld) followed.delete(id);
-    } else if (problem !== null) troubled.push({ container, problem });
+    } else if (problem !== null) troubled.push({ container, problem, unit: history.unit });
     else if (!isOld && !one.hasRun) continue;
     else if (!hasEnded(container)) {
       one.hasRun = true;
       running.push({ container, problem });
-    } else (one.hasRun && !isJob(container, history) ? stopped : others).push({ container, problem });
+    } else if (history.dueMs) running.push({ container, problem });
+    else (one.hasRun && !isJob(container, history) ? stopped : others).push({ container, problem });
   }
   // The others keep their places, or a host that keeps all its finished jobs would get new series all the time.
   const ended = [...stopped.sort((a, b) => b.container.finishedMs - a.container.finishedMs), ...others];
@@ -135,13 +208,15 @@ function judgeAll(followed: Map<string, Followed>, nowMs: Millis): Judged[] {
   return [...troubled, ...running, ...ended];
 }
 
-/** @param text from `save`, or ''. @param boot the id of this boot of the host. */
-export function createTracker(text: string, boot: string): Tracker {
+/** @param text from `save`, or ''. @param boot the id of this boot of the host. @param runsUnit true for a watched unit that runs now. */
+export function createTracker(text: string, boot: string, runsUnit: (unit: string) => boolean): Tracker {
   const saved = restore(text, boot);
   const followed = new Map(saved.followed);
   const due = new Set<string>();
   const failed = new Set<string>();
-  let { heardMs, firstMs } = saved;
+  const names = createNames(followed);
+  const all = () => [...followed.values()].filter(isKnown);
+  let { heardMs, firstMs, lacks = [] } = saved;
   /** A container that is not followed, and has ended before this time, has been judged already or is no news. */
   let newsFromMs = heardMs;
 
@@ -150,18 +225,6 @@ export function createTracker(text: string, boot: string): Tracker {
       followed.set(id, { container: null, history: newHistory(), hasRun: false, isRemoved: false });
     if (followed.has(id)) due.add(id);
     return followed.get(id);
-  }
-
-  function takeName(one: Followed, container: Container): void {
-    const name = lastingName(container.name);
-    for (const [id, { container: other, history }] of followed) {
-      if (other === null || id === container.id || lastingName(other.name) !== name) continue;
-      if (other.createdMs > container.createdMs) return void followed.delete(container.id);
-      followed.delete(id);
-      if (failureOf(other, history) === null) continue;
-      one.history.crashes = history.crashes;
-      one.history.loop = history.loop;
-    }
   }
 
   return {
@@ -173,9 +236,10 @@ export function createTracker(text: string, boot: string): Tracker {
       const isCut = event.kind === 'started' && (firstMs === 0 || event.atMs < firstMs + ATTACH_MS);
       if (one !== undefined && !(isCut && one.history.heard.attached === undefined)) hear(one.history, event);
     },
-    interrupt(how) {
-      for (const { container, history } of followed.values())
-        if (container !== null && !hasEnded(container)) history[how] = runOf(container);
+    interrupt(how, nowMs) {
+      // The containers of Podman do not end with its service.
+      for (const { container, history } of runningAtShutdown(all(), nowMs))
+        if (!container.isOfPodman) history[how] = runOf(container);
     },
     listed(list, isAfterGap, nowMs) {
       firstMs ||= nowMs;
@@ -184,6 +248,8 @@ export function createTracker(text: string, boot: string): Tracker {
       const ids = new Set(list.map(({ id }) => id));
       for (const [id, { isRemoved }] of followed) if (!isRemoved && (!ids.has(id) || failed.has(id))) due.add(id);
       failed.clear();
+      for (const one of all())
+        if (isAfterGap && one.history.interrupted === runOf(one.container)) expectStart(one, nowMs);
       let room = isAfterGap ? containersMax : 0;
       for (const entry of list) {
         const known = followed.get(entry.id)?.container;
@@ -199,6 +265,8 @@ export function createTracker(text: string, boot: string): Tracker {
       const one = followed.get(id);
       if (one === undefined) return;
       const before = one.container;
+      if (container === null && isKnown(one)) names.free(one);
+      if (container?.unit && runsUnit(container.unit)) one.history.unit = container.unit;
       one.container = container ?? asRemoved(one);
       one.isRemoved = container === null;
       if (one.container === null) followed.delete(id);
@@ -208,16 +276,24 @@ export function createTracker(text: string, boot: string): Tracker {
       if (before !== null) noteChange(before, container, one.history);
       // An engine replays events from a full second on, so also some from before the first watch.
       else if (isOld && (one.history.heard.died ?? 0) < Math.max(1, firstMs)) one.history.excused = runOf(container);
-      if (before?.name !== container.name) takeName(one, container);
+      if (before?.name !== container.name) names.take({ container, history: one.history });
     },
     failedToInspect: (id) => void failed.add(id),
     judge: (nowMs) => judgeAll(followed, nowMs),
-    containers: () => [...followed.values()].flatMap(({ container }) => container ?? []),
-    save: () =>
+    containers: () => all().map(({ container }) => container),
+    heardOfSwarm(found, nowMs) {
+      const looping = all().filter(({ container, history }) => container.use === 'task' && history.loop !== null);
+      const services = looping.map(({ container }) => container.name.split('.')[0] ?? '');
+      lacks = followLacks(lacks, found, services, nowMs);
+    },
+    lacking: () => lacks.filter(({ isTold }) => isTold),
+    save: (savedMs) =>
       JSON.stringify({
         boot,
         heardMs,
         firstMs,
+        savedMs,
+        lacks,
         followed: [...followed].filter(([, { container }]) => container !== null),
       } satisfies Saved),
   };

@@ -34,6 +34,14 @@ export const containers = {
   plannedRunMs: 60_000,
   /** A loop is over when the container has run for this time, and twice as long as in the loop. */
   stableMs: 30_000,
+  /** A service must run this soon after a deploy, or after its engine returns. */
+  startMs: 80_000,
+  /** Swarm is asked at most this often. A service may lack tasks for `lackMs`. */
+  swarmEveryMs: 15_000,
+  lackMs: 55_000,
+  /** A starting task counts for this long; less if it replaces the last one. */
+  taskStartMs: 5 * 60_000,
+  lastTaskStartMs: 20_000,
   /** The crash of a container of `docker run --rm` is reported for this time, unless another one takes its name. */
   removedMs: 60 * 60_000,
 } as const;

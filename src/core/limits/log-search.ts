@@ -9,8 +9,9 @@ export const logSearch = {
   rangeMs: 60 * 60_000,
   lines: 200,
   linesMax: 10_000,
-  /** The characters of a line. A longer one is searched whole, and shown without its end. */
+  /** The characters of a line that are shown, around the found text, and that patterns match. */
   lineLengthMax: 4_000,
+  matchLengthMax: 64_000,
   /** The size of the lines of one host, and of all. Earlier lines are left out. */
   hostBytesMax: 512 * KIB,
   answerBytesMax: 2 * MIB,

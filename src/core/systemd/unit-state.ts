@@ -25,7 +25,7 @@ export interface UnitState extends ListedUnit {
   readonly hasFailed: boolean;
   /** How it has failed, such as `exit code 1`; '' if that is not known. */
   readonly failure: string;
-  /** True if it waits for more than a minute before each restart. */
+  /** True if it waits for more than a minute before its next restart. */
   readonly restartsLate: boolean;
   /** True if its program has answered a stop with an error, or has ended with the status that Java and shells use after SIGTERM. */
   readonly isTerminated: boolean;
@@ -54,6 +54,9 @@ export const PROPERTIES = [
   'ExecMainStatus',
   'ExecMainExitTimestampMonotonic',
   'RestartUSec',
+  'RestartUSecNext',
+  'ExecStop',
+  'WantedBy',
   'RequiredBy',
   'BoundBy',
   'InactiveExitTimestampMonotonic',
@@ -74,11 +77,25 @@ type Text = (name: (typeof PROPERTIES)[number]) => string;
 const timesOf = (text: Text) => (event: 'InactiveExit' | 'ActiveEnter' | 'ActiveExit' | 'ExecMainExit') =>
   Number(text(`${event}TimestampMonotonic`));
 
+/** True for a Quadlet, and for a unit of `podman generate systemd`. Its main process is Podman's monitor, which announces no stop. */
+const isOfPodman = (text: Text): boolean => /^\{ path=\S*\bpodman /.test(text('ExecStop'));
+
+/** A Quadlet cannot be enabled. Its generator makes the link. */
+const isEnabled = (text: Text): boolean =>
+  text('UnitFileState').startsWith('enabled') ||
+  (text('UnitFileState') === 'generated' && isOfPodman(text) && text('WantedBy') !== '');
+
+/** Podman runs each health check in a unit, which also fails while the container starts. The container's own alert tells. */
+export const isHealthCheck = (name: string): boolean =>
+  /^[0-9a-f]{64}(?:-startup)?(?:-[0-9a-f]+)?\.(?:service|timer)$/.test(name);
+
 /** A stop ends the active state before the program ends, and a crash after it. Services of other types can end that state themselves. */
 function wasAskedToStop(text: Text): boolean {
   const time = timesOf(text);
   const hasComeUp = time('InactiveExit') <= time('ActiveEnter') && time('ActiveEnter') < time('ActiveExit');
-  return /^(?:simple|exec|forking)$/.test(text('Type')) && hasComeUp && time('ActiveExit') < time('ExecMainExit');
+  // A unit whose file is removed has no type.
+  const isPassive = /^(?:simple|exec|forking|)$/.test(text('Type')) || isOfPodman(text);
+  return isPassive && hasComeUp && time('ActiveExit') < time('ExecMainExit');
 }
 
 /** An enabled unit may also be a job that runs once at the boot. Only the length of its run tells it from a daemon that exits with 0. */
@@ -120,14 +137,14 @@ export function parseUnitStates(output: string): UnitState[] {
       state: text('ActiveState'),
       subState: text('SubState'),
       isOneshot: text('Type') === 'oneshot',
-      isMeantToRun: text('UnitFileState').startsWith('enabled') && text('TriggeredBy') === '',
+      isMeantToRun: isEnabled(text) && text('TriggeredBy') === '',
       hasJob: /^[1-9]/.test(text('Job')),
       run: text('InvocationID'),
       restarts: Number(text('NRestarts')) || 0,
       restartsOnFailure: /^on-(?!success)/.test(text('Restart')),
       hasFailed: text('Result') !== 'success',
       failure: failureOf(text),
-      restartsLate: OVER_A_MINUTE.test(text('RestartUSec')),
+      restartsLate: OVER_A_MINUTE.test(text('RestartUSecNext') || text('RestartUSec')),
       isTerminated:
         text('Result') === 'exit-code' && (text('ExecMainStatus') === AFTER_SIGTERM || wasAskedToStop(text)),
       hasQuit: hasQuit(text),

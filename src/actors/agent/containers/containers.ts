@@ -17,6 +17,8 @@ export interface ContainerPorts {
   /** Resolves to null if the host has no such engine. Rejects if the agent may not ask it. */
   readonly findEngine: (runtime: Runtime) => Promise<Engine | null>;
   readonly startOf: (runtime: Runtime) => EngineStart;
+  /** True if this unit runs now, and the agent watches it. */
+  readonly runsUnit: (unit: string) => boolean;
   readonly fileOf: (runtime: Runtime) => CounterFile;
   /** The id of this boot of the host. */
   readonly boot: string;

@@ -26,6 +26,8 @@ export interface FollowPorts {
   readonly tracker: Tracker;
   readonly clock: Clock;
   readonly inspector: Inspector;
+  /** Takes the error of each question about Swarm, or ''. */
+  readonly reportSwarm: (problem: string) => void;
 }
 
 export interface Following {
@@ -38,13 +40,14 @@ export interface Following {
 
 type Event = Untimed<ContainerEngineEvent>;
 
-const { askEveryMs, answerMs, listMs, inspectsMax } = limits.containers;
+const { askEveryMs, answerMs, listMs, inspectsMax, swarmEveryMs } = limits.containers;
 /** Podman reads its whole log of events from that time on. */
 const REPLAY_MAX_MS: Millis = 24 * 60 * 60_000;
 
-export function followEngine({ id, engine, tracker, clock, inspector }: FollowPorts): Following {
+export function followEngine({ id, engine, tracker, clock, inspector, reportSwarm }: FollowPorts): Following {
   const stopping = new AbortController();
   const answers = new Channel<EngineAnswer>();
+  let swarmAt = Number.NEGATIVE_INFINITY;
   const send = (event: Event): void => chart.send({ ...event, at: clock.monotonic() });
   const fail = (error: unknown): void => send({ type: 'failed', problem: describeError(error) });
 
@@ -56,7 +59,7 @@ export function followEngine({ id, engine, tracker, clock, inspector }: FollowPo
   async function ping(): Promise<Event> {
     const status = await ask(engine.status);
     if (status !== 'crashed') return { type: status === 'running' ? 'engine.runs' : 'engine.stopped' };
-    tracker.interrupt('lost');
+    tracker.interrupt('lost', clock.now());
     return { type: 'failed', problem: 'it has crashed' };
   }
 
@@ -69,7 +72,7 @@ export function followEngine({ id, engine, tracker, clock, inspector }: FollowPo
     const sinceMs = Math.min(clock.now(), Math.max(tracker.heardMs() || clock.now(), clock.now() - REPLAY_MAX_MS));
     // The next ping finds out why they have ended.
     await engine.follow(sinceMs, hear, stopping.signal).catch(() => {});
-    if (!stopping.signal.aborted) tracker.interrupt('interrupted');
+    if (!stopping.signal.aborted) tracker.interrupt('interrupted', clock.now());
     send({ type: 'events.ended' });
   }
 
@@ -80,7 +83,19 @@ export function followEngine({ id, engine, tracker, clock, inspector }: FollowPo
     return { type: 'listed', count: all.length };
   }
 
+  /** A manager without a quorum does not answer, but its engine works. */
+  async function askSwarm(): Promise<void> {
+    try {
+      tracker.heardOfSwarm(await ask(engine.lackingServices, listMs), clock.now());
+      reportSwarm('');
+    } catch (error) {
+      reportSwarm(describeError(error));
+    }
+    swarmAt = clock.monotonic() + swarmEveryMs;
+  }
+
   async function inspect(): Promise<Event> {
+    if (clock.monotonic() >= swarmAt) await askSwarm();
     for (let count = 0; count < inspectsMax; count++) {
       const due = tracker.takeDue();
       if (due === undefined) return { type: 'inspected' };

@@ -3,6 +3,7 @@
 // Invariant: while the engine does not answer, the states of its containers are unknown and have no series. Their problems stay, so that no
 // alert ends for lack of news. They end only with an engine that is stopped, and disabled or removed.
 import { type Container, lastingName, type Runtime } from '../../../core/containers/container.ts';
+import type { LackingService } from '../../../core/containers/swarm.ts';
 import { createTracker, type Judged } from '../../../core/containers/tracker.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
@@ -12,7 +13,7 @@ import { consume } from '../../../streams/channel.ts';
 import type { Clock } from '../../../streams/clock.ts';
 import type { Inspector } from '../../../streams/inspector.ts';
 import type { CounterFile } from '../host/counter-file.ts';
-import { createProblemLog } from '../problem-log.ts';
+import { createProblemLog, LASTING_MS } from '../problem-log.ts';
 import type { SampleBuilder } from '../sample-builder.ts';
 import type { FailingThing, Watcher } from '../watcher.ts';
 import { type ContainerLog, type Engine, type EngineStart, FILE_FORMAT } from './engine.ts';
@@ -23,6 +24,7 @@ export interface EnginePorts {
   readonly runtime: Runtime;
   readonly engine: Engine;
   readonly startOf: (runtime: Runtime) => EngineStart;
+  readonly runsUnit: (unit: string) => boolean;
   readonly file: CounterFile;
   /** The id of this boot of the host. */
   readonly boot: string;
@@ -67,18 +69,22 @@ function seriesOf({ name, image, project, state, health, restarts, exitCode }: C
   return series;
 }
 
-const problemLabels = ({ container, problem }: Judged): Labels =>
+const problemLabels = ({ container, problem, unit = '' }: Judged): Labels =>
   withoutEmpty({
     'container.name': lastingName(container.name),
     'container.project': container.project,
     'container.ports': container.ports,
     'container.problem': problem?.kind ?? '',
     reason: problem?.reason ?? '',
+    'systemd.unit.name': unit,
   });
+
+const lackLabels = ({ name, project, reason }: LackingService): Labels =>
+  withoutEmpty({ 'container.name': name, 'container.project': project, 'container.problem': 'lacking', reason });
 
 export function watchEngine(ports: EnginePorts): EngineWatcher {
   const { runtime, engine, file, clock, inspector } = ports;
-  const tracker = createTracker(file.load(FILE_FORMAT), ports.boot);
+  const tracker = createTracker(file.load(FILE_FORMAT), ports.boot, ports.runsUnit);
   const report = createProblemLog(`watching the containers of ${runtime}`, ports);
   const made = new WeakMap<Container, Series[]>();
   /** By their labels. */
@@ -90,8 +96,8 @@ export function watchEngine(ports: EnginePorts): EngineWatcher {
   let things: FailingThing[] = [];
   let view: EngineView;
 
-  function problemSeries(troubled: readonly Judged[], now: Millis): Series[] {
-    const current = new Map(troubled.map(problemLabels).map((labels) => [JSON.stringify(labels), labels]));
+  function problemSeries(all: readonly Labels[], now: Millis): Series[] {
+    const current = new Map(all.map((labels) => [JSON.stringify(labels), labels]));
     for (const [key, labels] of current) problems.set(key, { labels, at: now });
     for (const [key, { at }] of problems)
       if (!current.has(key) && (now - at > OVER_MS || problems.size > 2 * problemsMax)) problems.delete(key);
@@ -103,14 +109,15 @@ export function watchEngine(ports: EnginePorts): EngineWatcher {
     const now = clock.monotonic();
     const start = status === 'stopped' ? ports.startOf(runtime) : null;
     if (start !== 'never') activeAt = now;
-    const judged =
-      now - activeAt > OVER_MS ? [] : tracker.judge(status === 'running' ? clock.now() : tracker.heardMs());
+    const isGone = now - activeAt > OVER_MS;
+    const judged = isGone ? [] : tracker.judge(status === 'running' ? clock.now() : tracker.heardMs());
     const troubled = judged.filter((one) => one.problem !== null);
+    const all = [...troubled.map(problemLabels), ...(isGone ? [] : tracker.lacking().map(lackLabels))];
     const shown = status === 'running' ? judged.slice(0, containersMax).map(({ container }) => container) : [];
     for (const container of shown) if (!made.has(container)) made.set(container, seriesOf(container));
     // The order stays, so that a change of one container moves few series.
     shown.sort((a, b) => a.createdMs - b.createdMs);
-    series = [...problemSeries(troubled.slice(0, problemsMax), now), ...shown.flatMap((one) => made.get(one) ?? [])];
+    series = [...problemSeries(all.slice(0, problemsMax), now), ...shown.flatMap((one) => made.get(one) ?? [])];
     const isLate = start === 'at boot' && tracker.heardMs() === 0;
     const isOk = status !== 'failing' && !isLate;
     // A socket that has never answered is a leftover.
@@ -122,18 +129,19 @@ export function watchEngine(ports: EnginePorts): EngineWatcher {
       isNew: status !== 'unknown',
       readLines: (signal) => engine.lastLines(id, signal),
     }));
-    const surplus = `${troubled.length} have a problem, but only ${problemsMax} raise alerts`;
+    const surplus = `${all.length} have a problem, but only ${problemsMax} raise alerts`;
     const late = isLate && now - begunAt >= BOOT_MS ? 'it is enabled, but has not answered since the boot' : '';
-    report(problem || late || (troubled.length > problemsMax ? surplus : ''));
-    const summary = JSON.stringify([shown.length, things]);
+    report(problem || late || (all.length > problemsMax ? surplus : ''));
+    const summary = JSON.stringify([shown.length, all]);
     if (status === 'running' && (summary !== saved.problems || now - saved.at >= SAVE_EVERY_MS)) {
       saved = { problems: summary, at: now };
-      file.save(FILE_FORMAT, tracker.save());
+      file.save(FILE_FORMAT, tracker.save(clock.now()));
     }
   }
 
   update({ status: 'unknown', problem: '' });
-  const following = followEngine({ id: `containers/${runtime}`, engine, tracker, clock, inspector });
+  const reportSwarm = createProblemLog('watching the services of Swarm', ports, LASTING_MS);
+  const following = followEngine({ id: `containers/${runtime}`, engine, tracker, clock, inspector, reportSwarm });
   consume(following.answers, update);
   return {
     addTo(builder) {
@@ -145,7 +153,7 @@ export function watchEngine(ports: EnginePorts): EngineWatcher {
     logOf: (container) => ({ container, open: (part, signal) => engine.openLog(container.id, part, signal) }),
     stop() {
       following.stop();
-      file.save(FILE_FORMAT, tracker.save());
+      file.save(FILE_FORMAT, tracker.save(clock.now()));
     },
   };
 }

@@ -43,8 +43,9 @@ export function countPatterns(
     // The clock was set back.
     if (toMs < fromMs) return;
     const matched = new WeakMap<FoundLine, Pattern[]>();
-    function accepts(line: FoundLine): boolean {
-      const matching = patterns.filter((pattern) => pattern.matches(line));
+    function accepts(line: FoundLine, text: string): boolean {
+      const whole = { ...line, text };
+      const matching = patterns.filter((pattern) => pattern.matches(whole));
       matched.set(line, matching);
       return matching.length > 0;
     }

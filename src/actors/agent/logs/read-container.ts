@@ -2,15 +2,18 @@
 // is cheap. So the agent asks for longer and longer ends, and for the whole range last.
 import { lastingName } from '../../../core/containers/container.ts';
 import { describeError } from '../../../core/errors.ts';
-import { createLogParser } from '../../../core/log-search/container-log.ts';
+import { limits } from '../../../core/limits.ts';
+import { createLogParser, ENTRY_LENGTH } from '../../../core/log-search/container-log.ts';
 import { bytesOf, type FoundLine, mergeNewest, type Newest } from '../../../core/log-search/lines.ts';
+import { sizeText } from '../../../core/units.ts';
 import { type ContainerLog, NO_LOG } from '../containers/engine.ts';
 import type { Reading } from './reading.ts';
 
-/** 0 stands for all lines. */
+/** These count the engine's entries, and not lines. 0 stands for all. */
 const TAILS = [300, 20_000, 0];
-/** An engine stores a long line in entries of at least this size, and `tail` counts entries. */
-const ENTRY_LENGTH = 2_000;
+const { entryBytesMax } = limits.logSearch;
+/** The time of a line counts towards that limit. */
+const TIME_LENGTH = 40;
 
 async function readTail({ container, open }: ContainerLog, reading: Reading, tail: number) {
   const { wanted } = reading;
@@ -29,6 +32,10 @@ async function readTail({ container, open }: ContainerLog, reading: Reading, tai
   async function take(lines: readonly FoundLine[]): Promise<void> {
     for (const written of lines) {
       entries += 1 + Math.floor(written.text.length / ENTRY_LENGTH);
+      if (wanted.text !== '' && written.text.length + TIME_LENGTH >= entryBytesMax)
+        reading.problems.add(
+          `container ${written.container}: a line is searched only in its first ${sizeText(entryBytesMax)}`,
+        );
       const line = await reading.pick(written);
       if (line === null) continue;
       addedBytes += bytesOf(line);

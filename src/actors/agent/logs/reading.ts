@@ -1,5 +1,6 @@
 // One pass over the logs of a host. The journal and all containers share its time and its bytes.
 import { unavailable } from '../../../core/errors.ts';
+import { limits } from '../../../core/limits.ts';
 import { plainText } from '../../../core/log-lines/lines.ts';
 import type { Range } from '../../../core/log-search/journal-entries.ts';
 import { type FoundLine, plainFound, type Room } from '../../../core/log-search/lines.ts';
@@ -15,7 +16,7 @@ export interface Wanted extends Range, Room {
   readonly priority: number;
   readonly readBytesMax: number;
   /** A further test, with its units of work for each character. */
-  readonly test?: { readonly cost: number; accepts(line: FoundLine): boolean };
+  readonly test?: { readonly cost: number; accepts(line: FoundLine, wholeText: string): boolean };
 }
 
 export interface Reading {
@@ -32,18 +33,27 @@ export interface Reading {
 /** The units of work (core/work.ts) for parsing a line. */
 const LINE_UNITS = 1_000;
 
-const folded = (text: string): string => plainText(text, Number.POSITIVE_INFINITY).toLowerCase();
+const { lineLengthMax, matchLengthMax } = limits.logSearch;
+
+const whole = (text: string): string => plainText(text, Number.POSITIVE_INFINITY);
+
+/** Drops the start of a long line if the found text, which ends at `end`, would be cut off. */
+const around = (line: string, end: number): string =>
+  end < lineLengthMax || line.length <= lineLengthMax
+    ? line
+    : `…${line.slice(Math.min(end, line.length) - lineLengthMax / 2)}`;
 
 export function beginReading(wanted: Wanted, clock: Clock, signal: AbortSignal): Reading {
   const { fromMs, toMs, scope, priority, test, readBytesMax } = wanted;
   const pace = createPace(clock, signal);
   // A space at the end is part of the text.
-  const text = folded(`${wanted.text}.`).slice(0, -1);
+  const text = whole(`${wanted.text}.`).toLowerCase().slice(0, -1);
+  const problems = new Set<string>();
   let bytes = 0;
   return {
     wanted,
     signal,
-    problems: new Set(),
+    problems,
     count(piece) {
       bytes += piece.length;
       if (bytes > readBytesMax) throw unavailable(`the search has stopped after ${sizeText(readBytesMax)}`);
@@ -53,11 +63,17 @@ export function beginReading(wanted: Wanted, clock: Clock, signal: AbortSignal):
       if (!(written.container === '' ? scope.hasUnit(written.unit) : scope.hasContainer(written.container)))
         return null;
       if (written.atMs < fromMs || written.atMs > toMs || written.priority > priority) return null;
-      if (text !== '' && !folded(written.text).includes(text)) return null;
-      const line = plainFound(written);
+      if (text === '' && test === undefined) return plainFound(written);
+      const plain = whole(written.text);
+      const at = plain.toLowerCase().indexOf(text);
+      if (at < 0) return null;
+      const line = plainFound({ ...written, text: around(plain, at + text.length) });
       if (test === undefined) return line;
-      await pace(test.cost * line.text.length);
-      return test.accepts(line) ? line : null;
+      if (plain.length > matchLengthMax)
+        problems.add(`a line is matched only in its first ${matchLengthMax} characters`);
+      const matched = plain.slice(0, matchLengthMax);
+      await pace(test.cost * matched.length);
+      return test.accepts(line, matched) ? line : null;
     },
   };
 }

@@ -4,7 +4,13 @@
 import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { lastingUnit } from '../../../core/programs/units.ts';
-import { type ListedUnit, parseUnitList, parseUnitStates, PROPERTIES } from '../../../core/systemd/unit-state.ts';
+import {
+  isHealthCheck,
+  type ListedUnit,
+  parseUnitList,
+  parseUnitStates,
+  PROPERTIES,
+} from '../../../core/systemd/unit-state.ts';
 import { type UnitProblem, UnitTable } from '../../../core/systemd/unit-table.ts';
 import { bootIdOf } from '../changes/finder.ts';
 import type { CounterFile } from '../host/counter-file.ts';
@@ -68,7 +74,7 @@ function followRuns(root: string): () => string[] {
     const names = new Set([...runs.keys(), ...(before?.keys() ?? [])]);
     const changed = [...names].filter((name) => before !== null && before.get(name) !== runs.get(name));
     before = runs;
-    return changed.filter((name) => !isOfConnection(name));
+    return changed.filter((name) => !isOfConnection(name) && !isHealthCheck(name));
   };
 }
 
@@ -130,7 +136,7 @@ export function watchUnits(root: string, systemctl: Systemctl, journalctl?: Jour
     }
     const output = await systemctl(LIST);
     if (output === null) return;
-    const listed = parseUnitList(output);
+    const listed = parseUnitList(output).filter(({ name }) => !isHealthCheck(name));
     const changed = changedRuns();
     const units = await readDetails(listed, changed);
     if (units === null) return;

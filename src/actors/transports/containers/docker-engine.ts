@@ -5,7 +5,9 @@
 import { existsSync, lstatSync, statSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
-import { EVENT_FILTERS, parseContainer, parseEvent, parseList } from '../../../core/containers/docker-api.ts';
+import type { Container } from '../../../core/containers/container.ts';
+import { EVENT_FILTERS, fieldOf, parseContainer, parseEvent, parseList } from '../../../core/containers/docker-api.ts';
+import { findLacking, isLeader, type LackingService } from '../../../core/containers/swarm.ts';
 import { unavailable } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
 import { type Engine, type LogPart, NO_LOG } from '../../agent/containers/engine.ts';
@@ -37,6 +39,52 @@ async function bodyOfLog(answer: IncomingMessage): Promise<AsyncIterable<Uint8Ar
   throw unavailable(`the answer has the status ${answer.statusCode}`);
 }
 
+/** Asks in the version of the API that the last ping has named. Each engine refuses those that are too old or too new for it. */
+function engineApi(socket: string, hungUp: () => void) {
+  const http = socketHttp(socket, hungUp);
+  let headers: IncomingMessage['headers'] | null = null;
+  const versionIn = (name: string) => /^\d+(?:\.\d+)+/.exec(String(headers?.[name]))?.[0];
+  const isPodman = () => (headers === null ? socket.endsWith('/podman.sock') : 'libpod-api-version' in headers);
+  const versioned = (path: string, version = versionIn('api-version')) => (version ? `/v${version}${path}` : path);
+  // Podman closes an idle connection after ten seconds, just when the next question comes.
+  const get = (path: string, signal: AbortSignal, version?: string) =>
+    http.get(versioned(path, version), signal, isPodman());
+  return {
+    isPodman,
+    get,
+    open: (path: string, signal: AbortSignal) => http.open(versioned(path), signal),
+    follow: (path: string, hear: (json: unknown) => void, signal: AbortSignal) =>
+      http.follow(versioned(path), hear, signal),
+    /** Docker names its role since version 23. */
+    mayManageSwarm: () => !isPodman() && !['inactive', 'active/worker'].includes(String(headers?.['swarm'])),
+    async ping(signal: AbortSignal): Promise<void> {
+      const answer = await get('/_ping', signal, '');
+      if (answer.status !== 200) throw unavailable(`the answer has the status ${answer.status}`);
+      headers = answer.headers;
+    },
+    /** Only Podman's own route has the mark. It leaves out a false one, and early versions of Podman 4 have none. */
+    async withStopMark(container: Container, signal: AbortSignal): Promise<Container | null> {
+      const version = versionIn('libpod-api-version');
+      if (version === undefined || container.state !== 'exited') return container;
+      const answer = await get(`/libpod/containers/${container.id}/json`, signal, version);
+      if (answer.status === 404) return null;
+      const isStoppedByUser = fieldOf(jsonOf(answer), 'State', 'StoppedByUser') === true;
+      return isStoppedByUser || Number.parseInt(version, 10) >= 5 ? { ...container, isStoppedByUser } : container;
+    },
+  };
+}
+
+/** Docker logs an error for each question about Swarm unless it is a manager, so /info comes first. */
+async function askSwarm(read: (path: string) => Promise<unknown>): Promise<LackingService[]> {
+  const swarm = fieldOf(await read('/info'), 'Swarm');
+  if (fieldOf(swarm, 'Error') || fieldOf(swarm, 'LocalNodeState') === 'pending')
+    throw unavailable('this node is not ready. "docker info" shows why');
+  if (fieldOf(swarm, 'ControlAvailable') !== true) return [];
+  const nodes = await read('/nodes');
+  if (!isLeader(nodes, fieldOf(swarm, 'NodeID'))) return [];
+  return findLacking(nodes, await read('/services'), await read('/tasks'), Date.now());
+}
+
 /** @param root the directory with /run and /proc. */
 export function askEngine(socket: string, root: string): Engine {
   // Docker removes this file when it ends in good order.
@@ -53,8 +101,7 @@ export function askEngine(socket: string, root: string): Engine {
   });
   /** The present run of the engine. */
   let run = runOf('', '', 0);
-  let isPodman = socket.endsWith('/podman.sock');
-  const { get, open, follow } = socketHttp(socket, () => {
+  const { get, open, follow, ping, isPodman, mayManageSwarm, withStopMark } = engineApi(socket, () => {
     run.hungUpAt = performance.now();
   });
 
@@ -75,13 +122,6 @@ export function askEngine(socket: string, root: string): Engine {
 
   const isStarting = () => !run.hasAnswered && Math.abs(Date.now() - run.beganMs) < changeMs;
 
-  async function ping(signal: AbortSignal): Promise<void> {
-    const { status, headers } = await get('/_ping', signal);
-    if (status !== 200) throw unavailable(`the answer has the status ${status}`);
-    isPodman = 'libpod-api-version' in headers;
-    run.hasAnswered = true;
-  }
-
   async function describe(id: string, signal: AbortSignal): Promise<unknown> {
     const answer = await get(`/containers/${id}/json`, signal);
     return answer.status === 404 ? null : jsonOf(answer);
@@ -94,17 +134,25 @@ export function askEngine(socket: string, root: string): Engine {
       try {
         // An engine that is starting takes connections long before it answers. The caller's timeout would be a failure.
         await ping(isStarting() ? AbortSignal.timeout(answerMs / 2) : signal);
+        run.hasAnswered = true;
         return 'running';
       } catch (error) {
         // systemd leaves Podman's socket behind, and its containers do not need its service.
-        const isLeft = isPodman && (error as NodeJS.ErrnoException).code === 'ECONNREFUSED';
+        const isLeft = isPodman() && (error as NodeJS.ErrnoException).code === 'ECONNREFUSED';
         return statusByFiles() ?? (isLeft || isStarting() ? 'stopped' : Promise.reject(error));
       }
     },
     list: async (signal) => parseList(jsonOf(await get('/containers/json?all=1', signal))),
     async inspect(id, signal) {
       const json = await describe(id, signal);
-      return json === null ? null : parseContainer(json, isPodman);
+      return json === null ? null : withStopMark(parseContainer(json, isPodman()), signal);
+    },
+    async lackingServices(signal) {
+      if (!mayManageSwarm()) return [];
+      return askSwarm(async (path) => {
+        if (statusByFiles() !== null) throw unavailable('its engine does not run');
+        return jsonOf(await get(path, signal));
+      });
     },
     async lastLines(id, signal) {
       const json = await describe(id, signal);

@@ -1,15 +1,16 @@
 // The relay stands between an installed agent and the socket of an engine, which gives root to whoever can use it.
 //
-//   agent ── six questions  ──▶ relay ── GET ──▶ Docker or Podman
+//   agent ── seven questions ──▶ relay ── GET ──▶ Docker or Podman
 //
 // Invariants
 //   1. No text of a request reaches the engine, but numbers, and the id of a container that the engine has named to the relay.
-//   2. An answer has only the fields of core/containers/container.ts. It has log lines only if the relay's own flags allow them.
+//   2. An answer has only the fields of core/containers/container.ts and swarm.ts. It has log lines only if the relay's own flags allow them.
 import { rmSync, statSync } from 'node:fs';
 import type { Server, ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { type Container, type ContainerEvent, lastingName, type Listed } from '../../../core/containers/container.ts';
+import type { LackingService } from '../../../core/containers/swarm.ts';
 import { describeError, unavailable } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
 import type { Line } from '../../../core/log-lines/lines.ts';
@@ -19,7 +20,7 @@ import { http } from '../node-http.ts';
 import { jsonOf, socketHttp } from './socket-http.ts';
 
 const QUESTION =
-  /^\/(?:status|list|(?:inspect|lines)\/[0-9a-f]{64}|log\/[0-9a-f]{64}(?:\/\d{1,15}){3}|events\/\d{1,15})$/;
+  /^\/(?:status|list|swarm|(?:inspect|lines)\/[0-9a-f]{64}|log\/[0-9a-f]{64}(?:\/\d{1,15}){3}|events\/\d{1,15})$/;
 const CONNECTIONS_MAX = 32;
 /** An agent that does not read its events is cut off. */
 const UNSENT_BYTES_MAX = limits.containers.eventBytesMax;
@@ -56,6 +57,7 @@ export async function serveRelay(
   async function answer(path: string, response: ServerResponse, signal: AbortSignal): Promise<unknown> {
     const [, question, word = '', ...numbers] = path.split('/');
     if (question === 'status') return engine.status(signal);
+    if (question === 'swarm') return engine.lackingServices(signal);
     if (question === 'events') return engine.follow(Number(word), (event) => passOn(event, response), signal);
     if (question === 'list') {
       const list = await engine.list(signal);
@@ -116,6 +118,7 @@ export function askRelay(socket: string, engineSocket: string): Engine {
     },
     list: (signal) => ask<Listed[]>('/list', signal),
     inspect: (id, signal) => ask<Container | null>(`/inspect/${id}`, signal),
+    lackingServices: (signal) => ask<LackingService[]>('/swarm', signal),
     lastLines: (id, signal) => ask<Line[]>(`/lines/${id}`, signal),
     async openLog(id, { fromMs, toMs, tail }, signal) {
       const answer = await open(`/log/${id}/${Math.floor(fromMs)}/${Math.floor(toMs)}/${tail}`, signal);

@@ -12,7 +12,8 @@ export interface Answer {
 }
 
 export interface SocketHttp {
-  get(path: string, signal: AbortSignal): Promise<Answer>;
+  /** @param isAlone true for a connection of its own. */
+  get(path: string, signal: AbortSignal, isAlone?: boolean): Promise<Answer>;
   /** Resolves when the answer begins, on a connection of its own. */
   open(path: string, signal: AbortSignal): Promise<IncomingMessage>;
   /** Passes on each line of JSON, on a connection of its own. Settles when that ends. */
@@ -54,10 +55,10 @@ export function socketHttp(socketPath: string, hungUp: () => void = () => {}): S
     });
 
   return {
-    async get(path, signal) {
+    async get(path, signal, isAlone = false) {
       const chunks: Buffer[] = [];
       let bytes = 0;
-      const { statusCode = 0, headers } = await request(path, shared, signal, (chunk) => {
+      const { statusCode = 0, headers } = await request(path, isAlone ? false : shared, signal, (chunk) => {
         bytes += chunk.length;
         if (bytes > answerBytesMax) throw unavailable(`the answer has more than ${answerBytesMax} bytes`);
         chunks.push(chunk);

@@ -26,6 +26,17 @@ export const OF_CONTAINERS: Entries = {
     resolved: `${CONTAINER} no longer crashes`,
     why: '`docker logs` shows why it ends.',
   },
+  'swarm-service-down': {
+    ...hasProblem('container', 'lacking'),
+    since: 'release-0.5',
+    for: '5s',
+    severity: 'critical',
+    means: 'down',
+    words: 'A service of Swarm runs fewer tasks than it should',
+    message: 'Service {labels.container.name} in the Swarm of {host} lacks tasks: {labels.reason}',
+    resolved: 'Service {labels.container.name} has its tasks or was removed, or {host} no longer leads its Swarm',
+    why: '`docker service ps --no-trunc` shows the errors of its tasks.',
+  },
   'container-unhealthy': {
     ...hasProblem('container', 'unhealthy'),
     for: '15s',

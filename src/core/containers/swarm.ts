@@ -1,0 +1,126 @@
+// Finds the services of a Swarm that run fewer tasks than they should. A slot is one replica, or one node of a global service.
+//
+// Invariant: a reason has only our own words. Swarm's errors name mounts and commands, which must not pass the relay.
+import { cached } from '../cached.ts';
+import { unavailable } from '../errors.ts';
+import type { Millis } from '../ids.ts';
+import { limits } from '../limits.ts';
+import { fieldOf, numberOf, textOf, timeOf } from './docker-api.ts';
+
+export interface LackingService {
+  readonly name: string;
+  /** Its stack, or ''. */
+  readonly project: string;
+  readonly reason: string;
+}
+
+/** The reason stays the same once it is told, because it is a label of the alert. */
+export interface Lack extends LackingService {
+  readonly sinceMs: Millis;
+  readonly isTold: boolean;
+}
+
+const { loopCrashes, loopWithinMs, plannedRunMs, stableMs, lackMs, taskStartMs, lastTaskStartMs } = limits.containers;
+const STARTING = ['new', 'allocated', 'pending', 'assigned', 'accepted', 'preparing', 'ready', 'starting'];
+const REASONS: readonly (readonly [error: RegExp, reason: string])[] = [
+  [/^no suitable node/, 'no node is suitable'],
+  [/invalid mount config/, 'a mount is missing or invalid'],
+  [/^No such image/, 'its image is missing'],
+  [/unhealthy container/, 'it fails its health check'],
+];
+
+const parseTask = (json: unknown) => ({
+  service: textOf(fieldOf(json, 'ServiceID')),
+  slot: String(numberOf(fieldOf(json, 'Slot')) || textOf(fieldOf(json, 'NodeID'))),
+  isWanted: ['ready', 'running'].includes(textOf(fieldOf(json, 'DesiredState'))),
+  state: textOf(fieldOf(json, 'Status', 'State')),
+  error: textOf(fieldOf(json, 'Status', 'Err')),
+  createdMs: timeOf(fieldOf(json, 'CreatedAt')),
+  changedMs: timeOf(fieldOf(json, 'Status', 'Timestamp')),
+});
+type Task = ReturnType<typeof parseTask>;
+/** Its tasks, newest first. */
+type Slot = readonly Task[];
+
+const runs = ({ isWanted, state }: Task): boolean => isWanted && state === 'running';
+const hasFailed = ({ state }: Task): boolean => state === 'failed' || state === 'rejected';
+const lifeOf = ({ createdMs, changedMs }: Task): Millis => changedMs - createdMs;
+
+function reasonOf(slot: Slot): string {
+  const task = slot.slice(0, 2).find(({ error, state }) => error !== '' || state === 'complete');
+  if (task === undefined) return 'a task has not started';
+  const code = task.state === 'complete' ? '0' : /non-zero exit \((\d+)\)/.exec(task.error)?.[1];
+  const known = REASONS.find(([error]) => error.test(task.error))?.[1];
+  return known ?? (code === undefined ? 'a task has failed' : `exit code ${code}`);
+}
+
+/** @param mayEnd true if Swarm does not replace a task that ends with 0. @param isServed true if some task of the service runs. */
+function isFilled(slot: Slot, mayEnd: boolean, isServed: boolean, nowMs: Millis): boolean {
+  const hasQuit = (task: Task) => !mayEnd && task.state === 'complete' && lifeOf(task) < plannedRunMs;
+  const crashes = slot.filter((task) => (hasFailed(task) || hasQuit(task)) && nowMs - task.changedMs < loopWithinMs);
+  const running = slot.find(runs);
+  const neededMs = Math.max(stableMs, ...crashes.slice(0, 2).map((task) => 2 * lifeOf(task)));
+  if (running !== undefined) return crashes.length < loopCrashes || nowMs - running.changedMs > neededMs;
+  const [newest] = slot;
+  if (newest?.state === 'complete') return mayEnd;
+  if (!newest?.isWanted || newest.error !== '' || !STARTING.includes(newest.state)) return false;
+  // Swarm repeats a job that ends with 0 after its restart delay, which may be hours.
+  if (newest.state === 'ready' && slot[1]?.state === 'complete' && nowMs - newest.createdMs > lastTaskStartMs)
+    return true;
+  const allowedMs = isServed || slot.length === 1 ? taskStartMs : lastTaskStartMs;
+  return crashes.length <= Number(isServed) && nowMs - newest.createdMs < allowedMs;
+}
+
+function entriesOf(json: unknown): readonly unknown[] {
+  if (!Array.isArray(json)) throw unavailable('the answer is no list');
+  return json;
+}
+
+/** @throws VedetteError UNAVAILABLE */
+export const isLeader = (nodes: unknown, id: unknown): boolean =>
+  entriesOf(nodes).some((node) => fieldOf(node, 'ID') === id && fieldOf(node, 'ManagerStatus', 'Leader') === true);
+
+const takesTasks = (node: unknown): boolean =>
+  fieldOf(node, 'Status', 'State') === 'ready' && fieldOf(node, 'Spec', 'Availability') === 'active';
+
+/** Takes the three lists of a manager. @throws VedetteError UNAVAILABLE */
+export function findLacking(nodes: unknown, services: unknown, tasks: unknown, nowMs: Millis): LackingService[] {
+  const active = entriesOf(nodes).flatMap((node) => (takesTasks(node) ? textOf(fieldOf(node, 'ID')) : []));
+  const byService = new Map<string, Map<string, Task[]>>();
+  const parsed = entriesOf(tasks).map(parseTask);
+  for (const task of parsed.sort((a, b) => b.createdMs - a.createdMs)) {
+    const slots = cached(byService, task.service, () => new Map<string, Task[]>());
+    cached(slots, task.slot, () => []).push(task);
+  }
+  // Swarm itself chooses the nodes of a global service. It leaves a failed task there when it gives up.
+  const isChosen = ([task]: Slot) => task && active.includes(task.slot) && (task.isWanted || hasFailed(task));
+  return entriesOf(services).flatMap((service) => {
+    const spec = (...path: string[]) => fieldOf(service, 'Spec', ...path);
+    const all = [...(byService.get(textOf(fieldOf(service, 'ID')))?.values() ?? [])];
+    const isGlobal = spec('Mode', 'Global') !== undefined;
+    const slots = isGlobal ? all.filter(isChosen) : all;
+    // A job has neither mode, so it needs no task.
+    const needed = isGlobal ? slots.length : numberOf(spec('Mode', 'Replicated', 'Replicas'));
+    const mayEnd = ['none', 'on-failure'].includes(textOf(spec('TaskTemplate', 'RestartPolicy', 'Condition')));
+    const isServed = slots.some((slot) => slot.some(runs));
+    const empty = slots.filter((slot) => !isFilled(slot, mayEnd, isServed, nowMs));
+    if (slots.length - empty.length >= needed) return [];
+    const project = textOf(spec('Labels', 'com.docker.stack.namespace'));
+    return { name: textOf(spec('Name')), project, reason: reasonOf(empty[0] ?? []) };
+  });
+}
+
+/** @param looping the services with a restart loop on this host. The alert about that container has its log, and is enough. */
+export function followLacks(
+  before: readonly Lack[],
+  found: readonly LackingService[],
+  looping: readonly string[],
+  nowMs: Millis,
+): Lack[] {
+  return found.slice(0, limits.containers.followedMax).flatMap((service) => {
+    const known = before.find(({ name }) => name === service.name);
+    if (known?.isTold) return known;
+    const sinceMs = Math.min(known?.sinceMs ?? nowMs, nowMs);
+    return looping.includes(service.name) ? [] : { ...service, sinceMs, isTold: nowMs - sinceMs >= lackMs };
+  });
+}
