@@ -43,12 +43,12 @@ export async function startPodman(machine: DockerMachine) {
 
 /**
  * The machine's files are an overlay, which cannot carry another one. It may not change /proc/sys, as a bridge would need, and its control
- * groups may have no controllers.
+ * groups may have no controllers. Its units have no keyrings.
  */
 const SET_UP_INSIDE = `
 set -e
 printf '[storage]\\ndriver = "vfs"\\ngraphroot = "/var/lib/containers/storage"\\nrunroot = "/run/containers/storage"\\n' >/etc/containers/storage.conf
-printf '[containers]\\nnetns = "host"\\npids_limit = 0\\n' >/etc/containers/containers.conf
+printf '[containers]\\nnetns = "host"\\npids_limit = 0\\nkeyring = false\\n' >/etc/containers/containers.conf
 mkdir -p /run/image/bin /run/image/tmp
 cp /usr/bin/busybox /run/image/bin
 chroot /run/image /bin/busybox --install -s /bin

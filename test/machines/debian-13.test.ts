@@ -24,8 +24,12 @@ test('it has systemd 257, and a Podman 5 that runs containers', async () => {
 const SERVICE = `sh -c 'trap "exit 1" TERM; until [ -e /tmp/go ]; do sleep 0.5; done; exit 3'`;
 
 test('each crash of a container or a Quadlet is one alert, and stops and a slow start are none', async () => {
+  // The units of this machine may not use BPF, which a container's own control group needs.
   for (const name of ['cart', 'blog'])
-    await machine.write(`/etc/containers/systemd/${name}.container`, `[Container]\nImage=${IMAGE}\nExec=${SERVICE}\n`);
+    await machine.write(
+      `/etc/containers/systemd/${name}.container`,
+      `[Container]\nCgroupsMode=disabled\nImage=${IMAGE}\nExec=${SERVICE}\n`,
+    );
   await machine.run(`set -e
 systemctl daemon-reload
 systemctl start cart blog

@@ -31,9 +31,18 @@ export function describeContainer(id: string, name: string, nowMs: number, optio
   };
 }
 
-export function createMemoryEngine(clock: Clock) {
-  const all = new Map<string, ReturnType<typeof describeContainer>>();
-  const followers = new Map<(event: unknown) => void, () => void>();
+function inspected(json: ReturnType<typeof describeContainer> | undefined, isPodman: boolean) {
+  if (json === undefined) return null;
+  const isMarked = isPodman && json.State['Status'] === 'exited';
+  return {
+    ...parseContainer(json, isPodman),
+    ...(isMarked && { isStoppedByUser: json.State['StoppedByUser'] === true }),
+  };
+}
+
+/** The state that tests may change, with a Swarm of two nodes. */
+function createWorld(clock: Clock) {
+  const time = () => new Date(clock.now()).toISOString();
   const world = {
     status: 'running' as 'running' | 'stopped' | 'crashed' | 'hanging',
     events: [] as { timeNano: number }[],
@@ -44,6 +53,36 @@ export function createMemoryEngine(clock: Clock) {
     services: [] as object[],
     tasks: [] as object[],
   };
+
+  /** Returns a function that adds a task to a slot, or to a node. */
+  function service(Name: string, Mode: object, Condition = 'any') {
+    world.services.push({ ID: Name, Spec: { Name, Mode, TaskTemplate: { RestartPolicy: { Condition } } } });
+    return (slot: number | string, state: string, error = '') => {
+      const task = { ServiceID: Name, [typeof slot === 'number' ? 'Slot' : 'NodeID']: slot, CreatedAt: time() };
+      function become(State: string, Err = '', isWanted = !/failed|rejected|complete|shutdown/.test(State)): void {
+        Object.assign(task, {
+          DesiredState: isWanted ? 'running' : 'shutdown',
+          Status: { State, Err, Timestamp: time() },
+        });
+      }
+      become(state, error);
+      world.tasks.unshift(task);
+      return become;
+    };
+  }
+
+  function lacking() {
+    if (!world.hasQuorum) throw new Error('no leader');
+    return findLacking(world.nodes, world.services, world.tasks, clock.now());
+  }
+
+  return { world, service, lacking };
+}
+
+export function createMemoryEngine(clock: Clock) {
+  const all = new Map<string, ReturnType<typeof describeContainer>>();
+  const followers = new Map<(event: unknown) => void, () => void>();
+  const { world, service, lacking } = createWorld(clock);
   let count = 0;
   const time = () => new Date(clock.now()).toISOString();
   const answer = async <T>(value: () => T): Promise<T> =>
@@ -93,23 +132,6 @@ export function createMemoryEngine(clock: Clock) {
     return container;
   }
 
-  /** Returns a function that adds a task to a slot, or to a node. */
-  function service(Name: string, Mode: object, Condition = 'any') {
-    world.services.push({ ID: Name, Spec: { Name, Mode, TaskTemplate: { RestartPolicy: { Condition } } } });
-    return (slot: number | string, state: string, error = '') => {
-      const task = { ServiceID: Name, [typeof slot === 'number' ? 'Slot' : 'NodeID']: slot, CreatedAt: time() };
-      function become(State: string, Err = '', isWanted = !/failed|rejected|complete|shutdown/.test(State)): void {
-        Object.assign(task, {
-          DesiredState: isWanted ? 'running' : 'shutdown',
-          Status: { State, Err, Timestamp: time() },
-        });
-      }
-      become(state, error);
-      world.tasks.unshift(task);
-      return become;
-    };
-  }
-
   const engine: Engine = {
     status: () => answer(() => (world.status === 'hanging' ? 'running' : world.status)),
     list: () =>
@@ -123,19 +145,9 @@ export function createMemoryEngine(clock: Clock) {
     inspect: (id) =>
       answer(() => {
         world.inspections++;
-        const json = all.get(id);
-        if (json === undefined) return null;
-        const isMarked = world.isPodman && json.State['Status'] === 'exited';
-        return {
-          ...parseContainer(json, world.isPodman),
-          ...(isMarked && { isStoppedByUser: json.State['StoppedByUser'] === true }),
-        };
+        return inspected(all.get(id), world.isPodman);
       }),
-    lackingServices: () =>
-      answer(() => {
-        if (!world.hasQuorum) throw new Error('no leader');
-        return findLacking(world.nodes, world.services, world.tasks, clock.now());
-      }),
+    lackingServices: () => answer(lacking),
     openLog: () => answer(() => Readable.from([])),
     lastLines: (id) => answer(() => [{ atMs: clock.now(), text: `last words of ${all.get(id)?.Name}` }]),
     follow: (sinceMs, hear, signal) =>

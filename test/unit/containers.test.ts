@@ -476,11 +476,18 @@ test('a host without an engine is quiet, and its containers count as unwatched u
   const root = tempDirectory('cgroups');
   const cgroup = (prefix: string) => `${root}/sys/fs/cgroup/cpuacct/${prefix}${'f'.repeat(64)}.scope`;
   const ofUser = 'user.slice/user-1000.slice/user@1000.service/user.slice/libpod-';
-  for (const prefix of ['system.slice/docker-', 'kubepods.slice/docker-', 'machine.slice/libpod-conmon-', ofUser])
+  const ofQuadlet = 'user.slice/user-1000.slice/user@1000.service/app.slice/web.service/libpod-payload-';
+  for (const prefix of [
+    'system.slice/docker-',
+    'kubepods.slice/docker-',
+    'machine.slice/libpod-conmon-',
+    ofUser,
+    ofQuadlet,
+  ])
     mkdirSync(cgroup(prefix), { recursive: true });
   const { state, world, startAgent, pass, series, unwatched } = createHost(root);
   const docker = { runtime: 'docker', count: 1, isRootless: false, problem: '' };
-  const rootless = { runtime: 'podman', count: 1, isRootless: true, problem: '' };
+  const rootless = { runtime: 'podman', count: 2, isRootless: true, problem: '' };
   state.hasEngine = false;
   const starting = startAgent();
   assert.equal(unwatched(), [], 'the agent has not looked yet');
@@ -494,7 +501,7 @@ test('a host without an engine is quiet, and its containers count as unwatched u
   await until('the engine is watched', () => series('engine.ok').length > 0);
   assert.equal(unwatched(), [rootless]);
 
-  rmdirSync(cgroup(ofUser));
+  for (const prefix of [ofUser, ofQuadlet]) rmdirSync(cgroup(prefix));
   world.status = 'hanging';
   await pass(15);
   assert.equal(unwatched(), [{ ...docker, problem: 'no answer within 4 s' }]);

@@ -26,7 +26,7 @@ export interface EngineView {
 
 const CGROUPS: Readonly<Record<Runtime, RegExp>> = {
   docker: /[/:]docker[-/:][0-9a-f]{64}/,
-  podman: /\/libpod-[0-9a-f]{64}/,
+  podman: /\/libpod-(?:payload-)?[0-9a-f]{64}/,
 };
 
 /** @param root the directory with /sys. */
