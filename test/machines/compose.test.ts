@@ -227,6 +227,7 @@ test('a new container keeps the data and the login, and notices what has changed
   assert.equal(
     receivers.map(({ name }) => name),
     ['to-alertmanager'],
+    await log(),
   );
   assert.equal(await query('last_over_time(pushed[1h])'), ['7']);
   assert.equal(await query('count(up{job=""})'), ['2']);
