@@ -1,9 +1,9 @@
 // docs/reference/service-rules.md: each service, with its rules.
-import { builtInWords } from '../../src/core/alerts/built-in-words.ts';
 import { builtInRules } from '../../src/core/alerts/built-in.ts';
 import { readServices, type Service } from '../services/read.ts';
 import type { ServiceRule } from '../services/rules.ts';
 import { code, page, prose, table } from './markdown.ts';
+import { RULE_COLUMNS, ruleRow } from './rules.ts';
 
 const INTRODUCTION = `The guide is [Watch a service](../services.md). The rules read the series of the agent, of the usual exporter, or of the program itself, in any scrape job.
 Those in bold are critical. "Tried with" names the real server that was broken, and its exporter. "Only read about" means that the rules
@@ -30,12 +30,7 @@ function summaryOf({ title, programs, ports, exporter, page: own, tried }: Servi
 function rowOf({ name, note, needsAgent, isTried }: ServiceRule): string[] {
   const rule = builtInRules.get(name);
   if (rule === undefined) throw new Error(`${name} is not in gen/services; run the set-up`);
-  const sentences = [builtInWords(rule), note, needsAgent && 'Needs the agent', !isTried && 'Only read about'];
-  return [
-    rule.severity === 'critical' ? `**${code(name)}**` : code(name),
-    prose(sentences.filter(Boolean).join('. ')),
-    prose(rule.why),
-  ];
+  return ruleRow(rule, [note, needsAgent && 'Needs the agent', !isTried && 'Only read about']);
 }
 
 function sectionOf({ name, title, forks, up, tried, note, rules, charts }: Service): string[] {
@@ -48,7 +43,7 @@ function sectionOf({ name, title, forks, up, tried, note, rules, charts }: Servi
   return [
     `## ${title}`,
     prose(sentences.filter(Boolean).join(' ')),
-    table(['rule', 'fires when', 'why it matters'], rules.map(rowOf)),
+    table(RULE_COLUMNS, rules.map(rowOf)),
     charts.length === 0 ? '' : `Charts: ${charts.map((chart) => chart.title).join(' · ')}.`,
   ];
 }
