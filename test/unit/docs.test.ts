@@ -89,13 +89,23 @@ test('the index leads to every page of the manual', () => {
   assert.deepEqual(unlisted, []);
 });
 
+/** The bars of a table are no words. */
+const wordsOf = (page: string): number => readFileSync(page, 'utf8').match(/\S*\w\S*/g)?.length ?? 0;
+
 test('each guide has under 1,000 words', () => {
   const guides = linksIn(INDEX, index.split(/^## /m).find((section) => section.startsWith('By task')) ?? '');
   assert.ok(guides.includes('docs/install.md'));
-  // The bars of a table are no words.
-  const wordsOf = (page: string) => readFileSync(page, 'utf8').match(/\S*\w\S*/g)?.length ?? 0;
   const long = guides.filter((page) => wordsOf(page) >= 1000).map((page) => `${page}: ${wordsOf(page)} words`);
   assert.deepEqual(long, []);
+});
+
+test('the manual has at most 85,000 words, without its generated and Chinese pages', async () => {
+  // machine-charts.test.ts writes the last one.
+  const generated = [...Object.keys(await referencePages()), 'docs/machines/README.md'];
+  const words = pages
+    .filter((page) => page.startsWith('docs/') && !page.endsWith('.zh.md') && !generated.includes(page))
+    .reduce((sum, page) => sum + wordsOf(page), 0);
+  assert.ok(words <= 85_000, `it has ${words} words; cut what is said twice, or what no reader needs`);
 });
 
 /** The last one has the releases of other programs. */
