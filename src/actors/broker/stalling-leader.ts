@@ -15,7 +15,7 @@ import type { RaftGroup } from '../raft/raft-group.ts';
 export interface StallingLeaderPorts {
   readonly self: BrokerId;
   readonly raft: Pick<RaftGroups, 'groups' | 'fitness'>;
-  readonly control: Pick<ControlGroup, 'work' | 'features'>;
+  readonly control: Pick<ControlGroup, 'work'> & { readonly features: Pick<ControlGroup['features'], 'has'> };
   readonly clock: Clock;
   readonly warn: (message: string) => void;
 }
