@@ -1,9 +1,7 @@
 // All commands. The help, the shell completion and docs/reference/flags.md are made from their declarations.
 import type { Command } from './common/flags.ts';
 import { subcommandsOf } from './common/usages.ts';
-import type { SUMMARIES } from './summaries.ts';
-
-type CommandName = keyof typeof SUMMARIES;
+import type { CommandName } from './summaries.ts';
 
 /** Loaded on demand, so that a process holds only the code of its command. */
 const COMMANDS: Readonly<Record<CommandName, (firstWord?: string) => Promise<Command>>> = {

@@ -1,15 +1,29 @@
 // The entry point of the command line: finds the command, parses its flags, and prints errors.
 //
 // Exit codes: 0 success, 1 failure, 2 wrong usage, 3 an expectation of a scenario was not met
-import { type Command, helpOf, parseFlags } from './common/flags.ts';
+import { type Command, parseFlags } from './common/flags.ts';
 import { setLogFormat } from './common/log.ts';
 import { fail, finish, prepareProcess, programVersion } from './common/process.ts';
 import { findCommand } from './find-command.ts';
-import { SUMMARIES } from './summaries.ts';
+import { helpOf, section } from './help.ts';
+import { COMMAND_GROUPS, SUMMARIES } from './summaries.ts';
 
 function overview(): string {
-  const rows = Object.entries(SUMMARIES).map(([name, summary]) => `  ${name.padEnd(12)} ${summary}`);
-  return `vedette monitors hosts. Agents report to a cluster of brokers, and a dashboard shows them live.\n\nUsage: vedette COMMAND [flags]\n\n${rows.join('\n')}\n\nRun vedette COMMAND --help for the flags of a command.\n`;
+  const parts = [
+    'vedette monitors hosts. Agents report to a cluster of brokers, and a dashboard shows them live.',
+    'Usage: vedette COMMAND [flags]',
+  ];
+  for (const [task, names] of Object.entries(COMMAND_GROUPS)) {
+    const rows = names.map((name) => `${name.padEnd(12)} ${SUMMARIES[name]}`);
+    parts.push(section(task, rows));
+  }
+  const examples = section('Examples', [
+    'vedette up                               # try it on this machine',
+    'sudo vedette install server --journal    # set up a server',
+    'vedette checks add https://example.com   # watch a site',
+    'vedette alerts list                      # see what is wrong',
+  ]);
+  return [...parts, examples, 'Run vedette COMMAND --help for the flags of a command.\n'].join('\n\n');
 }
 
 /** If a broker is installed on this host, commands ask that one, unless the user names another. */

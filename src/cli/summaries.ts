@@ -42,3 +42,18 @@ export const SUMMARIES = {
   bench: 'run benchmarks of the log, Raft, ingest, queries and others',
   completion: 'print the script with which a shell completes commands and flags',
 } as const;
+
+export type CommandName = keyof typeof SUMMARIES;
+
+/** The list of `vedette --help`. It leaves out the commands that only installed services run. */
+export const COMMAND_GROUPS: Readonly<Record<string, readonly CommandName[]>> = {
+  'Get started': ['up', 'install', 'doctor'],
+  'Get told of problems': ['alerts', 'checks', 'services'],
+  'Look at hosts': ['hosts', 'top', 'why', 'logs', 'query'],
+  'Share what you see': ['dashboards', 'status-pages', 'annotate', 'annotations'],
+  'Keep it running': ['cluster', 'backup', 'restore', 'storage', 'uninstall'],
+  'Control access': ['tokens', 'sign-on', 'certs', 'audit'],
+  'Work with other programs': ['prometheus', 'export', 'sql', 'api', 'completion'],
+  'Run one process': ['broker', 'agent', 'dashboard'],
+  'Test and inspect': ['scenario', 'inspect', 'machines', 'fleet', 'bench'],
+};

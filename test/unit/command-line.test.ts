@@ -13,7 +13,8 @@ import { agentCommand } from '../../src/cli/agent.ts';
 import { hostLabels } from '../../src/cli/common/host-labels.ts';
 import { parseHostName } from '../../src/core/ids.ts';
 import { credentialFlags } from '../../src/cli/common/connect.ts';
-import { type Command, helpOf, parseFlags } from '../../src/cli/common/flags.ts';
+import { type Command, parseFlags } from '../../src/cli/common/flags.ts';
+import { helpOf } from '../../src/cli/help.ts';
 import { mapStackToSources } from '../../src/actors/stores/source-maps.ts';
 import { readYaml } from '../../src/cli/common/yaml.ts';
 import { upCommand } from '../../src/cli/up/up.ts';
@@ -311,6 +312,7 @@ test('after wrong usage the program prints one line and exits with code 2', asyn
   const table: [args: string[], status: number, words: RegExp][] = [
     [['--help'], 0, /Usage: vedette COMMAND/],
     [['broker', '--help'], 0, /--peers id=ADDR/],
+    [['read-disks', '--help'], 0, /Usage: vedette read-disks/],
     [['-V'], 0, /vedette \d/],
     [['help', 'top'], 0, /Usage: vedette top/],
     [['hosts', '--constructor'], 2, /unknown flag --constructor/],

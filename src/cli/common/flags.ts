@@ -322,16 +322,6 @@ export function withDefaults(values: Values, defaults: Readonly<Record<string, s
 export const usageOf = ({ name, words = '' }: Command): string =>
   ['vedette', name, words, '[flags]'].filter((word) => word !== '').join(' ');
 
-export function helpOf(command: Command): string {
-  const rows = Object.entries(flagsOf(command)).map(([name, { value, help, default: preset, required, variable }]) => {
-    const left = `  --${name}${value === undefined ? '' : ` ${value}`}`;
-    const right = `${help}${preset === undefined ? '' : ` (default ${preset})`}${required === true ? ' (required)' : ''}`;
-    return `${left.padEnd(30)} ${right}${variable === undefined ? '' : `; the variable is ${variable}`}`;
-  });
-  const details = command.details === undefined ? '' : `${command.details}\n\n`;
-  return `${command.summary}\n\nUsage: ${usageOf(command)}\n\n${details}${rows.join('\n')}\n\nEvery flag can also be set as an environment variable, such as ${environmentName('name')}, or in the --config file.\n`;
-}
-
 /** Reads a flag whose value is `on|off`. */
 export function isOn(values: Values, flag: string): boolean {
   const text = values.text(flag);

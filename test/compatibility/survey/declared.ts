@@ -8,10 +8,16 @@ import type { Names } from './names.ts';
 
 const matches = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(([, name = '']) => name);
 
+/** --help does not list these, but the unit files of a release call them. */
+const INTERNAL = ['engine-relay', 'count-logs', 'read-disks'];
+/** The first word of a line in a list, unless that line is an example. */
+const LISTED = /^ {2}(?!vedette |sudo )([a-z][a-z-]*) /gm;
+
 export async function surveyCommands(program: Program, names: Names): Promise<void> {
-  const [overview, version] = await runAll(program, [['--help'], ['--version']]);
+  const calls = [['--help'], ['--version'], ...INTERNAL.map((name) => [name, '--help'])];
+  const [overview, version, ...internal] = await runAll(program, calls);
   if (version?.code === 0) names.add('vedette', ['--version']);
-  const commands = matches(overview?.stdout ?? '', /^ {2}([a-z-]+) /gm);
+  const commands = [...matches(overview?.stdout ?? '', LISTED), ...INTERNAL.filter((_, at) => internal[at]?.code === 0)];
   names.add('vedette', commands);
   const all = [
     ...commands,
@@ -23,14 +29,14 @@ export async function surveyCommands(program: Program, names: Names): Promise<vo
     all.map((command) => [...command.split(' '), '--help']),
   );
   helps.forEach(({ stdout }, at) => {
-    const words = /^Usage: vedette \S+ (.*)\[flags\]$/m.exec(stdout)?.[1] ?? '';
+    const words = matches(stdout, /^(?:Usage:| {6}) vedette \S+ (.*)\[flags\]$/gm).join('|');
     const flags = [...stdout.matchAll(/^ {2}(--[a-z-]+)( \S)?.*?( \(required\))?$/gm)];
     names.add(`vedette ${all[at]}`, [
       ...words.split('|').flatMap((choice) => /^ ?\[?([a-z][a-z-]*(?: [a-z][a-z-]*)*)/.exec(choice)?.[1] ?? []),
       ...flags.map(([, flag, value]) => `${flag}: ${value === undefined ? 'switch' : 'value'}`),
       ...matches(stdout, /the variable is (VEDETTE_\w+)/g),
       // The names of the benchmarks.
-      ...matches(stdout, /^ {2}(?!vedette )([a-z][a-z-]*) /gm),
+      ...matches(stdout, LISTED),
     ]);
   });
 }
