@@ -6,6 +6,10 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { test } from 'uvu';
 import { referencePages } from '../../scripts/reference/pages.ts';
+import { COMMAND_NAMES, loadDeclarations } from '../../src/cli/commands.ts';
+import { flagsOf } from '../../src/cli/common/flags.ts';
+import { COMMON_FLAGS, helpOf } from '../../src/cli/help.ts';
+import { COMMAND_GROUPS } from '../../src/cli/summaries.ts';
 import { mistakesInExamples } from '../support/doc-examples.ts';
 
 const FOLDERS = [
@@ -78,6 +82,43 @@ test('a wrong command or flag in an example is found', async () => {
     'vedette install agent --shards',
     'vedette up --host',
   ]);
+});
+
+/** The blocks of code in a page, without their comments. */
+const codeOf = (page: string): string[] =>
+  (readFileSync(page, 'utf8').match(/^```[^]*?^```/gm) ?? []).map((block) => block.replace(/ +# .*/g, ''));
+
+for (const page of ['README.md', 'docs/design.md']) {
+  test(`the commands of ${page} name files that exist`, () => {
+    const paths = codeOf(page).flatMap((block) => block.match(/\b(?:scenarios|examples)\/\S+/g) ?? []);
+    const missing = paths.filter((path) => !files.includes(path));
+    assert.ok(paths.length > 0);
+    assert.deepEqual(missing, []);
+  });
+
+  test(`${page} has the same commands and paths in Chinese`, () => {
+    const twin = page.replace('.md', '.zh.md');
+    const spansOf = (path: string) => new Set(readFileSync(path, 'utf8').match(/`[^`\n]+`/g));
+    assert.deepEqual(codeOf(twin), codeOf(page));
+    assert.deepEqual(spansOf(twin), spansOf(page));
+  });
+}
+
+test('--help lists each command once, except for the internal ones', () => {
+  const listed = Object.values(COMMAND_GROUPS).flat();
+  assert.deepEqual([...listed, 'count-logs', 'engine-relay', 'read-disks'].toSorted(), COMMAND_NAMES.toSorted());
+});
+
+test('the help of a command has valid examples, and each flag once, the common ones first', async () => {
+  for (const command of await loadDeclarations()) {
+    const help = helpOf(command);
+    const flags = [...(help.match(/(?<=^ {2}--)[\w-]+/gm) ?? [])];
+    const common = COMMON_FLAGS[command.name]?.split(' ') ?? [];
+    assert.deepEqual(flags.slice(0, common.length), common);
+    assert.deepEqual(flags.toSorted(), Object.keys(flagsOf(command)).toSorted());
+    const examples = /^Examples:[^]*?\n\n/m.exec(help)?.[0] ?? '';
+    assert.deepEqual(await mistakesInExamples(['```', examples, '```'].join('\n')), []);
+  }
 });
 
 const INDEX = 'docs/README.md';
