@@ -7,7 +7,7 @@ export const COMMON_FLAGS: Readonly<Record<string, string>> = {
   broker: 'id grpc http data peers join certs retention memory',
   agent: 'brokers certs token-file host-id label watch journal scrape-config run-checks',
   dashboard: 'brokers certs listen domain public-host base-path',
-  'install server': 'journal domain address watch services logs retention shards',
+  'install server': 'journal domain address watch logs retention shards',
   alerts: 'for why since json',
   checks: 'every status text heartbeat cron json',
   scenario: 'mode seeds record junit',

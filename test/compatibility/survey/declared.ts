@@ -17,7 +17,10 @@ export async function surveyCommands(program: Program, names: Names): Promise<vo
   const calls = [['--help'], ['--version'], ...INTERNAL.map((name) => [name, '--help'])];
   const [overview, version, ...internal] = await runAll(program, calls);
   if (version?.code === 0) names.add('vedette', ['--version']);
-  const commands = [...matches(overview?.stdout ?? '', LISTED), ...INTERNAL.filter((_, at) => internal[at]?.code === 0)];
+  const commands = [
+    ...matches(overview?.stdout ?? '', LISTED),
+    ...INTERNAL.filter((_, at) => internal[at]?.code === 0),
+  ];
   names.add('vedette', commands);
   const all = [
     ...commands,
