@@ -566,6 +566,7 @@ test('a service of Swarm that lacks tasks is told within two minutes, and stays 
   hangs(1, 'shutdown');
   hangs(1, 'starting');
   service('on-dead-node', replicas(1))(1, 'running')('running', '', false);
+  service('typo', replicas(1))(1, 'failed', 'starting container failed: exec: "/ap": no such file or directory');
   const quits = service('quits', replicas(1));
   for (let round = 0; round < 11; round++) {
     const become = quits(1, 'running');
@@ -579,6 +580,7 @@ test('a service of Swarm that lacks tasks is told within two minutes, and stays 
     'mount lacking a mount is missing or invalid',
     'on-dead-node lacking a task has not started',
     'quits lacking exit code 0',
+    'typo lacking its container cannot start',
   ];
   assert.equal(problems(), lacking);
   stopAgent();

@@ -142,8 +142,10 @@ test('real programs get no shell and no token, and leave no process behind', asy
     crashes: shell('echo "no module" >&2; kill -9 $$'),
     missing: ['./missing'],
     plain: ['./plain'],
+    windows: ['./windows'],
     open: ['./open'],
   };
+  writeFileSync(`${directory}/windows`, '#!/bin/sh\r\n', { mode: 0o755 });
   writeFileSync(`${directory}/plain`, '', { mode: 0o644 });
   writeFileSync(`${directory}/open`, '');
   chmodSync(`${directory}/open`, 0o777);
@@ -161,7 +163,7 @@ test('real programs get no shell and no token, and leave no process behind', asy
     Array.from(page.matchAll(/script="(\w+)",reason="(.*)"/g), ([, name, text]) => `${name}: ${text}`);
   await until(
     'each has run twice',
-    async () => (page = await textOf(scripts)) !== '' && reasons().length === 7,
+    async () => (page = await textOf(scripts)) !== '' && reasons().length === 8,
   ).finally(scripts.stop);
   assert.equal(
     reasons().map((text) => text.replaceAll(directory, '.')),
@@ -172,6 +174,7 @@ test('real programs get no shell and no token, and leave no process behind', asy
       'crashes: its result is unknown: killed by SIGKILL, no module',
       'missing: its result is unknown: ./missing is not found',
       'plain: its result is unknown: it cannot start: ./plain cannot be opened: permission denied',
+      'windows: its result is unknown: it cannot start: the interpreter of ./windows is not found. Check its #! line and its line endings',
       'open: its result is unknown: everybody may write ./open, and so run commands as the agent. Run: chmod o-w ./open',
     ],
   );
@@ -300,6 +303,8 @@ test('a reason has the lines with the cause', () => {
   for (const [stdout, stderr, text] of [
     ['', trace, cause],
     [trace, '', cause],
+    ['Usage:', "check_disk: unrecognized option '--al'", "Usage: / check_disk: unrecognized option '--al'"],
+    ['0 mails', 'cat: queue: No such file or directory', '0 mails / cat: queue: No such file or directory'],
     ['asking', `+ log_in secret\n${trace}`, 'asking / ModuleNotFoundError: pika'],
     ['RAID | a=1\n  md0 lacks sdb\nmd1 | b=2\nc=3', '', 'RAID / md0 lacks sdb / md1'],
     [`1 problem\n${fine}disk 60 FAILED\n${fine}`, '', '1 problem / disk 60 FAILED'],

@@ -119,7 +119,12 @@ export function loadScripts(given: string, isCheck: boolean, readSizes = isolate
     await untilMountsAnswer([directory, ...pathsOf(program, directory)], readSizes);
     const options = { directory, bytesMax: limits.scripts.outputBytesMax, signal };
     return runProgram([findProgram(program, directory, owners), ...args], options).catch((error: unknown) => {
-      throw new Error(`it cannot start: ${describeFileError(program, error)}`);
+      // The system has the same error for a missing program, working directory and interpreter.
+      const lacksInterpreter = (error as NodeJS.ErrnoException).code === 'ENOENT' && existsSync(directory);
+      const why = lacksInterpreter
+        ? `the interpreter of ${program} is not found. Check its #! line and its line endings`
+        : describeFileError(program, error);
+      throw new Error(`it cannot start: ${why}`);
     });
   };
   return scripts.length === 0 ? null : (ports: Omit<ScriptPorts, 'run'>) => startScripts(scripts, { ...ports, run });

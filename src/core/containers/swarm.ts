@@ -26,6 +26,7 @@ const REASONS: readonly (readonly [error: RegExp, reason: string])[] = [
   [/^no suitable node/, 'no node is suitable'],
   [/invalid mount config/, 'a mount is missing or invalid'],
   [/^No such image/, 'its image is missing'],
+  [/^starting container failed/, 'its container cannot start'],
   [/unhealthy container/, 'it fails its health check'],
 ];
 

@@ -51,7 +51,8 @@ const shortened = (text: string): string => plainText(text, limits.scripts.reaso
 /** The agent will not run a program. That says nothing about what the program checks. */
 export class UnsafeProgram extends Error {}
 
-const TROUBLE = /crit|warn|unknown|error|exception|fail|fatal|denied|cannot|can't|\bnot\b|\bdown\b|degraded/i;
+const TROUBLE =
+  /crit|warn|unknown|error|exception|fail|fatal|denied|cannot|can't|\bnot\b|\bdown\b|degraded|unrecognized|invalid|no such|refused|timed out/i;
 const TRACEBACK = /^Traceback \(/;
 
 /** Joins the lines that tell the cause. It may be in the first line, in one of a long list, or at the end of a stack trace. */
