@@ -36,7 +36,7 @@ import { nodeMetricsFlags, nodeMetricsFrom } from './common/node-metrics.ts';
 import { keepOwnList } from './common/own-list.ts';
 import { ownPagesFlags, ownPagesOf } from './common/own-pages.ts';
 import { scrapeConfigFlags, scrapeConfigOf, scrapeGroupOf } from './common/scrape-config.ts';
-import { serviceFlags, servicesOf } from './common/services.ts';
+import { serviceFlags, servicesFlag, servicesOf } from './common/services.ts';
 import { reporterFlags, runReporter } from './common/reporter.ts';
 import { fail, reloadOnHangUp } from './common/process.ts';
 import { protectData } from './common/protect-data.ts';
@@ -96,6 +96,7 @@ export const agentCommand: Command = {
     'host-root': { value: 'DIR', help: 'in a container: measure the host, whose / is mounted at this directory' },
     'kubernetes-node': kubernetesNodeFlag,
     ...serviceFlags,
+    services: { ...servicesFlag, defaultHelp: 'auto with --watch all, as in a new installation; otherwise find' },
     journal: journalFlag,
     ...logFlags,
     scrape: scrapeFlag,

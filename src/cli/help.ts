@@ -41,9 +41,9 @@ function usageLines(command: Command): string[] {
   return (command.words ?? '').split(' | ').map((words) => usageOf({ ...command, words }));
 }
 
-function flagLine(name: string, { value, help, default: preset, required, variable }: Flag): string {
+function flagLine(name: string, { value, help, default: preset, defaultHelp, required, variable }: Flag): string {
   const left = `--${name}${value === undefined ? '' : ` ${value}`}`;
-  const right = `${help}${preset === undefined ? '' : ` (default ${preset})`}${required === true ? ' (required)' : ''}`;
+  const right = `${help}${preset === undefined ? '' : ` (default ${defaultHelp ?? preset})`}${required === true ? ' (required)' : ''}`;
   return `${left.padEnd(28)} ${right}${variable === undefined ? '' : `; the variable is ${variable}`}`;
 }
 

@@ -121,6 +121,12 @@ test('the help of a command has valid examples, and each flag once, the common o
   }
 });
 
+test('the help of an installation says that it watches services by default', async () => {
+  const commands = (await loadDeclarations()).filter(({ name }) => /^install (agent|server)$/.test(name));
+  const defaults = commands.map((command) => /^ {2}--services .*\(default (\w+)/m.exec(helpOf(command))?.[1]);
+  assert.deepEqual(defaults, ['auto', 'auto']);
+});
+
 const INDEX = 'docs/README.md';
 const index = readFileSync(INDEX, 'utf8');
 

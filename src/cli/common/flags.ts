@@ -20,6 +20,8 @@ export interface Flag {
   readonly default?: string;
   /** Stands for the default in the reference, if that depends on the host. */
   readonly defaultText?: string;
+  /** Stands for the default in --help, if another flag can change it. */
+  readonly defaultHelp?: string;
   readonly required?: boolean;
   /** The environment variable that sets it, if the usual name means something else to other commands. */
   readonly variable?: string;

@@ -12,14 +12,16 @@ import { invalidArgument } from '../../core/errors.ts';
 import { isLoopbackHost } from '../../core/services/listeners.ts';
 import { parseServiceSettings } from '../../core/services/settings.ts';
 import { shellWord } from '../../core/services/shell.ts';
-import type { Flags, Values } from './flags.ts';
+import type { Flag, Flags, Values } from './flags.ts';
+
+export const servicesFlag: Flag = {
+  value: 'find|auto|off',
+  default: 'find',
+  help: 'find lists services such as PostgreSQL, Redis and nginx, and connects to none; auto also watches them',
+};
 
 export const serviceFlags: Flags = {
-  services: {
-    value: 'find|auto|off',
-    default: 'find',
-    help: 'find lists services such as PostgreSQL, Redis and nginx, and connects to none; auto also watches them',
-  },
+  services: servicesFlag,
   service: {
     value: 'KEY=VALUE',
     repeats: true,

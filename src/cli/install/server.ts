@@ -80,7 +80,7 @@ export async function serverCommand(): Promise<Command> {
 
 /** A default would replace the value that the installed service has. */
 const withoutDefault = ({ default: preset, ...flag }: Flag): Flag =>
-  preset === undefined ? flag : { ...flag, help: `${flag.help} (default ${preset})` };
+  preset === undefined ? flag : { ...flag, help: `${flag.help} (default ${flag.defaultHelp ?? preset})` };
 
 /** Parses the flags together with the command's configuration file. They are given as variables, which can also turn a switch off. */
 export function valuesFrom(command: Command, flags: Settings): Values {
