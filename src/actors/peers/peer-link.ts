@@ -5,6 +5,7 @@
 //               either side ── hello ──▶      Sent again when a broker's own data has changed. It is checked again.
 //
 //   Only the broker with the lower id dials. The other one knocks: it exchanges hellos, closes the stream, and is then dialled.
+//   If both dialled, each would close the other's stream. Without the knock, the last broker would never learn that it is refused.
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { type PeerLinkEffect, type PeerLinkEvent, peerLinkMachine } from '../../machines/peer-link.ts';

@@ -320,9 +320,9 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
   'same-moment': {
     shown: words(
       'a failure or a symptom',
-      'the symptoms that began with it, and a symptom also less urgent failures and checks',
+      'the symptoms that began within two minutes of it',
       ['host'],
-      'They began within two minutes; a unit without a port within one minute after a symptom. That is enough for one message, but names no cause.',
+      'A symptom also holds back checks and less urgent failures of that time. A unit without a port must fail within a minute after the symptom. The message names no cause, because only the time ties them.',
     ),
     source: onSameHost('source'),
     target: onSameHost('target'),
