@@ -6,6 +6,7 @@ import type { Json } from '../../src/actors/api/table/json.ts';
 import { checkCoverage } from '../../src/cli/doctor/check-services.ts';
 import { coverageText } from '../../src/cli/services/coverage-text.ts';
 import { coverageOf, type Dismissal } from '../../src/core/services/coverage.ts';
+import { ownLabels } from '../../web/src/pages/alerts/own-labels.ts';
 import { type Facts, problemsOf, verdictOf } from '../../web/src/pages/overview/verdict.ts';
 import { kindsOfChecks, kindsOfHosts } from '../../web/src/pages/overview/watched.ts';
 import {
@@ -253,6 +254,12 @@ test('the upkeep warns of disks, backups and certificates that need somebody', (
   const dashboards = [{ name: 'mon', version: '0.10.0', seenMs: NOW, answers: true, certificate }];
   const brokers = [broker('b1', { certificateEndMs: NOW + DAY_MS }), broker('b2', { certificateEndMs: NOW })];
   assert.equal(tones(certificateFindings(brokers, upkeep({ dashboards }), NOW)), ['ok', 'warn', 'bad']);
+});
+
+test('a group names its members by their reasons only if nothing else differs', () => {
+  const web = { 'container.name': 'web', reason: 'exit code 3' };
+  assert.equal(ownLabels(web, [web, { 'container.name': 'db', reason: 'it cannot start' }]), ['web']);
+  assert.equal(ownLabels(web, [web, { ...web, reason: 'it cannot start' }]), ['exit code 3']);
 });
 
 test.run();

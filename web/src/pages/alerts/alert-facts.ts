@@ -4,6 +4,7 @@ import { hostPath } from '../../frame/address.ts';
 import { labelsText } from '../../parts/form-dialog.tsx';
 import type { Alert } from '../../store/alerts.ts';
 import { hostName } from '../../store/host.ts';
+import { ownLabels } from './own-labels.ts';
 
 /** For programs, an alert that is acknowledged or held back is still `firing`. */
 export const shownState = ({ state, acknowledged, heldBy }: Alert): string =>
@@ -18,8 +19,8 @@ export type Similar = readonly [Alert, ...Alert[]];
 /** Tells an alert from the others of its row: by its subject, and by the labels in which those of one subject differ. */
 export function memberName({ hostId, labels }: Alert, row: Similar, title: string | undefined): string {
   const twins = Object.keys(labels).length === 0 ? [] : row.filter((other) => other.hostId === hostId);
-  const own = Object.entries(labels).filter(([name, value]) => twins.some((twin) => twin.labels[name] !== value));
-  return [title ?? hostName(hostId), ...own.map(([, value]) => value)].join(' ');
+  const others = twins.map((twin) => twin.labels);
+  return [title ?? hostName(hostId), ...ownLabels(labels, others)].join(' ');
 }
 
 type Timed = Pick<Alert, 'firedMs'> & Partial<Pick<Alert, 'id' | 'beganMs'>>;
