@@ -306,16 +306,21 @@ test('the agent leaves its figures neither to a clone, nor to an exporter whose 
   const { root, write } = fakeHost();
   write('proc/stat', 'cpu 1 0 0 1 0 0 0 0\nbtime 1700000000\nprocesses 500\n');
   const { nodeMetrics, hasExporter } = preferExporter(HOST, root);
-  async function after(forks: number, problem: string | null): Promise<boolean> {
+  async function after(forks: number, problem: string | null, more = ''): Promise<boolean> {
     async function* read() {
       yield* await Promise.resolve(`node_boot_time_seconds 1.7e+09\nnode_forks_total ${forks}\n`);
       yield 'node_cpu_seconds_total{cpu="0"} 1\nnode_memory_MemTotal_bytes 1\n';
+      yield more;
     }
     const target = { key: 'a', labels: {}, read, rules: { relabel: () => problem } } as unknown as ScrapedTarget;
     for (const one of nodeMetrics.beside([target])) await textOf(one.read(() => null, new AbortController().signal));
-    return hasExporter();
+    return hasExporter('cpu and memory');
   }
   assert.equal([await after(500, ''), await after(501, ''), await after(500, null)], [true, false, false]);
+  for (const [type, isLeft] of Object.entries({ tmpfs: false, ext4: true, squashfs: false })) {
+    assert.ok(await after(500, '', `node_filesystem_avail_bytes{fstype="${type}",mountpoint="/srv"} 1\n`));
+    assert.is(hasExporter('disk space'), isLeft, `the exporter sees only ${type}`);
+  }
 });
 
 test.run();

@@ -58,9 +58,9 @@ const filesystemState = labelSets(
   'system.filesystem.type',
 );
 
-/** @param before the CPU times of the last sample; null for the first one. */
 type Added = Omit<HostReadings, 'memory'> & { readonly memory: Memory | null };
 
+/** @param before the CPU times of the last sample; null for the first one. */
 export function addReadings(builder: SampleBuilder, readings: Added, before: CpuReadings | null): void {
   if (readings.stat !== null) addCpu(builder, readings, readings.stat, before);
   if (readings.memory !== null) addMemory(builder, readings.memory);

@@ -18,6 +18,7 @@ import {
   addReadings,
   type CpuReadings,
   nearlyFullFirst,
+  type HostReadings,
 } from './host-readings.ts';
 import { findContainerNames, type ListContainers } from './host/container-names.ts';
 import { watchContainers } from './host/containers.ts';
@@ -32,6 +33,7 @@ import { watchKernelLimits } from './host/kernel-limits.ts';
 import { readEvery } from './host/less-often.ts';
 import { watchMemory } from './host/memory.ts';
 import { watchTemperatures } from './host/temperatures.ts';
+import type { HasExporter } from './node-metrics/prefer-exporter.ts';
 import { createProblemLog } from './problem-log.ts';
 import { watchPrograms } from './programs/programs.ts';
 import { createSampleBuilder, NO_LABELS } from './sample-builder.ts';
@@ -47,8 +49,8 @@ export interface ProcCollectorPorts extends HealthPorts {
   readonly reads?: IsolatedReads;
   /** False leaves out the programs, their limits, and the disk I/O of units and containers. */
   readonly hasPrograms?: boolean;
-  /** True while a node_exporter reports the CPU, the memory and the disk space instead. */
-  readonly hasExporter?: (() => boolean) | undefined;
+  /** True while a node_exporter reports that part instead. */
+  readonly hasExporter?: HasExporter | undefined;
   /** The directory with /proc and /sys. Usually ''; different in a container that mounts those of the host. */
   readonly root?: string;
   /** True if all of the host's / is mounted at `root`. */
@@ -69,7 +71,12 @@ export interface ProcCollectorPorts extends HealthPorts {
 }
 
 const SAVE_EVERY_MS = 60_000;
-const LEFT_TO_EXPORTER = { stat: null, memory: null, filesystems: [] };
+
+const withoutExported = (readings: HostReadings, hasExporter: HasExporter) => ({
+  ...readings,
+  ...(hasExporter('cpu and memory') && { stat: null, memory: null }),
+  ...(hasExporter('disk space') && { filesystems: [] }),
+});
 
 /** @throws VedetteError FAILED_PRECONDITION if there is no /proc/stat. */
 function watchUptime(): Watcher {
@@ -160,7 +167,7 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
         temperatures: readTemperatures(now),
         containers: containers.usage(now),
       };
-      addReadings(builder, ports.hasExporter?.() ? { ...readings, ...LEFT_TO_EXPORTER } : readings, cpuBefore);
+      addReadings(builder, ports.hasExporter ? withoutExported(readings, ports.hasExporter) : readings, cpuBefore);
       cpuBefore = stat ?? cpuBefore;
       if (arc !== null) builder.add('system.memory.zfs.arc', NO_LABELS, arc.size);
       for (const each of readings.filesystems) addFilesystemState(builder, each);

@@ -1,6 +1,7 @@
 // The flags about node_exporter. Their code is loaded only with one of them.
 import { resolve } from 'node:path';
 import type { NodePagePorts } from '../../actors/agent/node-metrics/node-page.ts';
+import type { HasExporter } from '../../actors/agent/node-metrics/prefer-exporter.ts';
 import { createProblemLog } from '../../actors/agent/problem-log.ts';
 import type { NodeMetrics } from '../../actors/agent/scrape/scraper.ts';
 import type { Watcher } from '../../actors/agent/watcher.ts';
@@ -29,7 +30,7 @@ interface Started {
   readonly nodeMetrics: NodeMetrics;
   /** It adds nothing to the rows, but stops with the agent. */
   readonly server: Watcher | null;
-  readonly hasExporter?: () => boolean;
+  readonly hasExporter?: HasExporter;
 }
 
 /** Returns null without these flags. @throws VedetteError if the address is wrong. */

@@ -3,24 +3,33 @@
 // Containers have their own names, and clones boot in the same second. So the kernel's count of new processes must agree, too.
 import { remembered } from '../../../core/cached.ts';
 import { AGENT_INFO, BOOT_SLACK_SECONDS } from '../../../core/host-figures/derived.ts';
+import { holdsData } from '../../../core/host-figures/devices.ts';
 import { parseStat } from '../../../core/linux-proc.ts';
 import { readText } from '../host/files.ts';
 import type { ScrapedTarget } from '../scrape/running-target.ts';
 import type { NodeMetrics } from '../scrape/scraper.ts';
 
+export type HasExporter = (part: 'cpu and memory' | 'disk space') => boolean;
+
+const SPACE = ['node_filesystem_avail_bytes', 'node_filesystem_size_bytes'];
+const MOUNT = /^node_filesystem_avail_bytes\{.{0,500}fstype="([^"]*)",mountpoint="([^"]*)"/gm;
 const FIGURES = ['node_cpu_seconds_total', 'node_memory_MemTotal_bytes'];
 const NEEDED = ['node_boot_time_seconds', 'node_forks_total', ...FIGURES];
 const TELLING = new RegExp(`^(${NEEDED.join('|')}|${AGENT_INFO})[ {](.*)\\n`, 'gm');
 const LINE_MAX = 2_000;
 
-const keepsFigures = ({ rules, labels }: ScrapedTarget): boolean =>
-  FIGURES.every((name) => rules?.relabel(new Map(Object.entries({ ...labels, __name__: name }))) !== null);
+/** An exporter in a container may see no disk. */
+const showsDisk = (text: string): boolean =>
+  [...text.matchAll(MOUNT)].some(([, type = '', mountpoint = '']) => type !== 'tmpfs' && holdsData(mountpoint, type));
+
+const keeps = ({ rules, labels }: ScrapedTarget, names: readonly string[]): boolean =>
+  names.every((name) => rules?.relabel(new Map(Object.entries({ ...labels, __name__: name }))) !== null);
 
 export function preferExporter(
   hostId: string,
   root = '',
-): { readonly nodeMetrics: NodeMetrics; readonly hasExporter: () => boolean } {
-  const found = new Set<string>();
+): { readonly nodeMetrics: NodeMetrics; readonly hasExporter: HasExporter } {
+  const found = new Map<string, { readonly hasDisk: boolean }>();
   const readStat = () => parseStat(readText(`${root}/proc/stat`));
   const watch = remembered(
     (target: ScrapedTarget): ScrapedTarget => ({
@@ -30,10 +39,12 @@ export function preferExporter(
         const before = readStat();
         let rest = '';
         let isOwn = false;
+        let hasDisk = false;
         try {
           for await (const piece of target.read(pace, signal)) {
             const text = rest + piece;
             for (const [, name = '', value] of text.matchAll(TELLING)) values.set(name, Number(value));
+            hasDisk ||= showsDisk(text);
             rest = text.slice(text.lastIndexOf('\n') + 1).slice(0, LINE_MAX);
             yield piece;
           }
@@ -41,17 +52,20 @@ export function preferExporter(
           if (before === null || values.has(AGENT_INFO) || values.size < NEEDED.length) return;
           const [boot = 0, forks = 0] = NEEDED.map((name) => values.get(name));
           const isBetween = before.processesCreated <= forks && forks <= (readStat() ?? before).processesCreated;
-          isOwn = isBetween && keepsFigures(target) && Math.abs(boot - before.bootSeconds) <= BOOT_SLACK_SECONDS;
+          isOwn = isBetween && keeps(target, FIGURES) && Math.abs(boot - before.bootSeconds) <= BOOT_SLACK_SECONDS;
         } finally {
-          found[isOwn ? 'add' : 'delete'](target.key);
+          if (isOwn) found.set(target.key, { hasDisk: hasDisk && keeps(target, SPACE) });
+          else found.delete(target.key);
         }
       },
     }),
   );
   function beside(targets: readonly ScrapedTarget[]): ScrapedTarget[] {
-    for (const key of found) if (!targets.some((target) => target.key === key)) found.delete(key);
+    for (const key of found.keys()) if (!targets.some((target) => target.key === key)) found.delete(key);
     // Brokers derive no figures for the agent's own host.
     return targets.map((target) => (target.labels['instance'] === hostId ? target : watch(target)));
   }
-  return { nodeMetrics: { read: undefined, beside }, hasExporter: () => found.size > 0 };
+  const hasExporter: HasExporter = (part) =>
+    [...found.values()].some(({ hasDisk }) => hasDisk || part !== 'disk space');
+  return { nodeMetrics: { read: undefined, beside }, hasExporter };
 }
