@@ -24,7 +24,7 @@ test('a server that hangs, and one line in a log, are critical with their reason
   };
   writeFileSync(`${directory}/app.log`, 'started\n');
   writeFileSync(`${directory}/scripts.yaml`, JSON.stringify(entries), { mode: 0o600 });
-  const start = present(loadScripts(`${directory}/scripts.yaml`, false), 'there are scripts');
+  const start = present(loadScripts(`${directory}/scripts.yaml`, 'run'), 'there are scripts');
   const scripts = start({ clock: createRealClock(), warn() {}, file: { load: () => '', save() {} } });
   let page = '';
   const shows = (text: string) =>

@@ -470,6 +470,8 @@ test('a port is up whatever its server says, unless that is an error of MySQL', 
     await saying('\x17\0\0\0\xff\x10\x04Too many connections'),
     'MySQL refuses with error 1040: too many connections',
   );
+  assert.equal(await saying('\x16\0\0\0\xff\x6a\x04Host is not allowed'), 'up', 'error 1130 is no outage');
+  assert.equal(await verdict(`tcp://127.0.0.1:${await startTalking(() => {})}`), 'up', 'it says nothing');
 });
 
 test('a DNS check asks for a type of record, at any server', async () => {

@@ -114,20 +114,20 @@ test('a file that others may write or replace is refused', () => {
   mkdirSync(`${directory}/open`);
   writeFileSync(path, Buffer.from('\ufeffa:\r\n  command: [x]\r\n', 'utf16le'), { mode: 0o644 });
   symlinkSync(path, `${directory}/link.yaml`);
-  assert.ok(loadScripts(path, false));
+  assert.ok(loadScripts(path, 'run'));
   chmodSync(path, 0o664);
-  assert.throws(() => loadScripts(path, false), /chmod g-w/);
+  assert.throws(() => loadScripts(path, 'run'), /chmod g-w/);
   chmodSync(path, 0o646);
-  assert.throws(() => loadScripts(path, false), /chmod o-w .*scripts.yaml$/);
+  assert.throws(() => loadScripts(path, 'run'), /chmod o-w .*scripts.yaml$/);
   chmodSync(path, 0o644);
   chmodSync(`${directory}/open`, 0o775);
-  assert.ok(loadScripts(path, false), "the group is the agent's own");
+  assert.ok(loadScripts(path, 'run'), "the group is the agent's own");
   if (process.getuid?.() === 0) {
     chownSync(`${directory}/open`, 0, 12_345);
-    assert.throws(() => loadScripts(path, false), /chmod g-w .*open$/);
+    assert.throws(() => loadScripts(path, 'run'), /chmod g-w .*open$/);
   }
   chmodSync(`${directory}/open`, 0o777);
-  assert.throws(() => loadScripts(`${directory}/link.yaml`, false), /chmod o-w .*open$/);
+  assert.throws(() => loadScripts(`${directory}/link.yaml`, 'run'), /chmod o-w .*open$/);
 });
 
 test('real programs get no shell and no token, and leave no process behind', async () => {
@@ -156,7 +156,7 @@ test('real programs get no shell and no token, and leave no process behind', asy
   writeFileSync(`${directory}/scripts.yaml`, JSON.stringify(Object.fromEntries(entries)), { mode: 0o600 });
   process.env['VEDETTE_TOKEN'] = 'secret';
   const warnings: string[] = [];
-  const start = present(loadScripts(`${directory}/scripts.yaml`, false), () => 'there are scripts');
+  const start = present(loadScripts(`${directory}/scripts.yaml`, 'run'), () => 'there are scripts');
   const scripts = start({ clock: createRealClock(), warn: (text) => warnings.push(text), file });
   let page = '';
   const reasons = () =>
@@ -196,7 +196,7 @@ test('the agent does not touch a program on a mount that hangs', async () => {
   });
   const asked: string[] = [];
   const hangs = (paths: readonly string[]) => new Promise<never>(() => asked.push(...paths));
-  const start = present(loadScripts(`${directory}/scripts.yaml`, false, hangs), 'there are scripts');
+  const start = present(loadScripts(`${directory}/scripts.yaml`, 'run', hangs), 'there are scripts');
   const clock = createVirtualClock();
   const scripts = start({ clock, warn() {}, file });
   for (let second = 0; second < 10; second++) {
@@ -314,16 +314,32 @@ test('a reason has the lines with the cause', () => {
 
 test('--check refuses a program that another user may replace', () => {
   const directory = tempDirectory('scripts');
-  const check = () => loadScripts(`${directory}/scripts.yaml`, true);
+  const check = () => loadScripts(`${directory}/scripts.yaml`, 'check');
   writeFileSync(`${directory}/scripts.yaml`, 'a: { command: [./own] }', { mode: 0o600 });
   writeFileSync(`${directory}/own`, '', { mode: 0o755 });
   assert.ok(check());
   if (process.getuid?.() === 0) {
     chownSync(`${directory}/own`, 12_345, 0);
-    assert.throws(check, /the script a cannot start: .*own belongs to another user/);
+    assert.throws(check, /the script a: .*own belongs to another user/);
   }
   chmodSync(`${directory}/own`, 0o777);
   assert.throws(check, /everybody may write/);
+});
+
+test('a program of another user still runs and is installed, with a warning', async () => {
+  if (process.getuid?.() !== 0) return;
+  const directory = tempDirectory('scripts');
+  const path = `${directory}/scripts.yaml`;
+  writeFileSync(path, 'a: { command: [./plugin], retries: 0 }', { mode: 0o600 });
+  writeFileSync(`${directory}/plugin`, '#!/bin/sh\nexit 2', { mode: 0o755 });
+  chownSync(`${directory}/plugin`, 12_345, 0);
+  const warnings: string[] = [];
+  const start = present(loadScripts(path, 'run'), 'there are scripts');
+  const scripts = start({ clock: createRealClock(), warn: (text) => warnings.push(text), file });
+  await until('it has run', async () => (await textOf(scripts)).includes('script_status')).finally(scripts.stop);
+  assert.match(await textOf(scripts), 'script_problem{script="a",level="critical"} 1');
+  assert.match(warnings.join(), 'plugin belongs to another user');
+  assert.ok(loadScripts(path, 'install'));
 });
 
 test.run();

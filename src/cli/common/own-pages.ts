@@ -61,7 +61,10 @@ export async function ownPagesOf(values: Values, targets: readonly { readonly jo
   const path = values.optional('scripts') ?? '';
   if (path !== '' && targets.some(({ job }) => job === SCRIPTS_JOB))
     throw invalidArgument('scrape', '--scripts uses the name scripts; give the service of --scrape another one');
-  const startScripts = path === '' ? null : (await import('./scripts.ts')).loadScripts(path, values.switch('check'));
+  // `vedette install` turns the switch on, although nobody has set it.
+  const checking = values.isSet('check') ? 'check' : 'install';
+  const purpose = values.switch('check') ? checking : 'run';
+  const startScripts = path === '' ? null : (await import('./scripts.ts')).loadScripts(path, purpose);
   const disks = values.text('disks');
   if (disksFileOf(disks) === resolve(disks) && !disks.includes('/'))
     throw invalidArgument('disks', `--disks must be on, off, or a path with a slash, not ${JSON.stringify(disks)}`);

@@ -14,6 +14,9 @@ import { warn } from './log.ts';
 import { readTextFile } from './read-file.ts';
 import { readYaml } from './yaml.ts';
 
+/** Only `check` refuses a program of another user. Plugins often belong to `nagios`, and an upgrade must not stop them. */
+type Purpose = 'run' | 'install' | 'check';
+
 const GROUP_MAY_WRITE = 0o020;
 const ALL_MAY_WRITE = 0o002;
 const STICKY = 0o1000;
@@ -54,6 +57,16 @@ function checkPrivate(path: string, owners: readonly number[]): void {
     );
 }
 
+/** Says who else may replace the file; '' if nobody may. */
+function riskOf(path: string, owners: readonly number[]): string {
+  try {
+    checkPrivate(path, owners);
+    return '';
+  } catch (error) {
+    return describeError(error);
+  }
+}
+
 /** `vedette install` checks the file as root, but the agent reads it as its own user. */
 function ownersOf(isCheck: boolean): number[] {
   const installed = isCheck ? spawnSync('id', ['-u', serviceUser('agent')], { encoding: 'utf8' }).stdout : '';
@@ -74,36 +87,34 @@ async function untilMountsAnswer(paths: readonly string[], readSizes: IsolatedRe
 }
 
 /** @throws Error if the program must not run, or does not exist. */
-function findProgram(program: string, directory: string, owners: readonly number[]): string {
+function findProgram(program: string, directory: string): string {
   const path = pathsOf(program, directory).find((each) => existsSync(each));
   if (path === undefined) throw new Error(`${program} is not found`);
-  checkPrivate(path, owners);
+  checkNotOpen(path);
   return path;
 }
 
 /** A missing program costs only its own script. Which argument an interpreter runs is a guess. So both get only a warning. */
-function checkProgram({ name, command }: Script, directory: string, owners: readonly number[]): void {
+function checkProgram({ name, command }: Script, directory: string, owners: readonly number[], purpose: Purpose): void {
   const [program = '', ...args] = command;
   const file = args.map((word) => resolve(directory, word)).find((each) => existsSync(each));
   try {
-    findProgram(program, directory, owners);
+    checkPrivate(findProgram(program, directory), owners);
   } catch (error) {
-    const text = `the script ${name} cannot start: ${describeError(error)}`;
-    if (error instanceof UnsafeProgram) throw new Error(text);
+    const text = `the script ${name}: ${describeError(error)}`;
+    if (error instanceof UnsafeProgram && purpose === 'check') throw new Error(text);
     warn(text);
   }
-  try {
-    if (file !== undefined && INTERPRETER.test(program)) checkPrivate(file, owners);
-  } catch (error) {
-    warn(`the script ${name}: ${describeError(error)}`);
-  }
+  const risk = file !== undefined && INTERPRETER.test(program) ? riskOf(file, owners) : '';
+  if (risk !== '') warn(`the script ${name}: ${risk}`);
 }
 
 /** Returns null for a file without scripts. @throws VedetteError INVALID_ARGUMENT */
-export function loadScripts(given: string, isCheck: boolean, readSizes = isolatedReads().sizes) {
+export function loadScripts(given: string, purpose: Purpose, readSizes = isolatedReads().sizes) {
   const path = resolve(given);
   const directory = dirname(path);
   const text = readTextFile(path, 'scripts');
+  const isCheck = purpose !== 'run';
   const owners = ownersOf(isCheck);
   let scripts: Script[];
   try {
@@ -111,21 +122,29 @@ export function loadScripts(given: string, isCheck: boolean, readSizes = isolate
     if (statSync(path).mode & GROUP_MAY_WRITE)
       throw new Error(`its group may write it, and so run commands as the agent. Run: chmod g-w ${path}`);
     scripts = parseScripts(readYaml(text) ?? {});
-    for (const script of isCheck ? scripts : []) checkProgram(script, directory, owners);
+    for (const script of isCheck ? scripts : []) checkProgram(script, directory, owners, purpose);
   } catch (error) {
     throw invalidArgument('scripts', `--scripts ${given}: ${describeError(error)}`);
   }
-  const run: ScriptPorts['run'] = async ([program = '', ...args], signal) => {
-    await untilMountsAnswer([directory, ...pathsOf(program, directory)], readSizes);
-    const options = { directory, bytesMax: limits.scripts.outputBytesMax, signal };
-    return runProgram([findProgram(program, directory, owners), ...args], options).catch((error: unknown) => {
-      // The system has the same error for a missing program, working directory and interpreter.
-      const lacksInterpreter = (error as NodeJS.ErrnoException).code === 'ENOENT' && existsSync(directory);
-      const why = lacksInterpreter
-        ? `the interpreter of ${program} is not found. Check its #! line and its line endings`
-        : describeFileError(program, error);
-      throw new Error(`it cannot start: ${why}`);
-    });
+  if (scripts.length === 0) return null;
+  return (ports: Omit<ScriptPorts, 'run'>) => {
+    const warned = new Set(['']);
+    const run: ScriptPorts['run'] = async ([program = '', ...args], signal) => {
+      await untilMountsAnswer([directory, ...pathsOf(program, directory)], readSizes);
+      const found = findProgram(program, directory);
+      const risk = riskOf(found, owners);
+      if (!warned.has(risk)) ports.warn(`--scripts: ${risk}`);
+      warned.add(risk);
+      const options = { directory, bytesMax: limits.scripts.outputBytesMax, signal };
+      return runProgram([found, ...args], options).catch((error: unknown) => {
+        // The system has the same error for a missing program, working directory and interpreter.
+        const lacksInterpreter = (error as NodeJS.ErrnoException).code === 'ENOENT' && existsSync(directory);
+        const why = lacksInterpreter
+          ? `the interpreter of ${program} is not found. Check its #! line and its line endings`
+          : describeFileError(program, error);
+        throw new Error(`it cannot start: ${why}`);
+      });
+    };
+    return startScripts(scripts, { ...ports, run });
   };
-  return scripts.length === 0 ? null : (ports: Omit<ScriptPorts, 'run'>) => startScripts(scripts, { ...ports, run });
 }

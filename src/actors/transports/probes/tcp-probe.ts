@@ -15,10 +15,11 @@ const mysqlPorts = new Set([3306]);
 const LOGIN = { user: 'vedette-check', password: '', isUnixSocket: false };
 /** After the head of a packet: version 10 of the protocol and that of the server, or an error with its text. */
 const GREETING = /^\n\d+\.|^\xff..[ -~]{8}/s;
+/** A healthy server says this to each host without an account. A check of a port needs none. */
+const NO_ACCOUNT = 1130;
 const REFUSALS: Readonly<Record<number, string>> = {
   1040: ': too many connections',
   1129: ": it has blocked the agent's host; run FLUSH HOSTS",
-  1130: ": it has no account for the agent's host",
   1135: ': it cannot start more threads',
 };
 
@@ -37,7 +38,7 @@ export async function probeTcp(run: Run, socket: Socket, port: number): Promise<
     await client.logIn(LOGIN);
     client.quit();
   } catch (error) {
-    if (error instanceof ServerError && client.version === '')
+    if (error instanceof ServerError && client.version === '' && error.number !== NO_ACCOUNT)
       throw new Down(`MySQL refuses with error ${error.number}${REFUSALS[error.number] ?? ''}`);
   }
 }
