@@ -7,6 +7,7 @@ import { createLocalPool } from '../../src/actors/api/query-client.ts';
 import { createFetchHosts } from '../../src/actors/queries/fetch-hosts.ts';
 import type { SeriesDefinition } from '../../src/core/frame.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
+import { limits } from '../../src/core/limits.ts';
 import type { vedette } from '../../src/core/proto.ts';
 import { hostRows } from '../support/rows.ts';
 import { allReady, answerOf, commit, startAgent } from '../support/scenes.ts';
@@ -74,6 +75,20 @@ test('a list that is kept up by its changes equals a new one, also with an older
   for (isOlder of [true, false]) assert.ok((await compare()).fetched > 120);
   world.crash(last);
   assert.is((await compare()).complete, false);
+});
+
+test('a silence for the offline host asks no shard, so it does not wait for the missing one', async () => {
+  await world.advance(5_000);
+  const { alerts } = world.broker(first);
+  async function silence(fields: object) {
+    const began = world.clock.monotonic();
+    const saved = await answerOf(world, 'a silence', alerts.putSilence(null, { for: '1h', ...fields }, undefined));
+    return { waits: world.clock.monotonic() - began >= limits.queries.listMs, warns: Boolean(saved.warnings?.length) };
+  }
+  assert.equal(await silence({ hosts: ['nobody'] }), { waits: true, warns: true });
+  assert.equal(await silence({ hosts: ['a'], labels: { rloe: 'db' } }), { waits: true, warns: true });
+  assert.equal(await silence({ hosts: ['a'], rules: ['host-offline'] }), { waits: false, warns: false });
+  assert.equal(await silence({ hosts: ['a'], rules: ['host-ofline'] }), { waits: false, warns: true });
 });
 
 test.run();

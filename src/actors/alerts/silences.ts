@@ -41,14 +41,19 @@ export function createSilences(
 
   async function warningsAbout(silence: Silence): Promise<string[]> {
     const never = windowOf(silence, clock.now()) === null ? ['the silence ends before its first weekly time'] : [];
-    const names = await ports.names.read();
     const [alerts, rules] = [[...state.alerts.active.values()], [...ports.rules().values()]];
+    const subjects = alerts.map(hostOrSubject);
+    // Reading the names goes through every series. A silence for hosts that have alerts must not wait for that.
+    const hasSelectors = (silence.labels ?? silence.matchers) !== undefined;
+    const needsNames = hasSelectors || silence.hosts.some((host) => !subjects.includes(host));
+    const names = needsNames ? await ports.names.read() : null;
     // Alerts are also about brokers, receivers and sets of labels.
-    const hosts = names?.hosts && [...names.hosts, ...state.brokers.keys(), ...alerts.map(hostOrSubject), 'cluster'];
+    const listed = needsNames ? names?.hosts : [];
+    const hosts = listed && [...listed, ...state.brokers.keys(), ...subjects, 'cluster'];
     return [
       ...never,
       ...zoneWarnings(silence.weekly?.zone, 'weekly.zone'),
-      ...(names === null ? [NOT_CHECKED] : []),
+      ...(needsNames && names === null ? [NOT_CHECKED] : []),
       ...silenceWarnings(silence, { hosts, rules: [...ports.rules().keys(), ...builtInAlerts] }),
       ...namesakeWarnings(silence, rules),
       ...selectorWarnings(silence, { names, rules, alerts }),
