@@ -20,7 +20,7 @@ export const nodeMetricsFlags: Flags = {
     help: 'serve those series and those of --textfile at /metrics instead, for an existing prometheus.yml; such as 127.0.0.1:9100',
   },
   'prefer-exporter': {
-    help: 'without those two: leave CPU, memory and disk space to a scraped node_exporter of this machine',
+    help: 'without --node-metrics and --node-metrics-listen: leave CPU, memory and disk space to a scraped node_exporter of this machine',
   },
 };
 

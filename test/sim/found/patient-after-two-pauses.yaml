@@ -13,4 +13,4 @@ steps:
   - { at: 704ms, fault: clock, target: broker-2, leap: 26ms, for: 1ms }
   - { at: 799ms, fault: clock, target: broker-2, leap: 3866ms, for: 1ms }
   - { at: 1067ms, fault: clock, target: broker-2, leap: 2428ms, for: 1ms }
-ending: { core: [ broker-1, broker-2, broker-3 ], others: [ well, well, well ] }
+ending: { core: [broker-1, broker-2, broker-3], others: [well, well, well] }

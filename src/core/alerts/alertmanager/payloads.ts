@@ -48,7 +48,11 @@ function withFailure(fill: Filler, text: string, escape = (plain: string) => pla
 }
 
 /** The lines that a text lacks about held and built-in alerts. Those count as told, so no template may leave them out. */
-function heldAfter(text: string, { held, ownText, fill, alerts }: Message, escape = (plain: string) => plain): string {
+function missingLines(
+  text: string,
+  { held, ownText, fill, alerts }: Message,
+  escape = (plain: string) => plain,
+): string {
   if (ownText !== '' && text.includes(ownText)) return '';
   const hasHeld = text.includes(held) || text.includes(escape(held));
   const lines = [unsaidIn(`${fill.headings()} ${text}`, alerts), hasHeld ? '' : held].filter(Boolean);
@@ -56,7 +60,7 @@ function heldAfter(text: string, { held, ownText, fill, alerts }: Message, escap
 }
 
 const withHeld = (text: string, message: Message, escape?: (plain: string) => string): string =>
-  `${text}${heldAfter(text, message, escape)}`;
+  `${text}${missingLines(text, message, escape)}`;
 
 const TELEGRAM_ESCAPES: Readonly<Record<string, (plain: string) => string>> = {
   HTML: html.escape,
@@ -66,7 +70,7 @@ const TELEGRAM_ESCAPES: Readonly<Record<string, (plain: string) => string>> = {
 
 /** Cuts the text, and not the lines about held alerts. */
 function clipWithHeld(text: string, length: number, message: Message, escape?: (plain: string) => string): string {
-  const held = heldAfter(clip(text, length), message, escape);
+  const held = missingLines(clip(text, length), message, escape);
   return clip(`${clip(text, Math.max(1, length - held.length))}${held}`, length);
 }
 
