@@ -153,6 +153,7 @@ export function Active(props: { data: AlertsData; search: () => string }) {
           <header>
             <p>
               {countText(found()) || 'No active alert matches'}
+              <Show when={!isComplete()}> · Some may be missing: the brokers are catching up, or have no leader</Show>
               <Show when={found().length < activeAlerts().length}>
                 {' · '}
                 <a href={link('/alerts')}>Show all {activeAlerts().length}</a>
