@@ -144,7 +144,8 @@ const OUTAGES: readonly Case[] = [
     works: impatient(asApp(5505, LARGE_ORDER)),
     client: impatient(asApp(5505, LARGE_ORDER)),
     cause: `${fillDisk('/srv/p5505')}\n${background(`while sleep 1; do cat /dev/zero >>/srv/p5505/debug.log; done`)}`,
-    symptom: /No space left|could not write|Connection refused/,
+    // The server may crash and recover, again and again.
+    symptom: /No space left|could not write|Connection refused|server closed the connection|database system is/,
   },
   {
     name: 'postgresql-left-read-only',
