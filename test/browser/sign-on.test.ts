@@ -280,7 +280,8 @@ test("a proxy's headers count only if the cluster allows it, from a listed addre
 });
 
 test('on the page Settings, an admin changes roles without the secret, but not the issuer, and turns sign-on off and on', async () => {
-  await (await logIn('anna')).close();
+  // Closing only the page has no timeout, and can hang while it navigates.
+  await (await logIn('anna')).context().close();
   const page = await newPage();
   await logInWithToken(page, url);
   await page.goto(`${url}/settings?tab=provider`);
