@@ -13,7 +13,8 @@ import type { HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
 import { nodeMetricsHint } from '../../src/core/prometheus/node-series.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { ETH0, fakeHost, STAT } from '../support/fake-host.ts';
+import { collectorOf, ETH0, fakeHost, namesOf, STAT } from '../support/fake-host.ts';
+import { until } from '../support/until.ts';
 
 const test = suite('node metrics');
 const HOST = 'web-1' as HostId;
@@ -321,6 +322,19 @@ test('the agent leaves its figures neither to a clone, nor to an exporter whose 
     assert.ok(await after(500, '', `node_filesystem_avail_bytes{fstype="${type}",mountpoint="/srv"} 1\n`));
     assert.is(hasExporter('disk space'), isLeft, `the exporter sees only ${type}`);
   }
+});
+
+test('the agent leaves space and inodes to the exporter, and still reports the state of a mount', async () => {
+  const reads = {
+    ...createThreadReads(),
+    sizes: async (paths: readonly string[]) => paths.map(() => '4096,100,60,50,10,7'),
+  };
+  let isExported = false;
+  const collector = collectorOf(fakeHost().root, undefined, { reads, hasExporter: () => isExported });
+  const has = (part: string) => namesOf(collector.collect(0)).has(`system.filesystem.${part}`);
+  await until('the disk is measured', () => has('inodes.utilization'));
+  isExported = true;
+  assert.equal(['utilization', 'inodes.utilization', 'readonly'].map(has), [false, false, true]);
 });
 
 test.run();

@@ -170,7 +170,8 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
       addReadings(builder, ports.hasExporter ? withoutExported(readings, ports.hasExporter) : readings, cpuBefore);
       cpuBefore = stat ?? cpuBefore;
       if (arc !== null) builder.add('system.memory.zfs.arc', NO_LABELS, arc.size);
-      for (const each of readings.filesystems) addFilesystemState(builder, each);
+      for (const each of readings.filesystems)
+        addFilesystemState(builder, ports.hasExporter?.('disk space') ? { ...each, inodes: null } : each);
       for (const disk of readings.disks.each) addDiskTimes(builder, disk);
       addKernelActivity(now);
       addHealth(now, readings.interfaces.each);

@@ -11,7 +11,7 @@ import type { NodeMetrics } from '../scrape/scraper.ts';
 
 export type HasExporter = (part: 'cpu and memory' | 'disk space') => boolean;
 
-const SPACE = ['node_filesystem_avail_bytes', 'node_filesystem_size_bytes'];
+const SPACE = ['avail_bytes', 'size_bytes', 'files', 'files_free'].map((name) => `node_filesystem_${name}`);
 const MOUNT = /^node_filesystem_avail_bytes\{.{0,500}fstype="([^"]*)",mountpoint="([^"]*)"/gm;
 const FIGURES = ['node_cpu_seconds_total', 'node_memory_MemTotal_bytes'];
 const NEEDED = ['node_boot_time_seconds', 'node_forks_total', ...FIGURES];
