@@ -42,7 +42,13 @@ steps:
     target: "agent:host-1"
     metric: "container.problem{container.name=mail,container.problem=lacking}"
     value: 1
+  - at: 1s
+    fault: metric
+    target: "agent:host-1"
+    metric: "container.problem{container.name=chat.1,container.problem=unreplaced}"
+    value: 1
 expect:
+  - { alert-once: swarm-task-down }
   - { alert-once: swarm-service-down }
   - { alert-once: container-failed }
   - { alert-once: container-restarting }

@@ -230,9 +230,12 @@ export const hostMetrics = {
   'container.exit_code': gauge('', 0),
   /**
    * 1 while a container has a problem, and then 0 for five minutes. Labels: `container.name`, `container.problem` (`failed` `restarting`
-   * `unhealthy` `paused`, Swarm's `lacking`), and perhaps `container.project`, `container.ports`, `systemd.unit.name` and `reason`.
+   * `unhealthy` `paused`, Swarm's `lacking` `unreplaced`), and perhaps `container.project`, `container.ports`, `container.swarm.node`,
+   * `container.swarm.service`, `systemd.unit.name` and `reason`.
    */
   'container.problem': flag,
+  /** 1 for each node of a Swarm whose tasks this manager sees. Label: `container.swarm.node`. */
+  'container.swarm.watched': flag,
   /** 1 if Docker or Podman answers, or has been stopped on purpose. Label: `container.runtime` (`docker` `podman`). */
   'container.engine.ok': flag,
   /** The bytes of the busiest containers, counted from their first report. Labels: `disk.io.direction`, and those of the container in `process.cpu.usage`. */

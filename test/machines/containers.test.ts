@@ -28,6 +28,11 @@ const serve = (client: Client, name: string, ...flags: string[]) =>
   client('run', '--detach', '--name', name, ...flags, IMAGE, 'sh', '-c', SERVICE);
 const crash = (client: Client, name: string) => client('exec', '--detach', name, 'touch', '/tmp/crash');
 
+const withoutIds = (labels: Readonly<Record<string, string>>): string =>
+  Object.entries(labels)
+    .flatMap(([name, value]) => (name.startsWith('container.swarm.') ? [] : value))
+    .join(' ');
+
 function watch(runtime: Runtime, socket: string) {
   const clock = createRealClock();
   const watcher = watchEngines({
@@ -45,10 +50,7 @@ function watch(runtime: Runtime, socket: string) {
   /** Also has the problems that are over. */
   function series(wanted: string): string[] {
     const found: string[] = [];
-    watcher.addTo(
-      { add: (metric, labels) => void (metric === wanted && found.push(Object.values(labels).join(' '))) },
-      0,
-    );
+    watcher.addTo({ add: (metric, labels) => void (metric === wanted && found.push(withoutIds(labels))) }, 0);
     return found.filter((text) => !text.includes('installed')).sort();
   }
   return { watcher, series };

@@ -891,4 +891,20 @@ test('a monitor that is wrong for the agents of all nodes is one message, and an
   assert.equal(causes(await news(300)), [`over ${of(1)}`]);
 });
 
+const ofSwarm = (name: string, problem: string, more = '') =>
+  `container.problem{container.name=${name},container.problem=${problem},container.swarm.service=id-${name.split('.')[0]}${more}}`;
+
+test('a service of Swarm is one message, however many managers and workers report it', async () => {
+  const { host, news } = await started();
+  const ofWorker = { [ofSwarm('web.1', 'restarting')]: 1 };
+  const ofManagers = { [ofSwarm('web', 'lacking')]: 0, [ofSwarm('db', 'lacking')]: 0 };
+  host('worker', ofWorker);
+  for (const name of ['m1', 'm2']) host(name, ofManagers);
+  assert.equal(await news(60), ['ops: container-restarting/worker']);
+  ofManagers[ofSwarm('web', 'lacking')] = 1;
+  assert.equal(await news(360), []);
+  ofManagers[ofSwarm('db', 'lacking')] = 1;
+  assert.equal(causes(await news(60)), ['swarm-service-down/m1']);
+});
+
 test.run();

@@ -49,6 +49,7 @@ function createWorld(clock: Clock) {
     inspections: 0,
     isPodman: false,
     hasQuorum: true,
+    isManager: true,
     nodes: ['a', 'b'].map((ID) => ({ ID, Status: { State: 'ready' }, Spec: { Availability: 'active' } })),
     services: [] as object[],
     tasks: [] as object[],
@@ -73,6 +74,7 @@ function createWorld(clock: Clock) {
 
   function lacking() {
     if (!world.hasQuorum) throw new Error('no leader');
+    if (!world.isManager) return null;
     return findLacking(world.nodes, world.services, world.tasks, clock.now());
   }
 
@@ -147,7 +149,7 @@ export function createMemoryEngine(clock: Clock) {
         world.inspections++;
         return inspected(all.get(id), world.isPodman);
       }),
-    lackingServices: () => answer(lacking),
+    swarm: () => answer(lacking),
     openLog: () => answer(() => Readable.from([])),
     lastLines: (id) => answer(() => [{ atMs: clock.now(), text: `last words of ${all.get(id)?.Name}` }]),
     follow: (sinceMs, hear, signal) =>

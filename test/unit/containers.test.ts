@@ -31,6 +31,8 @@ function createHost(root = '/nowhere') {
   /** Every problem and every name that any sample has had. */
   const told = new Set<string>();
   const named = new Set<string>();
+  /** The problems that some later sample has lacked. */
+  const ended = new Set<string>();
   let watcher: ContainerWatcher | null = null;
 
   function series(wanted: string, value?: number): string[] {
@@ -38,7 +40,8 @@ function createHost(root = '/nowhere') {
     watcher?.addTo(
       {
         add(metric, labels, own) {
-          const text = [...Object.values(labels), ...(value === undefined ? [own] : [])].join(' ');
+          const { 'container.swarm.service': _, ...shown } = labels;
+          const text = [...Object.values(shown), ...(value === undefined ? [own] : [])].join(' ');
           if (metric === `container.${wanted}` && own === (value ?? own)) found.push(text);
         },
       },
@@ -52,7 +55,9 @@ function createHost(root = '/nowhere') {
     for (let second = 0; second < seconds; second++) {
       clock.advance(1_000);
       await new Promise(setImmediate);
-      for (const problem of problems()) told.add(problem);
+      const present = problems();
+      for (const problem of present) told.add(problem);
+      for (const problem of told) if (watcher !== null && !present.includes(problem)) ended.add(problem);
       for (const name of series('restarts')) named.add(name);
     }
   }
@@ -92,6 +97,7 @@ function createHost(root = '/nowhere') {
     failing,
     named,
     unwatched: () => watcher?.unwatched(),
+    ended: () => [...ended],
     told: () => [...told].sort(),
   };
 }
@@ -524,7 +530,7 @@ test('a container has the TCP ports that it publishes', () => {
   assert.is(parseContainer({ Id: 'a'.repeat(64), HostConfig: { PortBindings } }, false).ports, '880,8443');
 });
 
-test('a task that Swarm replaces at once is one loop, which speaks for its service until Swarm gives up', async () => {
+test('a task that Swarm replaces at once is one loop, which speaks for its service also after Swarm gives up', async () => {
   const { create, service, pass, problems, told } = await watchedHost();
   const task = service('web', replicas(1));
   for (const letter of 'abcdefghijklm') {
@@ -539,7 +545,7 @@ test('a task that Swarm replaces at once is one loop, which speaks for its servi
   }
   assert.equal(told(), ['web.1 restarting exit code 1']);
   await pass(180);
-  assert.equal(problems(), ['web lacking exit code 1']);
+  assert.equal(problems(), ['web.1 restarting exit code 1']);
 });
 
 test('a container that a script removes and runs again after each crash is a loop', async () => {
@@ -590,7 +596,7 @@ test('a service of Swarm that lacks tasks is told within two minutes, and stays 
   await pass(60);
   assert.equal([problems(), state.warnings], [lacking, ['watching the services of Swarm: no leader']]);
   Object.assign(world, { hasQuorum: true, services: [] });
-  await pass(20);
+  await pass(110);
   assert.equal(problems(), []);
 });
 
@@ -719,6 +725,135 @@ test('the mark of Podman tells a stop from a crash, and a watched unit speaks fo
     'rootless failed exit code 1, after a crash or a stop',
     'terminated failed exit code 143',
   ]);
+});
+
+type Host = ReturnType<typeof createHost>;
+let taskCount = 0;
+const runTask = ({ run }: Host, slot: string) =>
+  run(`${slot}.${String(++taskCount).padStart(25, '0')}`, { labels: TASK });
+
+test('a worker reports a crashed task for an hour, but none that Swarm has stopped, or replaced there', async () => {
+  const host = createHost();
+  host.world.isManager = false;
+  await host.startAgent();
+  const [dead, replaced, updated, removed] = ['dead.1', 'replaced.1', 'updated.1', 'removed.1', 'undone.1'].map(
+    (slot) => runTask(host, slot),
+  );
+  await host.pass(15);
+  dead?.exit(3);
+  replaced?.exit(3);
+  runTask(host, 'replaced.1');
+  runTask(host, 'undone.1').exit(1);
+  updated?.stop(1);
+  removed?.stop(1);
+  removed?.remove();
+  await host.pass(45);
+  assert.equal(host.problems(), ['dead.1 unreplaced exit code 3']);
+  assert.equal(host.series('swarm.watched'), []);
+  await host.pass(3_600);
+  assert.equal(host.problems(), []);
+});
+
+test('without a quorum, a manager reports its crashed tasks until Swarm answers, but none that has moved before', async () => {
+  const host = await watchedHost();
+  const web = runTask(host, 'web.1');
+  runTask(host, 'moved.1').exit(1);
+  await host.pass(120);
+  assert.equal(host.series('swarm.watched', 1), ['a', 'b']);
+  host.world.hasQuorum = false;
+  web.exit(3);
+  await host.pass(4_000);
+  assert.equal([host.told(), host.ended()], [['web.1 unreplaced exit code 3'], []]);
+  assert.equal(host.series('swarm.watched'), []);
+  host.world.hasQuorum = true;
+  await host.pass(120);
+  assert.equal(host.problems(), []);
+});
+
+const GAPS: Readonly<Record<string, (host: Host) => Promise<void>>> = {
+  async 'a restart of the engine'({ world, endEvents, pass }: Host) {
+    world.status = 'stopped';
+    endEvents();
+    await pass(700);
+    world.status = 'running';
+  },
+  async 'a restart of the agent'({ stopAgent, startAgent, pass }: Host) {
+    stopAgent();
+    await pass(700);
+    await startAgent();
+  },
+  async 'a reboot'({ state, stopAgent, startAgent, pass }: Host) {
+    stopAgent();
+    state.boot = 'second';
+    await pass(700);
+    await startAgent();
+  },
+  async 'a time without a leader'({ world, pass }: Host) {
+    world.hasQuorum = false;
+    await pass(700);
+    world.hasQuorum = true;
+  },
+};
+
+for (const [name, gap] of Object.entries(GAPS))
+  test(`the loops of Swarm outlast ${name}, and end when their tasks run on`, async () => {
+    const host = await watchedHost();
+    const services = ['here', 'pruned', 'elsewhere'].map((one) => host.service(one, replicas(1)));
+    const start = () => ({
+      containers: [runTask(host, 'here.1'), runTask(host, 'pruned.1')],
+      tasks: services.map((task) => task(1, 'running')),
+    });
+    async function loop(): Promise<void> {
+      for (let round = 0; round < 15; round++) {
+        const { containers, tasks } = start();
+        await host.pass(8);
+        for (const one of containers) one.exit(1);
+        for (const become of tasks) become('failed', 'task: non-zero exit (1)');
+      }
+    }
+    await loop();
+    const { containers, tasks } = start();
+    await host.pass(2);
+    for (const one of containers) one.stop();
+    containers[1]?.remove();
+    await gap(host);
+    // Swarm has the states from before the gap until its nodes report.
+    await host.pass(25);
+    for (const become of tasks) become('shutdown');
+    await loop();
+    assert.equal(host.ended(), []);
+    assert.equal(host.told(), [
+      'elsewhere lacking exit code 1',
+      'here.1 restarting exit code 1',
+      'pruned.1 restarting exit code 1',
+    ]);
+    start();
+    await host.pass(60);
+    assert.equal(host.problems(), []);
+  });
+
+for (const isManager of [true, false])
+  test(`a loop on a ${isManager ? 'manager' : 'worker'} ends when its service is removed`, async () => {
+    const host = await watchedHost();
+    host.world.isManager = isManager;
+    const all = [];
+    for (let round = 0; round < 5; round++) {
+      all.push(runTask(host, 'web.1'));
+      await host.pass(8);
+      all.at(-1)?.exit(1);
+    }
+    for (const one of all) one.remove();
+    await host.pass(100);
+    assert.equal([host.told(), host.problems()], [['web.1 restarting exit code 1'], []]);
+  });
+
+test('a global service still lacks its task while a new leader has not heard from the nodes', async () => {
+  const { service, pass, world, told, ended } = await watchedHost();
+  service('logs', { Global: {} })('b', 'rejected', 'No such image: logs:2');
+  await pass(120);
+  for (const node of world.nodes) node.Status.State = 'unknown';
+  await pass(30);
+  assert.equal([told(), ended()], [['logs lacking its image is missing'], []]);
 });
 
 test.run();

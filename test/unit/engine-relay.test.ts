@@ -182,11 +182,11 @@ test('Podman is asked in its own versions, and each time on a new connection', a
     },
   );
   assert.is((await engine.inspect(WEB, signal))?.isStoppedByUser, true);
-  assert.equal(await engine.lackingServices(signal), []);
+  assert.equal(await engine.swarm(signal), null);
   assert.is(connections.size, 3);
 });
 
-test('only the leader of a Swarm is asked for its services', async () => {
+test('only the managers of a Swarm are asked for its services', async () => {
   async function questions(Swarm: string, NodeID: string) {
     const nodes = [{ ID: 'a', ManagerStatus: { Leader: true } }, { ID: 'b' }];
     const info = { Swarm: { NodeID, ControlAvailable: true } };
@@ -194,11 +194,11 @@ test('only the leader of a Swarm is asked for its services', async () => {
       { Swarm },
       { '/info': info, '/nodes': nodes, '/services': [], '/tasks': [] },
     );
-    await engine.lackingServices(signal);
+    await engine.swarm(signal);
     return asked.slice(1);
   }
   assert.equal(await questions('active/worker', 'c'), []);
-  assert.equal(await questions('active/manager', 'b'), ['/info', '/nodes']);
+  assert.equal(await questions('active/manager', 'b'), ['/info', '/nodes', '/services', '/tasks']);
   assert.equal(await questions('active/manager', 'a'), ['/info', '/nodes', '/services', '/tasks']);
 });
 

@@ -29,7 +29,14 @@ const SERVICES = [
 ] as const;
 
 /** The rules that fire although no step names them in `raises`. */
-const ALSO_FIRING = ['redis-refuses-clients', 'disk-read-only', 'oom-kill', 'scrape-config-failing', 'job-silent'];
+const ALSO_FIRING = [
+  'redis-refuses-clients',
+  'disk-read-only',
+  'oom-kill',
+  'scrape-config-failing',
+  'job-silent',
+  'swarm-service-down',
+];
 
 const add = ({ steps }: Draft, at: number, step: Plain, seconds?: number) =>
   steps.push({ at: `${at}s`, ...step, ...(seconds !== undefined && { for: `${seconds}s` }) });
@@ -153,7 +160,9 @@ function drawOthers(draft: Draft, at: number): void {
   add(draft, at - random.integer(20, 60), reported('host-3', 'system.filesystem.forced_readonly', 1));
   add(draft, 0, reported('host-1', 'system.memory.oom_kills', 0));
   add(draft, at, reported('host-1', 'system.memory.oom_kills', 1));
+  const lacking = 'container.problem{container.name=mail,container.problem=lacking,container.swarm.service=s1}';
   for (const number of [1, 2]) {
+    add(draft, 930, reported(`host-${number}`, lacking, 1));
     add(draft, at, reported(`host-${number}`, 'vedette_scrape_config_error{error=typo}', 1), 150);
     for (const metric of ['up', 'node_load1']) add(draft, 0, series(`far-${number}`, metric, 1, 'far'), at);
   }

@@ -5,6 +5,9 @@ import type { Millis } from '../ids.ts';
 export const RUNTIMES = ['docker', 'podman'] as const;
 export type Runtime = (typeof RUNTIMES)[number];
 
+/** The label with the id of a service of Swarm. It ties the alerts of all hosts about that service. */
+export const SWARM_SERVICE = 'container.swarm.service';
+
 export type State = 'created' | 'running' | 'paused' | 'restarting' | 'exited';
 
 /** An entry in the list of all containers. */
@@ -37,6 +40,8 @@ export interface Container extends Listed {
   readonly use: 'service' | 'job' | 'attached' | 'task' | 'pod' | 'unknown';
   /** The unit of systemd that Podman's label names, or ''. podman-compose names one that need not exist. */
   readonly unit?: string;
+  /** For a task of Swarm, the ids of its service and its node. */
+  readonly swarm?: { readonly service: string; readonly node: string };
   /** True if somebody has stopped this run, or sent it any signal. Only newer versions of Podman tell. */
   readonly isStoppedByUser?: boolean | undefined;
   readonly isOfPodman: boolean;

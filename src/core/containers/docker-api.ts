@@ -89,6 +89,7 @@ export function parseContainer(json: unknown, isOfPodman: boolean): Container {
   const error = textOf(ofState('Error'));
   // Podman also keeps the error of a needless `podman stop` there.
   const hasStartError = error !== '' && !(isOfPodman && /stop|improper/.test(error));
+  const swarm = { service: label('com.docker.swarm.service.id'), node: label('com.docker.swarm.node.id') };
   return {
     id,
     name: textOf(fieldOf(json, 'Name')).replace(/^\//, ''),
@@ -108,6 +109,7 @@ export function parseContainer(json: unknown, isOfPodman: boolean): Container {
     isAutoRemoved: fieldOf(json, 'HostConfig', 'AutoRemove') === true,
     use: useOf(json),
     unit: label('PODMAN_SYSTEMD_UNIT'),
+    ...(swarm.service !== '' && { swarm }),
     isOfPodman,
   };
 }

@@ -5,6 +5,7 @@
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { type Container, type ContainerEvent, hasEnded } from './container.ts';
+import type { ServiceState } from './swarm-view.ts';
 
 /** What is known about a container beside its state. The agent saves it. */
 export interface History {
@@ -12,7 +13,7 @@ export interface History {
   readonly heard: Partial<Record<ContainerEvent['kind'], Millis>>;
   /** The code in the last event `died`. The engine forgets it when it restarts the container. */
   exitCode: number | null;
-  /** The run (`runOf`) whose end or pause is no news: it was before the first watch, or the host has rebooted. */
+  /** The run (`runOf`) whose end or pause is no news: it was before the first watch or a reboot, or Swarm has dealt with it. */
   excused: string;
   /** The run during which the engine or the host went away. It may have stopped the container unheard. */
   interrupted: string;
@@ -34,7 +35,7 @@ export interface History {
 }
 
 export interface Problem {
-  readonly kind: 'failed' | 'restarting' | 'unhealthy' | 'paused';
+  readonly kind: 'failed' | 'unreplaced' | 'restarting' | 'unhealthy' | 'paused';
   /** It stays the same while the problem lasts, because it is a label of the alert. */
   readonly reason: string;
 }
@@ -163,29 +164,39 @@ export function noteChange(before: Container, after: Container, history: History
     addCrash(history, { atMs: after.finishedMs, runMs, reason: reasonOf(after, history, exitCode) });
 }
 
-/** Also notes in `history` when a problem begins or ends by the passing of time. */
-export function judge(container: Container, history: History, nowMs: Millis): Problem | null {
+/** Also notes in `history` when a problem begins or ends by the passing of time. @param service null unless it is a task of Swarm. */
+export function judge(
+  container: Container,
+  history: History,
+  service: ServiceState | null,
+  nowMs: Millis,
+): Problem | null {
   const { state, health, createdMs, startedMs, finishedMs, use } = container;
   if (history.dueMs && nowMs >= history.dueMs && hasEnded(container) && failureOf(container, history) === null)
     history.isOverdue = true;
-  // Swarm may have replaced a task on another node. Its leader knows (swarm.ts).
-  const failure = state === 'running' || use === 'task' ? null : failureOf(container, history);
   const downMs = hasEnded(container) || state === 'restarting' ? nowMs - (finishedMs || createdMs) : 0;
   const isLeftDown = hasEnded(container) && downMs > (use === 'task' || state === 'created' ? startMs : BETWEEN_MS);
+  // Swarm may have replaced a task on another node. A manager knows (swarm.ts). A worker never finds out, so its doubt expires.
+  if (service === 'filled' ? isLeftDown : service === 'hidden' && downMs > limits.containers.removedMs)
+    history.excused = runOf(container);
+  const isManaged =
+    service === 'filled' || service === 'unsettled' || (use === 'task' && Math.abs(downMs) < BETWEEN_MS);
+  const failure = state === 'running' || isManaged ? null : failureOf(container, history);
   if (downMs > SKEW_MS) noteEnd(container, history);
   // Docker waits so long only after many crashes, which may have been before the first watch.
   if (state === 'restarting' && downMs >= loopSpanMs) history.loop ??= reasonOf(container, history, container.exitCode);
   if (history.loop !== null) {
     const neededMs = Math.max(stableMs, ...history.crashes.slice(-2).map(({ runMs }) => 2 * runMs));
     const isUp = state === 'running' || state === 'paused';
-    const isOver = isUp ? nowMs - startedMs > neededMs : failure === null && isLeftDown;
+    const shouldRun = failure !== null || service === 'unsettled' || service === 'unknown';
+    const isOver = isUp ? nowMs - startedMs > neededMs : isLeftDown && !shouldRun;
     if (!isOver) return { kind: 'restarting', reason: history.loop };
     history.loop = null;
     history.crashes = [];
   }
   // A restart is no cure until a check has passed.
   if (health !== 'starting' && (state === 'running' || isLeftDown)) history.isUnhealthy = health === 'unhealthy';
-  if (failure !== null) return { kind: 'failed', reason: failure };
+  if (failure !== null) return { kind: use === 'task' ? 'unreplaced' : 'failed', reason: failure };
   if (state === 'paused' && history.excused !== runOf(container)) return { kind: 'paused', reason: '' };
   return state === 'running' && history.isUnhealthy && !isJob(container, history)
     ? { kind: 'unhealthy', reason: '' }

@@ -8,19 +8,20 @@ import { limits } from '../limits.ts';
 import { fieldOf, numberOf, textOf, timeOf } from './docker-api.ts';
 
 export interface LackingService {
+  readonly id: string;
   readonly name: string;
   /** Its stack, or ''. */
   readonly project: string;
   readonly reason: string;
 }
 
-/** The reason stays the same once it is told, because it is a label of the alert. */
-export interface Lack extends LackingService {
-  readonly sinceMs: Millis;
-  readonly isTold: boolean;
+export interface SwarmState {
+  /** The ids of the nodes that take tasks. */
+  readonly nodes: readonly string[];
+  readonly lacking: readonly LackingService[];
 }
 
-const { loopCrashes, loopWithinMs, plannedRunMs, stableMs, lackMs, taskStartMs, lastTaskStartMs } = limits.containers;
+const { loopCrashes, loopWithinMs, plannedRunMs, stableMs, taskStartMs, lastTaskStartMs } = limits.containers;
 const STARTING = ['new', 'allocated', 'pending', 'assigned', 'accepted', 'preparing', 'ready', 'starting'];
 const REASONS: readonly (readonly [error: RegExp, reason: string])[] = [
   [/^no suitable node/, 'no node is suitable'],
@@ -77,15 +78,12 @@ function entriesOf(json: unknown): readonly unknown[] {
   return json;
 }
 
-/** @throws VedetteError UNAVAILABLE */
-export const isLeader = (nodes: unknown, id: unknown): boolean =>
-  entriesOf(nodes).some((node) => fieldOf(node, 'ID') === id && fieldOf(node, 'ManagerStatus', 'Leader') === true);
-
+/** To a new leader, every node is `unknown` until it reports. */
 const takesTasks = (node: unknown): boolean =>
-  fieldOf(node, 'Status', 'State') === 'ready' && fieldOf(node, 'Spec', 'Availability') === 'active';
+  fieldOf(node, 'Status', 'State') !== 'down' && fieldOf(node, 'Spec', 'Availability') === 'active';
 
 /** Takes the three lists of a manager. @throws VedetteError UNAVAILABLE */
-export function findLacking(nodes: unknown, services: unknown, tasks: unknown, nowMs: Millis): LackingService[] {
+export function findLacking(nodes: unknown, services: unknown, tasks: unknown, nowMs: Millis): SwarmState {
   const active = entriesOf(nodes).flatMap((node) => (takesTasks(node) ? textOf(fieldOf(node, 'ID')) : []));
   const byService = new Map<string, Map<string, Task[]>>();
   const parsed = entriesOf(tasks).map(parseTask);
@@ -95,9 +93,10 @@ export function findLacking(nodes: unknown, services: unknown, tasks: unknown, n
   }
   // Swarm itself chooses the nodes of a global service. It leaves a failed task there when it gives up.
   const isChosen = ([task]: Slot) => task && active.includes(task.slot) && (task.isWanted || hasFailed(task));
-  return entriesOf(services).flatMap((service) => {
+  const lacking = entriesOf(services).flatMap((service) => {
+    const id = textOf(fieldOf(service, 'ID'));
     const spec = (...path: string[]) => fieldOf(service, 'Spec', ...path);
-    const all = [...(byService.get(textOf(fieldOf(service, 'ID')))?.values() ?? [])];
+    const all = [...(byService.get(id)?.values() ?? [])];
     const isGlobal = spec('Mode', 'Global') !== undefined;
     const slots = isGlobal ? all.filter(isChosen) : all;
     // A job has neither mode, so it needs no task.
@@ -107,21 +106,7 @@ export function findLacking(nodes: unknown, services: unknown, tasks: unknown, n
     const empty = slots.filter((slot) => !isFilled(slot, mayEnd, isServed, nowMs));
     if (slots.length - empty.length >= needed) return [];
     const project = textOf(spec('Labels', 'com.docker.stack.namespace'));
-    return { name: textOf(spec('Name')), project, reason: reasonOf(empty[0] ?? []) };
+    return { id, name: textOf(spec('Name')), project, reason: reasonOf(empty[0] ?? []) };
   });
-}
-
-/** @param looping the services with a restart loop on this host. The alert about that container has its log, and is enough. */
-export function followLacks(
-  before: readonly Lack[],
-  found: readonly LackingService[],
-  looping: readonly string[],
-  nowMs: Millis,
-): Lack[] {
-  return found.slice(0, limits.containers.followedMax).flatMap((service) => {
-    const known = before.find(({ name }) => name === service.name);
-    if (known?.isTold) return known;
-    const sinceMs = Math.min(known?.sinceMs ?? nowMs, nowMs);
-    return looping.includes(service.name) ? [] : { ...service, sinceMs, isTold: nowMs - sinceMs >= lackMs };
-  });
+  return { nodes: active, lacking };
 }

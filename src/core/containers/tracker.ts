@@ -2,7 +2,8 @@
 //
 // Invariants
 //   1. Events are only noted. The state of a container comes from an inspection, so a lost or repeated event cannot make it wrong.
-//   2. Of the containers with one name, the newest counts. It inherits the crashes of the one before, and the duty to run.
+//   2. Of the containers with one name, the newest counts, unless it has ended and an older one runs.
+//      It inherits the crashes of the one before, and the duty to run.
 //   3. Short-lived containers take no lasting room, and get no series unless they have a problem.
 import type { Millis } from '../ids.ts';
 import { isObject } from '../is-object.ts';
@@ -21,7 +22,7 @@ import {
   type Problem,
   runOf,
 } from './problem.ts';
-import { followLacks, type Lack, type LackingService } from './swarm.ts';
+import { createSwarmView, type Lack, type SwarmView } from './swarm-view.ts';
 
 interface Followed {
   /** Null until it has been inspected. */
@@ -29,7 +30,7 @@ interface Followed {
   readonly history: History;
   /** True once it has been reported while it ran. */
   hasRun: boolean;
-  /** True after the engine has removed it because of `--rm`. */
+  /** True after the engine has removed it because of `--rm`, or Swarm during a loop. */
   isRemoved: boolean;
 }
 
@@ -58,9 +59,7 @@ export interface Tracker {
   /** The containers that are old enough or have a problem. Those with a problem come first, and those that have ended last. */
   judge(nowMs: Millis): Judged[];
   containers(): Container[];
-  heardOfSwarm(found: readonly LackingService[], nowMs: Millis): void;
-  /** The services of Swarm that have lacked tasks for too long. */
-  lacking(): LackingService[];
+  readonly swarm: SwarmView;
   /** The text for the next `createTracker`. */
   save(nowMs: Millis): string;
 }
@@ -135,10 +134,17 @@ function lastStateOf({ container, history }: Known): Container {
   return { ...container, state: 'exited', health: '', exitCode: history.exitCode ?? 0, finishedMs: Math.floor(died) };
 }
 
+/** Such a loop belongs to the task's slot. It goes on when Swarm or the engine stops or removes one of its containers. */
+const isLoopingTask = ({ container, history }: Known): boolean => container.use === 'task' && history.loop !== null;
+
 function asRemoved(one: Followed): Container | null {
-  if (!isKnown(one) || !one.container.isAutoRemoved) return null;
+  if (!isKnown(one)) return null;
   const last = lastStateOf(one);
-  return last.state === 'exited' && failureOf(last, one.history) !== null ? last : null;
+  if (isLoopingTask(one)) {
+    one.history.excused = runOf(last);
+    return { ...last, state: 'exited', finishedMs: last.finishedMs || last.createdMs };
+  }
+  return last.isAutoRemoved && last.state === 'exited' && failureOf(last, one.history) !== null ? last : null;
 }
 
 function inherit(heir: Known, before: Known): void {
@@ -148,7 +154,7 @@ function inherit(heir: Known, before: Known): void {
   // Podman's mark of a stop is removed with the container.
   const isUnclear = last.isOfPodman && last !== before.container;
   const hasCrashed = !isUnclear && noteEnd(last, before.history);
-  if (hasCrashed && createdMs - last.finishedMs < loopWithinMs)
+  if (isLoopingTask(before) || (hasCrashed && createdMs - last.finishedMs < loopWithinMs))
     Object.assign(heir.history, { crashes: before.history.crashes, loop: before.history.loop });
   if (startedMs === 0 && (ranLately || hasCrashed || before.history.dueMs)) expectStart(heir, createdMs);
 }
@@ -163,13 +169,14 @@ function createNames(followed: Map<string, Followed>) {
       if (removed.size > containersMax) removed.delete(removed.keys().next().value ?? '');
     },
     take(heir: Known): void {
-      const { id, createdMs } = heir.container;
+      const { id, createdMs, state } = heir.container;
       const name = lastingName(heir.container.name);
       let before = removed.get(name);
       removed.delete(name);
       for (const [otherId, other] of followed) {
         if (!isKnown(other) || otherId === id || lastingName(other.container.name) !== name) continue;
-        if (other.container.createdMs > createdMs) return void followed.delete(id);
+        const outlives = state === 'running' && (other.container.state === 'exited' || other.container.cannotStart);
+        if (other.container.createdMs > createdMs && !outlives) return void followed.delete(id);
         followed.delete(otherId);
         before = other;
       }
@@ -178,7 +185,7 @@ function createNames(followed: Map<string, Followed>) {
   };
 }
 
-function judgeAll(followed: Map<string, Followed>, nowMs: Millis): Judged[] {
+function judgeAll(followed: Map<string, Followed>, swarm: SwarmView, nowMs: Millis): Judged[] {
   const troubled: Judged[] = [];
   const running: Judged[] = [];
   const stopped: Judged[] = [];
@@ -187,7 +194,7 @@ function judgeAll(followed: Map<string, Followed>, nowMs: Millis): Judged[] {
   for (const [id, one] of followed) {
     const { container, history } = one;
     if (container === null) continue;
-    const problem = judge(container, history, nowMs);
+    const problem = judge(container, history, container.use === 'task' ? swarm.stateOf(container) : null, nowMs);
     const isOld =
       Math.abs(nowMs - Math.max(container.createdMs, hasEnded(container) ? container.finishedMs : 0)) >= youngMs;
     if (one.isRemoved && (problem === null || nowMs - container.finishedMs > removedMs)) followed.delete(id);
@@ -216,7 +223,10 @@ export function createTracker(text: string, boot: string, runsUnit: (unit: strin
   const failed = new Set<string>();
   const names = createNames(followed);
   const all = () => [...followed.values()].filter(isKnown);
-  let { heardMs, firstMs, lacks = [] } = saved;
+  const swarm = createSwarmView(saved.lacks ?? [], () =>
+    all().flatMap((one) => (isLoopingTask(one) ? one.container : [])),
+  );
+  let { heardMs, firstMs } = saved;
   /** A container that is not followed, and has ended before this time, has been judged already or is no news. */
   let newsFromMs = heardMs;
 
@@ -242,6 +252,7 @@ export function createTracker(text: string, boot: string, runsUnit: (unit: strin
         if (!container.isOfPodman) history[how] = runOf(container);
     },
     listed(list, isAfterGap, nowMs) {
+      if (isAfterGap) swarm.noteGap();
       firstMs ||= nowMs;
       newsFromMs = heardMs || nowMs;
       heardMs = nowMs;
@@ -279,21 +290,16 @@ export function createTracker(text: string, boot: string, runsUnit: (unit: strin
       if (before?.name !== container.name) names.take({ container, history: one.history });
     },
     failedToInspect: (id) => void failed.add(id),
-    judge: (nowMs) => judgeAll(followed, nowMs),
+    judge: (nowMs) => judgeAll(followed, swarm, nowMs),
     containers: () => all().map(({ container }) => container),
-    heardOfSwarm(found, nowMs) {
-      const looping = all().filter(({ container, history }) => container.use === 'task' && history.loop !== null);
-      const services = looping.map(({ container }) => container.name.split('.')[0] ?? '');
-      lacks = followLacks(lacks, found, services, nowMs);
-    },
-    lacking: () => lacks.filter(({ isTold }) => isTold),
+    swarm,
     save: (savedMs) =>
       JSON.stringify({
         boot,
         heardMs,
         firstMs,
         savedMs,
-        lacks,
+        lacks: swarm.lacks(),
         followed: [...followed].filter(([, { container }]) => container !== null),
       } satisfies Saved),
   };

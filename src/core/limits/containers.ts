@@ -39,9 +39,11 @@ export const containers = {
   /** Swarm is asked at most this often. A service may lack tasks for `lackMs`. */
   swarmEveryMs: 15_000,
   lackMs: 55_000,
+  /** The nodes that a manager reports as watched. */
+  swarmNodesMax: 100,
   /** A starting task counts for this long; less if it replaces the last one. */
   taskStartMs: 5 * 60_000,
   lastTaskStartMs: 20_000,
-  /** The crash of a container of `docker run --rm` is reported for this time, unless another one takes its name. */
+  /** The crash of a container of `docker run --rm`, or of a task on a worker of Swarm, is reported for this time, unless another one takes its name. */
   removedMs: 60 * 60_000,
 } as const;

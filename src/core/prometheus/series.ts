@@ -99,7 +99,7 @@ const OWN_LABELS: ReadonlyMap<string, string> = new Map(
     ...['hw.state', 'hw.type', 'system.raid.disk.state', 'system.network.bond.port.state'],
     ...['systemd.unit.active_state', 'systemd.unit.name', 'systemd.unit', PROGRAM_NAME],
     ...['container.image.name', 'container.state', 'container.health', 'container.project', 'container.ports'],
-    ...['container.problem', 'container.runtime', 'log.pattern'],
+    ...['container.problem', 'container.runtime', 'container.swarm.node', 'container.swarm.service', 'log.pattern'],
     ...['systemd.unit.problem', 'systemd.unit.dependency', 'process.limit.name', 'system.limit.name'],
     ...['k8s.namespace.name', 'k8s.workload.name'],
     ...['network.peer.address', 'network.peer.port', 'network.wait.reason', 'user.name'],

@@ -1,6 +1,6 @@
 // The questions that an agent asks Docker or Podman. transports/containers asks the engine itself, or the relay of an installed agent.
 import type { Container, ContainerEvent, Listed } from '../../../core/containers/container.ts';
-import type { LackingService } from '../../../core/containers/swarm.ts';
+import type { SwarmState } from '../../../core/containers/swarm.ts';
 import type { Millis } from '../../../core/ids.ts';
 import type { Line } from '../../../core/log-lines/lines.ts';
 
@@ -35,8 +35,8 @@ export interface Engine {
   list(signal: AbortSignal): Promise<readonly Listed[]>;
   /** Resolves to null if the container does not exist. */
   inspect(id: string, signal: AbortSignal): Promise<Container | null>;
-  /** Resolves to none unless the engine leads a Swarm, so that only one host tells of a service. */
-  lackingServices(signal: AbortSignal): Promise<readonly LackingService[]>;
+  /** Resolves to null unless the engine is a manager of a Swarm. */
+  swarm(signal: AbortSignal): Promise<SwarmState | null>;
   lastLines(id: string, signal: AbortSignal): Promise<Line[]>;
   /** The bytes for core/log-search/container-log.ts, on a connection of their own. They may have lines just outside the part. */
   openLog(id: string, part: LogPart, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;

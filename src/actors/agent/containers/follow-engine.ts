@@ -86,9 +86,10 @@ export function followEngine({ id, engine, tracker, clock, inspector, reportSwar
   /** A manager without a quorum does not answer, but its engine works. */
   async function askSwarm(): Promise<void> {
     try {
-      tracker.heardOfSwarm(await ask(engine.lackingServices, listMs), clock.now());
+      tracker.swarm.hear(await ask(engine.swarm, listMs), clock.now());
       reportSwarm('');
     } catch (error) {
+      tracker.swarm.noteGap();
       reportSwarm(describeError(error));
     }
     swarmAt = clock.monotonic() + swarmEveryMs;

@@ -13,7 +13,7 @@ export function lateEngine(find: () => Promise<Engine | null>): Engine {
     status: async (signal) => (engine ??= await find())?.status(signal) ?? 'stopped',
     list: async (signal) => found().list(signal),
     inspect: async (id, signal) => found().inspect(id, signal),
-    lackingServices: async (signal) => found().lackingServices(signal),
+    swarm: async (signal) => found().swarm(signal),
     lastLines: async (id, signal) => found().lastLines(id, signal),
     openLog: async (id, part, signal) => found().openLog(id, part, signal),
     follow: async (sinceMs, hear, signal) => found().follow(sinceMs, hear, signal),

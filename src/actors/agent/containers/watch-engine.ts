@@ -2,7 +2,7 @@
 //
 // Invariant: while the engine does not answer, the states of its containers are unknown and have no series. Their problems stay, so that no
 // alert ends for lack of news. They end only with an engine that is stopped, and disabled or removed.
-import { type Container, lastingName, type Runtime } from '../../../core/containers/container.ts';
+import { type Container, lastingName, type Runtime, SWARM_SERVICE } from '../../../core/containers/container.ts';
 import type { LackingService } from '../../../core/containers/swarm.ts';
 import { createTracker, type Judged } from '../../../core/containers/tracker.ts';
 import type { Millis } from '../../../core/ids.ts';
@@ -48,7 +48,7 @@ const BOOT_MS: Millis = 2 * 60_000;
 const OVER_MS: Millis = 5 * 60_000;
 const SAVE_EVERY_MS: Millis = 60_000;
 const { containersMax } = limits.agent;
-const { problemsMax } = limits.containers;
+const { problemsMax, swarmNodesMax } = limits.containers;
 
 const withoutEmpty = (labels: Labels): Labels =>
   sortedLabels(Object.fromEntries(Object.entries(labels).filter(([, value]) => value !== '')));
@@ -75,12 +75,20 @@ const problemLabels = ({ container, problem, unit = '' }: Judged): Labels =>
     'container.project': container.project,
     'container.ports': container.ports,
     'container.problem': problem?.kind ?? '',
+    'container.swarm.node': container.swarm?.node ?? '',
+    [SWARM_SERVICE]: container.swarm?.service ?? '',
     reason: problem?.reason ?? '',
     'systemd.unit.name': unit,
   });
 
-const lackLabels = ({ name, project, reason }: LackingService): Labels =>
-  withoutEmpty({ 'container.name': name, 'container.project': project, 'container.problem': 'lacking', reason });
+const lackLabels = ({ id, name, project, reason }: LackingService): Labels =>
+  withoutEmpty({
+    'container.name': name,
+    'container.project': project,
+    'container.problem': 'lacking',
+    [SWARM_SERVICE]: id,
+    reason,
+  });
 
 export function watchEngine(ports: EnginePorts): EngineWatcher {
   const { runtime, engine, file, clock, inspector } = ports;
@@ -112,12 +120,15 @@ export function watchEngine(ports: EnginePorts): EngineWatcher {
     const isGone = now - activeAt > OVER_MS;
     const judged = isGone ? [] : tracker.judge(status === 'running' ? clock.now() : tracker.heardMs());
     const troubled = judged.filter((one) => one.problem !== null);
-    const all = [...troubled.map(problemLabels), ...(isGone ? [] : tracker.lacking().map(lackLabels))];
+    const lacks = tracker.swarm.lacks().filter(({ isTold }) => isTold && !isGone);
+    const all = [...troubled.map(problemLabels), ...lacks.map(lackLabels)];
     const shown = status === 'running' ? judged.slice(0, containersMax).map(({ container }) => container) : [];
     for (const container of shown) if (!made.has(container)) made.set(container, seriesOf(container));
     // The order stays, so that a change of one container moves few series.
     shown.sort((a, b) => a.createdMs - b.createdMs);
     series = [...problemSeries(all.slice(0, problemsMax), now), ...shown.flatMap((one) => made.get(one) ?? [])];
+    for (const node of status === 'running' ? tracker.swarm.watchedNodes().slice(0, swarmNodesMax) : [])
+      series.push(['container.swarm.watched', { 'container.swarm.node': node }, 1]);
     const isLate = start === 'at boot' && tracker.heardMs() === 0;
     const isOk = status !== 'failing' && !isLate;
     // A socket that has never answered is a leftover.

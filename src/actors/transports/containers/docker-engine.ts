@@ -7,7 +7,7 @@ import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
 import type { Container } from '../../../core/containers/container.ts';
 import { EVENT_FILTERS, fieldOf, parseContainer, parseEvent, parseList } from '../../../core/containers/docker-api.ts';
-import { findLacking, isLeader, type LackingService } from '../../../core/containers/swarm.ts';
+import { findLacking, type SwarmState } from '../../../core/containers/swarm.ts';
 import { unavailable } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
 import { type Engine, type LogPart, NO_LOG } from '../../agent/containers/engine.ts';
@@ -75,14 +75,12 @@ function engineApi(socket: string, hungUp: () => void) {
 }
 
 /** Docker logs an error for each question about Swarm unless it is a manager, so /info comes first. */
-async function askSwarm(read: (path: string) => Promise<unknown>): Promise<LackingService[]> {
+async function askSwarm(read: (path: string) => Promise<unknown>): Promise<SwarmState | null> {
   const swarm = fieldOf(await read('/info'), 'Swarm');
   if (fieldOf(swarm, 'Error') || fieldOf(swarm, 'LocalNodeState') === 'pending')
     throw unavailable('this node is not ready. "docker info" shows why');
-  if (fieldOf(swarm, 'ControlAvailable') !== true) return [];
-  const nodes = await read('/nodes');
-  if (!isLeader(nodes, fieldOf(swarm, 'NodeID'))) return [];
-  return findLacking(nodes, await read('/services'), await read('/tasks'), Date.now());
+  if (fieldOf(swarm, 'ControlAvailable') !== true) return null;
+  return findLacking(await read('/nodes'), await read('/services'), await read('/tasks'), Date.now());
 }
 
 /** @param root the directory with /run and /proc. */
@@ -147,8 +145,8 @@ export function askEngine(socket: string, root: string): Engine {
       const json = await describe(id, signal);
       return json === null ? null : withStopMark(parseContainer(json, isPodman()), signal);
     },
-    async lackingServices(signal) {
-      if (!mayManageSwarm()) return [];
+    async swarm(signal) {
+      if (!mayManageSwarm()) return null;
       return askSwarm(async (path) => {
         if (statusByFiles() !== null) throw unavailable('its engine does not run');
         return jsonOf(await get(path, signal));

@@ -10,7 +10,7 @@ import type { Server, ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { type Container, type ContainerEvent, lastingName, type Listed } from '../../../core/containers/container.ts';
-import type { LackingService } from '../../../core/containers/swarm.ts';
+import type { SwarmState } from '../../../core/containers/swarm.ts';
 import { describeError, unavailable } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
 import type { Line } from '../../../core/log-lines/lines.ts';
@@ -57,7 +57,7 @@ export async function serveRelay(
   async function answer(path: string, response: ServerResponse, signal: AbortSignal): Promise<unknown> {
     const [, question, word = '', ...numbers] = path.split('/');
     if (question === 'status') return engine.status(signal);
-    if (question === 'swarm') return engine.lackingServices(signal);
+    if (question === 'swarm') return engine.swarm(signal);
     if (question === 'events') return engine.follow(Number(word), (event) => passOn(event, response), signal);
     if (question === 'list') {
       const list = await engine.list(signal);
@@ -118,7 +118,7 @@ export function askRelay(socket: string, engineSocket: string): Engine {
     },
     list: (signal) => ask<Listed[]>('/list', signal),
     inspect: (id, signal) => ask<Container | null>(`/inspect/${id}`, signal),
-    lackingServices: (signal) => ask<LackingService[]>('/swarm', signal),
+    swarm: (signal) => ask<SwarmState | null>('/swarm', signal),
     lastLines: (id, signal) => ask<Line[]>(`/lines/${id}`, signal),
     async openLog(id, { fromMs, toMs, tail }, signal) {
       const answer = await open(`/log/${id}/${Math.floor(fromMs)}/${Math.floor(toMs)}/${tail}`, signal);

@@ -1,6 +1,8 @@
 // The inhibitions that every cluster has. They go by what the rules mean (meaning.ts), and by the ties of alerts (ties.ts).
 import { remembered } from '../../cached.ts';
+import { SWARM_SERVICE } from '../../containers/container.ts';
 import type { Millis } from '../../ids.ts';
+import { findLabel } from '../../labels.ts';
 import { limits } from '../../limits.ts';
 import { CONFIG_ERROR } from '../../scrape-targets/config-series.ts';
 import { alertKey, hostOrSubject } from '../alert-log.ts';
@@ -92,6 +94,9 @@ export function repeatsDown(alert: Timed, cause: Timed, ruleOf: RuleOf): boolean
 
 const scrapeProblem: Side = ({ rule: name, labels }, rule) =>
   rule?.metric === CONFIG_ERROR && labels['error'] ? [`${name} ${labels['error']}`] : [];
+
+export const swarmServiceOf = ({ labels }: Timed): string => findLabel(labels, SWARM_SERVICE) ?? '';
+const swarmService: Side = (alert, rule) => (rule?.isBuiltIn && swarmServiceOf(alert) ? [swarmServiceOf(alert)] : []);
 
 const server =
   (isDown: boolean): Side =>
@@ -354,6 +359,20 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
     fits: goesFirst,
     // The agents report it some seconds apart. The first alert waits for the others, so that its message needs no update.
     waitMs: () => inhibitions.wait.scrapeMs,
+  },
+  'same-swarm-service': {
+    shown: words(
+      'an alert about a service of Swarm',
+      'later ones of any node',
+      ['service'],
+      'Every manager reports it.',
+    ),
+    source: swarmService,
+    target: swarmService,
+    // The alert about a task may outlast its outage, because a worker does not see the other nodes.
+    fits: (source, target, ruleOf) =>
+      goesFirst(source, target, ruleOf) &&
+      (source.labels['container.problem'] === 'lacking' || isSameOutage(source, target)),
   },
   'own-rule': {
     shown: words(

@@ -9,7 +9,7 @@ import { type AgreedAlert, alertKey, type AlertLog, type Delivery } from '../ale
 import { recoveryMs, type Rule } from '../rule.ts';
 import { isCritical } from '../severity.ts';
 import type { Timed } from '../stand-ins.ts';
-import { isSameOutage, repeatsDown } from './built-in.ts';
+import { isSameOutage, repeatsDown, swarmServiceOf } from './built-in.ts';
 import { meansDown, thingKeysOf } from './ties.ts';
 
 export interface Naming {
@@ -77,6 +77,7 @@ export function outagesIn(past: AlertLog['past'], rules: Rules, now: Millis): Ou
       // An alert seems to begin in the future if the clock was set back.
       if (has(alertKey(alert)) && (outageOf(alert).beganMs <= atMs || alert.beganMs > now)) return true;
       if (repeatsDown(alert, cause, ({ rule }) => rules.get(rule))) return true;
+      if (swarmServiceOf(alert) !== '' && swarmServiceOf(alert) === swarmServiceOf(cause)) return true;
       const things = [...thingKeysOf(alert), ...(saysDown(alert, rules.get(alert.rule)) ? [] : warnedKeysOf(alert))];
       return isSameOutage(cause, alert) && things.some(has) && !isRelapse(alert, cause);
     },

@@ -34,8 +34,20 @@ export const OF_CONTAINERS: Entries = {
     means: 'down',
     words: 'A service of Swarm runs fewer tasks than it should',
     message: 'Service {labels.container.name} in the Swarm of {host} lacks tasks: {labels.reason}',
-    resolved: 'Service {labels.container.name} has its tasks or was removed, or {host} no longer leads its Swarm',
+    resolved: 'Service {labels.container.name} has its tasks or was removed, or {host} no longer manages its Swarm',
     why: '`docker service ps --no-trunc` shows the errors of its tasks.',
+  },
+  'swarm-task-down': {
+    ...hasProblem('container', 'unreplaced'),
+    since: 'release-0.5',
+    for: '1m',
+    severity: 'critical',
+    means: 'down',
+    words: 'A task of Swarm has crashed, and its node has not replaced it',
+    message: 'Task {labels.container.name} on {host} is down, and Swarm may not have replaced it: {labels.reason}',
+    resolved:
+      'Task {labels.container.name} on {host} was replaced or removed, is left to a manager, or crashed an hour ago',
+    why: 'A worker, or a manager without a quorum, does not see the other nodes. `docker service ls` on a manager shows what runs.',
   },
   'container-unhealthy': {
     ...hasProblem('container', 'unhealthy'),
