@@ -20,7 +20,7 @@ export function createInhibitions(ports: AlertContext): Alerts['inhibitions'] {
   const store = ports.stores.inhibitions;
 
   async function warningsAbout(name: string, { source, target, equal }: Inhibition): Promise<string[]> {
-    const names = await ports.names.read();
+    const names = await ports.names.readBriefly();
     const external = isFromInhibitRules(name) ? [{ ...ofCluster('', ''), labels: await ports.externalLabels() }] : [];
     const known = { names, rules: [...ports.rules().values()], alerts: [...ports.recorded().values(), ...external] };
     return [

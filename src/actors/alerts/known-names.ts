@@ -12,6 +12,7 @@ import { vedette } from '../../core/proto.ts';
 import { each } from '../../core/work.ts';
 import { createQueryQueue } from '../../streams/concurrency.ts';
 import { runWork } from '../../streams/run-work.ts';
+import { withTimeout } from '../../streams/with-timeout.ts';
 import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
 import { createFetchHosts } from '../queries/fetch-hosts.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
@@ -20,6 +21,8 @@ import type { AlertContext } from './context.ts';
 type NamesPorts = Pick<AlertContext, 'pool' | 'state' | 'clock' | 'warn'>;
 
 const RECENT_MS: Millis = 60_000;
+/** Longer than a query waits for a missing shard, and short enough for a person at a form. */
+const BRIEF_MS: Millis = 3_000;
 const NAMES_WITHIN_MS: Millis = 5 * 60 * 1000;
 
 async function readNames({ pool, state, clock }: NamesPorts): Promise<KnownNames> {
@@ -88,6 +91,8 @@ export function createKnownNames(ports: NamesPorts) {
 
   return {
     read,
+    /** For warnings about something that is already saved. Null if the names take long, as they do in a large fleet. */
+    readBriefly: () => withTimeout(clock, BRIEF_MS, 'the names take long', read()).catch(() => null),
     /** Returns the last answer, or null if it is too old. Reads the names again in the background when that is due. */
     recent(): KnownNames | null {
       const age = clock.monotonic() - readAt;

@@ -47,7 +47,7 @@ export function createReceivers(
 
   async function selectionWarnings({ match = {} }: Receiver): Promise<string[]> {
     if ((match.hosts ?? match.labels ?? match.matchers) === undefined) return [];
-    const names = await ports.names.read();
+    const names = await ports.names.readBriefly();
     const [alerts, rules] = [activeAlerts(), [...ports.rules().values()]];
     // Alerts are also about brokers, receivers and rules.
     const others = [...ports.allReceivers().keys(), ...alerts.map(hostOrSubject), 'cluster'];

@@ -46,7 +46,7 @@ export function createSilences(
     // Reading the names goes through every series. A silence for hosts that have alerts must not wait for that.
     const hasSelectors = (silence.labels ?? silence.matchers) !== undefined;
     const needsNames = hasSelectors || silence.hosts.some((host) => !subjects.includes(host));
-    const names = needsNames ? await ports.names.read() : null;
+    const names = needsNames ? await ports.names.readBriefly() : null;
     // Alerts are also about brokers, receivers and sets of labels.
     const listed = needsNames ? names?.hosts : [];
     const hosts = listed && [...listed, ...state.brokers.keys(), ...subjects, 'cluster'];
