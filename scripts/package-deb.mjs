@@ -27,7 +27,7 @@ Architecture: ${architecture}
 Maintainer: ${maintainer()}
 Installed-Size: ${kibibytes}
 Depends: libc6 (>= 2.28), libgcc-s1, libstdc++6, passwd
-Recommends: ca-certificates, curl, iputils-ping, libatomic1
+Recommends: ca-certificates, curl, iproute2, iputils-ping, libatomic1
 Section: admin
 Priority: optional
 Description: monitoring for fleets of hosts

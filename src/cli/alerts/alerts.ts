@@ -63,7 +63,6 @@ export const alertsCommand: Command = {
     },
     'dashboard-url': {
       value: 'URL',
-      default: '',
       help: 'apply: address of the dashboard, for links in the messages of an alertmanager.yml',
     },
     ...silenceFlags,

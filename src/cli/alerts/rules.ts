@@ -84,7 +84,11 @@ export async function apply(values: Values, words: readonly string[]): Promise<n
   if (file.imported.length === 0 && (Object.keys(KINDS) as Section[]).every((section) => file[section].size === 0))
     hint(`${words.join(', ')}: there is no rule and no receiver (warning)`);
   const ask = await findBrokers(values);
-  const options = { prunes: values.switch('prune'), dashboardUrl: values.text('dashboard-url'), exists: existsSync };
+  const options = {
+    prunes: values.switch('prune'),
+    dashboardUrl: values.optional('dashboard-url') ?? '',
+    exists: existsSync,
+  };
   const { remarks, ...plan } = await planChanges(ask, file, options);
   await runSteps(values, plan);
   if (file.receivers.size + file.rules.size > 0) await warnOfGaps(ask);

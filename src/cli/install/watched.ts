@@ -1,9 +1,10 @@
 // The last lines of an installation: what the agent watches, what it does not, and which rights it has.
 import { listSockets } from '../../actors/transports/list-sockets.ts';
-import { isSystemdRunning } from '../../actors/transports/systemd.ts';
+import { isSystemdRunning, ss } from '../../actors/transports/systemd.ts';
 import { describeError } from '../../core/errors.ts';
 import { parseHostName } from '../../core/ids.ts';
 import { coverageOf } from '../../core/services/coverage.ts';
+import { SS_ARGUMENTS } from '../../core/systemd/port-units.ts';
 import { isOn, type Values } from '../common/flags.ts';
 import { withShortStep } from '../common/own-list.ts';
 import { disksFileOf } from '../common/own-pages.ts';
@@ -13,6 +14,9 @@ import { awaitServices, installedAgent } from './installed-agent.ts';
 import { DISKS_FILE, unitName } from './paths.ts';
 import { isActive } from './systemd.ts';
 import { JOURNAL_GROUP, serviceUser } from './unit.ts';
+
+const NO_SS =
+  'warning: ss cannot list the ports of units, so a failed unit and its check are two messages. It is in the package iproute2 or iproute.\n';
 
 const listed = (words: readonly string[]): string => words.join(', ').replace(/, (?=[^,]*$)/, ' and ');
 
@@ -63,6 +67,7 @@ export async function watchedText(): Promise<string> {
   if (agent.switch('connections'))
     await listSockets().catch((error: unknown) => (text += `warning: ${describeError(error)}\n`));
   if (!isSystemdRunning() || !isActive(unitName('agent'))) return text;
+  if (agent.text('services') !== 'off' && (await ss(SS_ARGUMENTS)) === null) text += NO_SS;
   const services = (await awaitServices(agent))?.map(withShortStep);
   if (services === undefined) return `${text}\nThe agent still looks for services. Later, run: sudo vedette doctor\n`;
   const hostId = parseHostName(agent.text('host-id'), 'host-id');
