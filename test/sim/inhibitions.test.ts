@@ -907,4 +907,17 @@ test('a service of Swarm is one message, however many managers and workers repor
   assert.equal(causes(await news(60)), ['swarm-service-down/m1']);
 });
 
+test("a worker's crashed task is told only while no manager watches its node", async () => {
+  const { host, news, call } = await started();
+  const ofManager = { 'container.swarm.watched{container.swarm.node=n1}': 1, idle: 1 };
+  host('manager', ofManager);
+  host('watched', { [ofSwarm('web.1', 'unreplaced', ',container.swarm.node=n1')]: 1 });
+  host('alone', { [ofSwarm('db.1', 'unreplaced', ',container.swarm.node=n2,reason=exit code 3')]: 1 });
+  assert.equal(await news(120), ['ops: swarm-task-down/alone']);
+  const { alerts } = await call<Json<'AlertList'>>('alerts');
+  assert.is(alerts[0]?.text, 'Task db.1 on alone is down, and Swarm may not have replaced it: exit code 3');
+  ofManager['container.swarm.watched{container.swarm.node=n1}'] = Number.NaN;
+  assert.equal(await news(120), ['ops: swarm-task-down/watched']);
+});
+
 test.run();

@@ -1,10 +1,13 @@
 // Finds out which services and problems the cluster has, so that the built-in rules about the others cost nothing.
 import { SIGNS } from '../../../gen/services/signs.ts';
+import { builtInRules } from '../../core/alerts/built-in.ts';
+import { metricsInQuery } from '../../core/alerts/parsed-query.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { remembered } from '../../core/cached.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { parseSelector, splitSelectors } from '../../core/names.ts';
+import { fromPromqlLabels } from '../../core/prometheus/series.ts';
 import { LOOKBACK_MS } from '../../core/promql/evaluate.ts';
 import { vedette } from '../../core/proto.ts';
 import { SERVICES } from '../../core/services/catalog.ts';
@@ -20,11 +23,14 @@ type Rules = ReadonlyMap<string, Rule>;
 const SERVICES_EVERY_MS: Millis = 30_000;
 const SPARSE_MS: Millis = 60_000;
 
-const namesOf = remembered(({ metric }: Rule): string[] =>
-  splitSelectors(metric).map((text) => parseSelector(text).name),
+const namesOf = remembered((rule: Rule): string[] =>
+  rule.promql === ''
+    ? splitSelectors(rule.metric).map((text) => parseSelector(text).name)
+    : metricsInQuery(rule).map((name) => fromPromqlLabels({ __name__: name }).series.metric),
 );
-const isLookedFor = ({ isSparse, promql, windowMs, off }: Rule): boolean =>
-  isSparse && !promql && !off && windowMs <= SPARSE_MS;
+/** A query that a user has written may look for missing series. */
+const isLookedFor = ({ name, isSparse, promql, windowMs, off }: Rule): boolean =>
+  isSparse && (!promql || promql === builtInRules.get(name)?.promql) && !off && windowMs <= SPARSE_MS;
 const sparseMetrics = remembered((rules: Rules): string[] => [...rules.values()].filter(isLookedFor).flatMap(namesOf));
 
 /** The metrics that the rules of a service read. */

@@ -63,8 +63,8 @@ export function firesOnMissingRows(rule: Rule, expr: Expr | null = exprOf(rule))
   const hasDefault = parts.some(
     (part) => part.type === 'binary' && part.op === 'or' && operationOf(withoutParens(part.right)) === 'vector',
   );
-  // In the built-in rules, both sides of an `unless` come from one reading of one server.
-  if (has(FINDS_GAPS) || hasDefault || (!rule.isBuiltIn && has(/^unless$/))) return true;
+  // In the built-in rules of services, both sides of an `unless` come from one reading of one server.
+  if (has(FINDS_GAPS) || hasDefault || (!(rule.isBuiltIn && rule.service) && has(/^unless$/))) return true;
   return has(ADDS_UP) && (when === 'below' || has(LOOKS_FOR_LESS));
 }
 

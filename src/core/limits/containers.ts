@@ -39,7 +39,7 @@ export const containers = {
   /** Swarm is asked at most this often. A service may lack tasks for `lackMs`. */
   swarmEveryMs: 15_000,
   lackMs: 55_000,
-  /** The nodes that a manager reports as watched. */
+  /** The nodes for which a manager answers. The others tell of their crashed tasks themselves. */
   swarmNodesMax: 100,
   /** A starting task counts for this long; less if it replaces the last one. */
   taskStartMs: 5 * 60_000,

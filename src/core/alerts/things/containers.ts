@@ -38,16 +38,17 @@ export const OF_CONTAINERS: Entries = {
     why: '`docker service ps --no-trunc` shows the errors of its tasks.',
   },
   'swarm-task-down': {
-    ...hasProblem('container', 'unreplaced'),
+    promql:
+      'container_problem{container_problem="unreplaced"} > 0 unless on (container_swarm_node) container_swarm_watched',
     since: 'release-0.5',
     for: '1m',
     severity: 'critical',
     means: 'down',
-    words: 'A task of Swarm has crashed, and its node has not replaced it',
-    message: 'Task {labels.container.name} on {host} is down, and Swarm may not have replaced it: {labels.reason}',
+    words: 'A task of Swarm has crashed, and no manager reports on its service',
+    message: 'Task {labels.container_name} on {host} is down, and Swarm may not have replaced it: {labels.reason}',
     resolved:
-      'Task {labels.container.name} on {host} was replaced or removed, is left to a manager, or crashed an hour ago',
-    why: 'A worker, or a manager without a quorum, does not see the other nodes. `docker service ls` on a manager shows what runs.',
+      'Task {labels.container_name} on {host} was replaced or removed, is left to a manager, or crashed an hour ago',
+    why: 'Swarm has no quorum, or no manager has an agent. `docker service ls` on a manager shows what runs.',
   },
   'container-unhealthy': {
     ...hasProblem('container', 'unhealthy'),
