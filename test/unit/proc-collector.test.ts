@@ -48,6 +48,7 @@ test('all documented metrics are reported, with their units, kinds and labels, e
     'exit_code',
     'problem',
     'engine.ok',
+    'swarm.watched',
   ];
   rare.push(...ofContainers.map((name) => `container.${name}`));
   assert.equal(

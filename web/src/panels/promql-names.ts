@@ -24,7 +24,8 @@ const AGENTS = [
 ] as const;
 
 /** The Collector has other metrics of containers and processes. */
-const OF_CONTAINERS = /^container\.(?:(?:memory|pids)\.utilization|info|restarts|exit_code|problem|engine\.ok)$/;
+const OF_CONTAINERS =
+  /^container\.(?:(?:memory|pids)\.utilization|info|restarts|exit_code|problem|engine\.ok|swarm\.watched)$/;
 const OF_PROCESSES =
   /^(?:(?:container|process)\.(?:cpu\.usage|memory\.usage|disk\.io)|process\.(?:limit\.utilization|stuck))$/;
 const OF_LOGS = /^log\.(?:matches|patterns\.ok|failing|counts\.(?:ok|stopped)|lines\.(?:read|skipped))$/;
