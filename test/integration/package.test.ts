@@ -1,4 +1,5 @@
 // level: slow
+// watchdog: 180s
 // The package that `npm pack` makes is complete: the program runs from it.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
