@@ -11,6 +11,7 @@ import { blockTools } from '../actors/history/blocks/node-tools.ts';
 import { createHistoryStore } from '../actors/history/create-history-store.ts';
 import { createEngineClient } from '../actors/history/engine-client.ts';
 import { historyDirectories } from '../actors/history/shard-files.ts';
+import { fellowVoters } from '../actors/peers/partners.ts';
 import { openBrokerDirectory } from '../actors/stores/broker-directory.ts';
 import { openClockFile } from '../actors/stores/clock-file.ts';
 import { type Disk, isSystemError } from '../actors/stores/disk.ts';
@@ -210,7 +211,7 @@ async function runBroker(values: Values): Promise<number> {
     ...openOwnQueue(createWaitingDisk({ ...waiting, waitsFor: isSystemError }), `${directory}/own-rows`, clock),
   });
   // Injected faults of links cannot block pulses, so --allow-faults turns them off.
-  const members = () => (faults === null ? identity.identity.memberList.members : {});
+  const members = () => (faults === null ? fellowVoters(id, broker.groups, identity.identity.memberList.members) : {});
   const pulses = sendPulses({ self: id, members, certificates, everyMs: 2 * raft.heartbeatMs, clock, warn });
   mainThread.start(broker);
   if (isInstalledAs('broker', values)) feedWatchdog();

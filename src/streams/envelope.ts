@@ -167,6 +167,8 @@ export interface BrokerHeartbeat {
   readonly isFull?: boolean | undefined;
   /** True if the sender has lately paused much, so it should be given no group. */
   readonly isUnfit?: boolean | undefined;
+  /** True if the sender needs only rare heartbeats from the receiver. If both say so, both send rarely. */
+  readonly offersRest?: boolean | undefined;
   /**
    * The newest heartbeat from the receiver; null if there was none. `refused` has the groups in which the sender does not follow the
    * receiver.
@@ -177,6 +179,8 @@ export interface BrokerHeartbeat {
     /** 0 if the sender does not know the list. */
     readonly version: number;
     readonly refused: readonly GroupId[];
+    /** After a rest: the time since that heartbeat arrived. */
+    readonly heldMs?: Millis;
   } | null;
 }
 

@@ -288,7 +288,18 @@ test('broker heartbeats are the same after decoding', () => {
           version: numbers,
           ledGroups: fc.option(groups.chain((ids) => fc.constant(ids.map((group, at) => ({ group, term: at + 1 }))))),
           commits: fc.array(index, { maxLength: 4 }),
-          ack: fc.option(fc.record({ runId: numbers, seq: index, version: numbers, refused: groups })),
+          ack: fc.option(
+            fc
+              .record({
+                runId: numbers,
+                seq: index,
+                version: numbers,
+                refused: groups,
+                heldMs: fc.constantFrom(480, undefined),
+              })
+              .map(withoutUndefined),
+          ),
+          offersRest: fc.constantFrom(true, undefined),
           isFull: fc.constantFrom(true, undefined),
         })
         .map(withoutUndefined),

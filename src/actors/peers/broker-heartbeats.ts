@@ -13,31 +13,44 @@
 // Invariants
 //   1. These heartbeats only show that a process is alive. Votes, commits and reads rely on the messages of each group.
 //   2. A broker confirms a group only if its member follows the sender in that term and knows the commit index in the heartbeat. A
-//      reply counts from the time when the heartbeat that it answers was sent.
+//      voter's reply counts from the time when the heartbeat that it answers was sent.
 //   3. Heartbeats belong to one stream of one process. When the stream ends, nothing is confirmed any more. What was received before
 //      still counts, like the last heartbeat before a silence. So a short interruption causes no election, unless the Raft option
 //      `closedConnectionHint` is set.
 //   4. A pause of this process does not count as silence of the others.
-//   5. Brokers send at the same time: each adopts the timing of the connected broker with the lowest id. Waking an idle process costs more
+//   5. Brokers send at the same time: each adopts the timing of its partner with the lowest id. Waking an idle process costs more
 //      than the work it does then, so it should wake once per interval, not once for each broker.
 //   6. If a follower relies on these heartbeats (`LinkState.watched`), it is told once when they end: after half of the minimum election
 //      timeout without a heartbeat, when the stream ends, and when the leader no longer lists the group.
 //   7. The replies measure the round trip to each broker (round-trip.ts). Each heartbeat also says whether the sender's disk is full.
 //   8. While a peer's pulses arrive (transports/grpc/pulses.ts), its heartbeats may be up to `busyMs` late. A process that is killed,
 //      stopped or cut off sends no pulses either, so it is replaced as quickly as without them.
+//   9. A link rests while both ends offer it, because they are not partners (partners.ts). It then has one heartbeat in REST_INTERVALS.
+//      Either end wakes it with its next tick. Older releases never offer it.
 import { present } from '../../core/assert.ts';
 import { cached } from '../../core/cached.ts';
-import type { BrokerId, GroupId, LogIndex, Millis, Term } from '../../core/ids.ts';
+import type { BrokerId, GroupId, Millis, Term } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { LinkState, Confirmation } from '../../machines/raft/events.ts';
-import { arrived, type FailureDetector, newDetector, normalSilenceMs } from '../../machines/raft/failure-detector.ts';
+import { arrived, normalSilenceMs } from '../../machines/raft/failure-detector.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
-import type { BrokerHeartbeat, LedGroup } from '../../streams/envelope.ts';
+import type { BrokerHeartbeat } from '../../streams/envelope.ts';
 import type { Random } from '../../streams/random.ts';
 import { alignedDelay } from '../../streams/repeat.ts';
 import type { PeerState, RaftGroup } from '../raft/raft-group.ts';
+import {
+  isResting,
+  type Link,
+  NEVER,
+  newLink,
+  noteConfirmed,
+  notePulse,
+  nothingHeard,
+  pulsedSilenceMs,
+  updateList,
+} from './heartbeat-link.ts';
+import { partnersOf } from './partners.ts';
 import { createProcessPauses } from './process-pauses.ts';
-import { createRoundTrip, type RoundTrip } from './round-trip.ts';
 import { Slowness } from './slowness.ts';
 
 /** What the pauses of the brokers say about them (slowness.ts). */
@@ -87,102 +100,17 @@ export interface BrokerHeartbeatsPorts {
   readonly send: (to: BrokerId, heartbeat: BrokerHeartbeat) => void;
 }
 
-interface Link {
-  open: boolean;
-  // The heartbeats to the peer.
-  /** The list of groups that this broker leads, as it was last sent. */
-  ledGroups: readonly LedGroup[];
-  /** The version of that list. */
-  version: number;
-  /** The newest list that the peer has acknowledged; 0 for none. */
-  acknowledged: number;
-  /** The last list that the peer had, and when it last confirmed the groups in it. */
-  confirmedGroups: { readonly version: number; readonly ledGroups: readonly LedGroup[] };
-  confirmedAt: Millis;
-  /** Groups that the peer does not confirm, and when it last did. */
-  refused: ReadonlyMap<GroupId, Millis>;
-  /** The newest heartbeat that the peer has answered. */
-  answeredSeq: number;
-  roundTrip: RoundTrip;
-  // The heartbeats from the peer.
-  isFull: boolean;
-  isUnfit: boolean;
-  peerRunId: number;
-  seq: number;
-  heardVersion: number;
-  heardGroups: readonly LedGroup[];
-  heardTerms: ReadonlyMap<GroupId, Term>;
-  heardAt: Millis;
-  pulseAt: Millis;
-  /** True if the groups were told that the peer is silent. */
-  silent: boolean;
-  /** The groups in the peer's list that this broker does not confirm. */
-  refusing: readonly GroupId[];
-  detector: FailureDetector;
-}
-
 /** The number of sent heartbeats to remember. Replies to older ones are ignored. By default, these are the last 25 s. */
 const REMEMBERED = 512;
 /** Two intervals for the heartbeat and two for its reply, as each can be up to one interval late. */
 const CONFIRMED_FOR_INTERVALS = 4;
+/** Round trips fade by only a tenth in this time (round-trip.ts), so the timeouts of requests still follow a slow link. */
+const REST_INTERVALS = 10;
 /** A broker that follows another one's timing waits this much longer than the interval, and then sends by itself. */
 const FOLLOWER_INTERVAL_FACTOR = 1.1;
 /** A broker without peers has nobody to tell that it lives. Its groups only look at their disk, together with its other periodic work. */
 const ALONE_MS: Millis = 1_000;
-const NEVER: Millis = Number.NEGATIVE_INFINITY;
 const RUN_ID_MAX = 0x7fff_ffff;
-
-const newLink = (heartbeatMs: Millis): Link => ({
-  open: false,
-  ledGroups: [],
-  version: 1,
-  acknowledged: 0,
-  confirmedAt: NEVER,
-  confirmedGroups: { version: 0, ledGroups: [] },
-  refused: new Map(),
-  answeredSeq: 0,
-  roundTrip: createRoundTrip(heartbeatMs),
-  isFull: false,
-  isUnfit: false,
-  ...nothingHeard(),
-  detector: newDetector,
-});
-const nothingHeard = () => ({
-  peerRunId: 0,
-  seq: 0,
-  heardVersion: 0,
-  heardGroups: [],
-  heardTerms: new Map<GroupId, Term>(),
-  heardAt: NEVER,
-  pulseAt: NEVER,
-  silent: true,
-  refusing: [],
-});
-
-function notePulse(link: Link | undefined, at: Millis): void {
-  if (link !== undefined && at - link.heardAt <= limits.peers.busyMs) link.pulseAt = at;
-}
-
-/** With this as the normal silence, a follower's timeout begins at the last pulse. */
-const pulsedSilenceMs = ({ pulseAt, heardAt }: Link, electionMinMs: Millis): Millis =>
-  pulseAt > heardAt ? electionMinMs + pulseAt - heardAt : 0;
-
-/** Brings the list of the groups that this broker leads up to date. @returns the commit index of each. */
-function updateList(link: Link, peer: BrokerId, groups: BrokerHeartbeatsPorts['groups']): LogIndex[] {
-  const ledGroups: LedGroup[] = [];
-  const commits: LogIndex[] = [];
-  for (const [group, member] of groups) {
-    const claim = member.claimTo(peer);
-    if (claim === null) continue;
-    ledGroups.push({ group, term: claim.term });
-    commits.push(claim.commit);
-  }
-  if (!areEqual(ledGroups, link.ledGroups)) {
-    link.ledGroups = ledGroups;
-    link.version++;
-  }
-  return commits;
-}
 
 function fitnessOf(
   slowness: Slowness,
@@ -202,6 +130,7 @@ function fitnessOf(
 
 export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHeartbeats {
   const { self, groups, clock, heartbeatMs, electionMinMs, electionMaxMs } = ports;
+  const restMs = REST_INTERVALS * heartbeatMs;
   const links = new Map<BrokerId, Link>();
   const pauses = createProcessPauses(heartbeatMs / 2);
   const slowness = new Slowness();
@@ -249,7 +178,8 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
     }
     seq++;
     sentAt[seq % REMEMBERED] = at;
-    for (const [peer, link] of links) if (link.open) ports.send(peer, heartbeatFor(peer, link));
+    const partners = partnersOf(self, groups.values());
+    for (const [peer, link] of links) if (link.open) sendIfDue(peer, link, !partners.has(peer), at);
   }
 
   function nextWait(): Millis {
@@ -270,16 +200,20 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
   /** The broker whose timing this one follows; null for none. */
   function pacemaker(): BrokerId | null {
     let lowest = self;
-    for (const [peer, link] of links) if (link.open && !link.silent && peer < lowest) lowest = peer;
+    for (const [peer, link] of links) if (link.open && !link.silent && !isResting(link) && peer < lowest) lowest = peer;
     return lowest === self ? null : lowest;
   }
 
   // ---------------------------------------------------------------- sending
 
-  function heartbeatFor(peer: BrokerId, link: Link): BrokerHeartbeat {
+  function sendIfDue(peer: BrokerId, link: Link, offersRest: boolean, at: Millis): void {
+    if (offersRest && isResting(link) && at - link.sentAt < restMs) return;
+    const held = isResting(link) ? { heldMs: Math.round(at - link.heardAt) } : null;
+    link.sentAt = at;
+    link.offersRest = offersRest;
     const commits = updateList(link, peer, groups);
     const { version, acknowledged } = link;
-    return {
+    ports.send(peer, {
       kind: 'brokerHeartbeat',
       runId,
       seq,
@@ -288,11 +222,12 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
       commits,
       ...(ports.isFull?.() === true ? { isFull: true } : {}),
       ...(slowness.isUnfit(clock.monotonic()) ? { isUnfit: true } : {}),
+      ...(offersRest ? { offersRest } : {}),
       ack:
         link.peerRunId === 0
           ? null
-          : { runId: link.peerRunId, seq: link.seq, version: link.heardVersion, refused: link.refusing },
-    };
+          : { runId: link.peerRunId, seq: link.seq, version: link.heardVersion, refused: link.refusing, ...held },
+    });
   }
 
   /** The peer's last confirmation of a group that this broker leads in this term; null if none is known. */
@@ -300,15 +235,14 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
     const link = links.get(peer);
     if (link?.confirmedGroups.ledGroups.some((line) => line.group === group && line.term === term) !== true)
       return null;
-    const { confirmedAt, acknowledged, version } = link;
+    const { acknowledged, version } = link;
     const refusedAfter = link.refused.get(group);
     if (refusedAfter !== undefined) return refusedAfter === NEVER ? null : { at: refusedAfter, isRecent: false };
+    // The rests of both ends are no silence. A learner that seemed silent would get no snapshot, and its promotion could depose the leader.
+    const confirmedAt = isResting(link) ? Math.min(at, link.confirmedAt + 2 * restMs) : link.confirmedAt;
+    const recentMs = CONFIRMED_FOR_INTERVALS * heartbeatMs + roundTripTo(peer);
     // If the list has changed and the reply to the new one is on its way, the peer is not silent.
-    return {
-      at: confirmedAt,
-      isRecent:
-        acknowledged === version && at - confirmedAt < CONFIRMED_FOR_INTERVALS * heartbeatMs + roundTripTo(peer),
-    };
+    return { at: confirmedAt, isRecent: acknowledged === version && at - confirmedAt < recentMs };
   }
 
   // ---------------------------------------------------------------- receiving
@@ -325,6 +259,7 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
     link.seq = heartbeat.seq;
     link.isFull = heartbeat.isFull === true;
     link.isUnfit = heartbeat.isUnfit === true;
+    link.peerOffersRest = heartbeat.offersRest === true;
     if (heartbeat.ledGroups !== null) {
       link.heardVersion = heartbeat.version;
       link.heardGroups = heartbeat.ledGroups;
@@ -347,7 +282,7 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
   }
 
   function noteArrival(link: Link, at: Millis): void {
-    if (link.heardAt !== NEVER) {
+    if (link.heardAt !== NEVER && !link.peerOffersRest) {
       const gap = at - link.heardAt - pauses.within(link.heardAt, at, dueAt);
       link.detector = arrived(link.detector, gap, at, electionMaxMs);
     }
@@ -356,8 +291,8 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
   }
 
   /** A peer is silent after half of the minimum election timeout, so that noticing it one tick late is still early enough. */
-  function isSilent({ heardAt }: Link, at: Millis): boolean {
-    return at - heardAt - pauses.within(heardAt, at, dueAt) >= electionMinMs / 2;
+  function isSilent({ heardAt, peerOffersRest }: Link, at: Millis): boolean {
+    return at - heardAt - pauses.within(heardAt, at, dueAt) >= electionMinMs / 2 + (peerOffersRest ? restMs : 0);
   }
 
   function fallSilent(peer: BrokerId, link: Link): void {
@@ -374,23 +309,11 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
   function noteAnswer(link: Link, ack: BrokerHeartbeat['ack'], at: Millis): void {
     if (ack === null || ack.runId !== runId || ack.seq <= seq - REMEMBERED || ack.seq > seq) return;
     const askedAt = present(sentAt[ack.seq % REMEMBERED], 'the time of every remembered heartbeat is known');
-    // The peer answers with its next heartbeat, so up to one interval is not the link's delay.
-    if (ack.seq > link.answeredSeq) link.roundTrip.answered(at - askedAt - heartbeatMs * FOLLOWER_INTERVAL_FACTOR);
+    // The peer answers with its next heartbeat, so up to one interval, or a rest, is not the link's delay.
+    const heldMs = Math.max(ack.heldMs ?? 0, heartbeatMs * FOLLOWER_INTERVAL_FACTOR);
+    if (ack.seq > link.answeredSeq) link.roundTrip.answered(at - askedAt - heldMs);
     link.answeredSeq = ack.seq;
-    link.acknowledged = ack.version;
-    const before = link.confirmedGroups;
-    if (ack.version === link.version && ack.version !== before.version)
-      link.confirmedGroups = { version: link.version, ledGroups: link.ledGroups };
-    const { version, ledGroups } = link.confirmedGroups;
-    if (ack.version !== version) return;
-    const { confirmedAt, refused } = link;
-    const lastConfirmed = (group: GroupId): Millis => {
-      const term = ledGroups.find((line) => line.group === group)?.term;
-      const wasListed = before.ledGroups.some((line) => line.group === group && line.term === term);
-      return wasListed ? (refused.get(group) ?? confirmedAt) : NEVER;
-    };
-    link.refused = new Map(ack.refused.map((group) => [group, lastConfirmed(group)]));
-    link.confirmedAt = askedAt;
+    noteConfirmed(link, ack, askedAt);
   }
 
   return {
@@ -431,11 +354,4 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
       timer.cancel();
     },
   };
-}
-
-function areEqual(left: readonly LedGroup[], right: readonly LedGroup[]): boolean {
-  return (
-    left.length === right.length &&
-    left.every(({ group, term }, at) => group === right[at]?.group && term === right[at].term)
-  );
 }

@@ -11,6 +11,7 @@ export function encodeBrokerHeartbeat({
   commits,
   isFull,
   isUnfit,
+  offersRest,
   ack,
 }: BrokerHeartbeat): vedette.v1.IBrokerHeartbeat {
   return {
@@ -23,15 +24,22 @@ export function encodeBrokerHeartbeat({
     commits: [...commits],
     ...(isFull === true ? { full: true } : {}),
     ...(isUnfit === true ? { unfit: true } : {}),
+    ...(offersRest === true ? { offersRest } : {}),
     heard:
       ack === null
         ? null
-        : { session: ack.runId, seq: ack.seq, version: ack.version, refused: ack.refused.map(groupNumber) },
+        : {
+            session: ack.runId,
+            seq: ack.seq,
+            version: ack.version,
+            refused: ack.refused.map(groupNumber),
+            heldMs: ack.heldMs ?? null,
+          },
   };
 }
 
 export function decodeBrokerHeartbeat(heartbeat: vedette.v1.IBrokerHeartbeat): BrokerHeartbeat {
-  const { session, seq, version, listed, groups, terms, commits, full, unfit, heard } = heartbeat;
+  const { session, seq, version, listed, groups, terms, commits, full, unfit, offersRest, heard } = heartbeat;
   return {
     kind: 'brokerHeartbeat',
     runId: session ?? 0,
@@ -44,12 +52,14 @@ export function decodeBrokerHeartbeat(heartbeat: vedette.v1.IBrokerHeartbeat): B
     commits: commits ?? [],
     ...(full === true ? { isFull: true } : {}),
     ...(unfit === true ? { isUnfit: true } : {}),
+    ...(offersRest === true ? { offersRest } : {}),
     ack: heard
       ? {
           runId: heard.session ?? 0,
           seq: heard.seq ?? 0,
           version: heard.version ?? 0,
           refused: (heard.refused ?? []).map(groupFromNumber),
+          ...(heard.heldMs ? { heldMs: heard.heldMs } : {}),
         }
       : null,
   };

@@ -25,7 +25,7 @@ export interface PulseTargets {
 
 export interface PulsePorts {
   readonly self: BrokerId;
-  /** The gRPC address of each member. */
+  /** The gRPC address of each member that gets pulses. */
   readonly members: () => Readonly<Record<string, string>>;
   readonly certificates: Certificates | null;
   readonly everyMs: Millis;

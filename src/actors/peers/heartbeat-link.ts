@@ -1,0 +1,129 @@
+// What a broker remembers of the heartbeats to and from one peer (broker-heartbeats.ts).
+import type { BrokerId, GroupId, LogIndex, Millis, Term } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { type FailureDetector, newDetector } from '../../machines/raft/failure-detector.ts';
+import type { BrokerHeartbeat, LedGroup } from '../../streams/envelope.ts';
+import type { RaftGroup } from '../raft/raft-group.ts';
+import { createRoundTrip, type RoundTrip } from './round-trip.ts';
+
+export interface Link {
+  open: boolean;
+  // The heartbeats to the peer.
+  sentAt: Millis;
+  /** True if the last one said that the peer is no partner. */
+  offersRest: boolean;
+  /** The list of groups that this broker leads, as it was last sent. */
+  ledGroups: readonly LedGroup[];
+  /** The version of that list. */
+  version: number;
+  /** The newest list that the peer has acknowledged; 0 for none. */
+  acknowledged: number;
+  /** The last list that the peer had, and when it last confirmed the groups in it. */
+  confirmedGroups: { readonly version: number; readonly ledGroups: readonly LedGroup[] };
+  confirmedAt: Millis;
+  /** Groups that the peer does not confirm, and when it last did. */
+  refused: ReadonlyMap<GroupId, Millis>;
+  /** The newest heartbeat that the peer has answered. */
+  answeredSeq: number;
+  roundTrip: RoundTrip;
+  // The heartbeats from the peer.
+  isFull: boolean;
+  isUnfit: boolean;
+  peerOffersRest: boolean;
+  peerRunId: number;
+  seq: number;
+  heardVersion: number;
+  heardGroups: readonly LedGroup[];
+  heardTerms: ReadonlyMap<GroupId, Term>;
+  heardAt: Millis;
+  pulseAt: Millis;
+  /** True if the groups were told that the peer is silent. */
+  silent: boolean;
+  /** The groups in the peer's list that this broker does not confirm. */
+  refusing: readonly GroupId[];
+  detector: FailureDetector;
+}
+
+export const NEVER: Millis = Number.NEGATIVE_INFINITY;
+
+export const newLink = (heartbeatMs: Millis): Link => ({
+  open: false,
+  sentAt: NEVER,
+  offersRest: false,
+  ledGroups: [],
+  version: 1,
+  acknowledged: 0,
+  confirmedAt: NEVER,
+  confirmedGroups: { version: 0, ledGroups: [] },
+  refused: new Map(),
+  answeredSeq: 0,
+  roundTrip: createRoundTrip(heartbeatMs),
+  isFull: false,
+  isUnfit: false,
+  peerOffersRest: false,
+  ...nothingHeard(),
+  detector: newDetector,
+});
+export const nothingHeard = () => ({
+  peerRunId: 0,
+  seq: 0,
+  heardVersion: 0,
+  heardGroups: [],
+  heardTerms: new Map<GroupId, Term>(),
+  heardAt: NEVER,
+  pulseAt: NEVER,
+  silent: true,
+  refusing: [],
+});
+
+export const isResting = (link: Link): boolean => link.offersRest && link.peerOffersRest;
+
+export function notePulse(link: Link | undefined, at: Millis): void {
+  if (link !== undefined && !isResting(link) && at - link.heardAt <= limits.peers.busyMs) link.pulseAt = at;
+}
+
+/** With this as the normal silence, a follower's timeout begins at the last pulse. */
+export const pulsedSilenceMs = ({ pulseAt, heardAt }: Link, electionMinMs: Millis): Millis =>
+  pulseAt > heardAt ? electionMinMs + pulseAt - heardAt : 0;
+
+/** Brings the list of the groups that this broker leads up to date. @returns the commit index of each. */
+export function updateList(link: Link, peer: BrokerId, groups: ReadonlyMap<GroupId, RaftGroup>): LogIndex[] {
+  const ledGroups: LedGroup[] = [];
+  const commits: LogIndex[] = [];
+  for (const [group, member] of groups) {
+    const claim = member.claimTo(peer);
+    if (claim === null) continue;
+    ledGroups.push({ group, term: claim.term });
+    commits.push(claim.commit);
+  }
+  if (!areEqual(ledGroups, link.ledGroups)) {
+    link.ledGroups = ledGroups;
+    link.version++;
+  }
+  return commits;
+}
+
+/** Records which groups a reply confirms. @param askedAt when the heartbeat that it answers was sent. */
+export function noteConfirmed(link: Link, ack: NonNullable<BrokerHeartbeat['ack']>, askedAt: Millis): void {
+  link.acknowledged = ack.version;
+  const before = link.confirmedGroups;
+  if (ack.version === link.version && ack.version !== before.version)
+    link.confirmedGroups = { version: link.version, ledGroups: link.ledGroups };
+  const { version, ledGroups } = link.confirmedGroups;
+  if (ack.version !== version) return;
+  const { confirmedAt, refused } = link;
+  const lastConfirmed = (group: GroupId): Millis => {
+    const term = ledGroups.find((line) => line.group === group)?.term;
+    const wasListed = before.ledGroups.some((line) => line.group === group && line.term === term);
+    return wasListed ? (refused.get(group) ?? confirmedAt) : NEVER;
+  };
+  link.refused = new Map(ack.refused.map((group) => [group, lastConfirmed(group)]));
+  link.confirmedAt = askedAt;
+}
+
+function areEqual(left: readonly LedGroup[], right: readonly LedGroup[]): boolean {
+  return (
+    left.length === right.length &&
+    left.every(({ group, term }, at) => group === right[at]?.group && term === right[at].term)
+  );
+}
