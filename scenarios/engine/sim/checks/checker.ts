@@ -173,15 +173,14 @@ export function createGroupChecker({
       state.shadow.damaged({ term: 0, votedFor: null }, 1, []);
     },
 
-    corrupted(member) {
-      at(member).suspect = true;
-    },
+    corrupted: (member) => void (at(member).suspect = true),
 
     corruptedSnapshots(member) {
       at(member).hasDamagedSnapshots = true;
     },
 
     vouchedFor(member) {
+      if (at(member).lost !== null) roleRules.repaired(member);
       at(member).lost = null;
       quorums.vouchedFor(member);
     },

@@ -11,6 +11,8 @@ export interface RoleRules {
   /** The member has become the leader. */
   led(member: number, term: Term): void;
   sent(member: number, message: RaftMessage): void;
+  /** A leader has vouched for the member. Votes of newer terms that its disk has lost can elect nobody now (machines/raft/repair.ts). */
+  repaired(member: number): void;
 }
 
 export interface RoleRulesPorts {
@@ -71,6 +73,10 @@ export function createRoleRules({ group, committed, history, checksDurability }:
 
   return {
     led,
+    repaired(member) {
+      const given = votes[member] ?? new Map<Term, BrokerId>();
+      for (const term of given.keys()) if (term > at(member).shadow.written.hard.term) given.delete(term);
+    },
     sent(member, message) {
       if (message.type === 'vote') noteVote(member, message.term, message.from);
       if (message.type === 'voteReply' && message.granted) noteVote(member, message.term, message.to);
