@@ -180,7 +180,7 @@ export interface BrokerHeartbeat {
     readonly version: number;
     readonly refused: readonly GroupId[];
     /** After a rest: the time since that heartbeat arrived. */
-    readonly heldMs?: Millis;
+    readonly heldMs?: Millis | undefined;
   } | null;
 }
 
