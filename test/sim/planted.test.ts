@@ -31,7 +31,7 @@ const byOutcome: Record<Exclude<PlantedBug, 'wallClockMeasures'>, Expectation> =
     seed: 3,
   },
   commitWithoutOldHalf: { rules: ['commit on a durable quorum'], seed: 1276 },
-  learnerCounted: { rules: ['commit on a durable quorum'], seed: 230 },
+  learnerCounted: { rules: ['commit on a durable quorum'], seed: 331 },
   voteForStaleLog: {
     rules: ['leader completeness', 'known commits are never truncated', 'no member fails'],
     seed: 11,
