@@ -14,7 +14,13 @@ steps:
   - { at: 4628ms, fault: disk, target: leader, kind: lost-end, for: 2361ms }
   - { at: 11101ms, fault: pause, target: broker-1, for: 11047ms }
   - { at: 13787ms, fault: disk, target: broker-2, kind: lost-end, for: 13680ms }
-  - { at: 14909ms, fault: partition, groups: [ [ broker-4 ], [ broker-1, broker-2, broker-3 ] ], direction: out, for: 11560ms }
+  - {
+      at: 14909ms,
+      fault: partition,
+      groups: [[broker-4], [broker-1, broker-2, broker-3]],
+      direction: out,
+      for: 11560ms,
+    }
   - { at: 18536ms, fault: pause, target: broker-5, for: 7830ms }
-  - { at: 19343ms, fault: partition, groups: [ [ broker-4 ], [ broker-5 ] ], for: 1ms }
-ending: { core: [ broker-3, broker-2, broker-4, broker-5, broker-1 ], others: [ deaf, well, well, well, well ] }
+  - { at: 19343ms, fault: partition, groups: [[broker-4], [broker-5]], for: 1ms }
+ending: { core: [broker-3, broker-2, broker-4, broker-5, broker-1], others: [deaf, well, well, well, well] }
