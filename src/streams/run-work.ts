@@ -6,6 +6,7 @@
 //   1. All work on one clock shares the time of a turn. So a hundred queries delay an acknowledgement no more than one does.
 //   2. Work that ends within its first slice does not wait behind long work. But many such pieces, like the queries of a round of rules,
 //      follow each other without a turn of the event loop. So new work waits for the next turn once this one has become long.
+//   3. Work gets more time only while turns stay long. After a burst of rows, their acknowledgements need several short turns.
 import { cached } from '../core/cached.ts';
 import { VedetteError } from '../core/errors.ts';
 import type { Millis } from '../core/ids.ts';
@@ -25,13 +26,28 @@ interface Turns {
 const turnsByClock = new WeakMap<TurnClock, Turns>();
 /** The units for a yield itself, which passes through every generator above it. */
 const YIELD = 50;
-const { busyShare, busyTurnMs } = limits.queries;
+const { busyShare, busyTurnMs, busyTurns } = limits.queries;
+const { pauseMs } = limits.overload;
+
+/** The function takes the length of each turn. It returns the time that work gets in the next one if the process stays busy, or else 0. */
+function createBusyTime(): (lastMs: Millis) => Millis {
+  let meanMs: Millis = 0;
+  let givenMs: Millis = 0;
+  return (lastMs) => {
+    // The time that was given does not count, or work would keep the turns long by itself.
+    const restMs = Math.max(0, lastMs - givenMs);
+    // The bound keeps two pauses of any length from raising the mean that far.
+    meanMs += (Math.min(restMs, 3 * pauseMs) - meanMs) / busyTurns;
+    givenMs = Math.min(meanMs, restMs) < pauseMs ? 0 : Math.min(busyTurnMs, busyShare * lastMs);
+    return givenMs;
+  };
+}
 
 function createTurns(clock: TurnClock): Turns {
   const waiting: (() => void)[] = [];
   const starting: (() => void)[] = [];
   let beganAt: Millis | null = null;
-  /** The time that work gets at least, because the last turn was long. */
+  const busyTimeAfter = createBusyTime();
   let busyMs: Millis = 0;
 
   function begin(): Millis {
@@ -39,11 +55,10 @@ function createTurns(clock: TurnClock): Turns {
     clock.defer(() => {
       const resume = waiting.shift();
       beganAt = resume === undefined && starting.length === 0 ? null : begin();
-      const lastMs = (beganAt ?? at) - at;
-      busyMs = lastMs < limits.overload.pauseMs ? 0 : Math.min(busyTurnMs, busyShare * lastMs);
+      busyMs = beganAt === null ? 0 : busyTimeAfter(beganAt - at);
       for (const start of starting.splice(0, limits.queries.startsPerTurn)) start();
       resume?.();
-      // Long turns are rare, so the time that one piece of work leaves must go to others.
+      // A busy process has few turns, so the time that one piece of work leaves must go to others.
       if (busyMs > 0) for (const other of waiting.splice(0, limits.queries.startsPerTurn)) other();
     });
     return at;

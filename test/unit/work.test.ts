@@ -86,6 +86,43 @@ test('small queries that had to wait do not all begin in the same turn', async (
   await all;
 });
 
+/** Returns the time that six endless queries get after each of the given times of other work. */
+async function timesAfter(otherWorkMs: number[]): Promise<number[]> {
+  let now = 0;
+  const deferred: (() => void)[] = [];
+  const clock = { monotonic: () => now, defer: (run: () => void) => void deferred.push(run) };
+  function* endless(): Work<void> {
+    for (;;) {
+      now++;
+      yield SLICE;
+    }
+  }
+  for (let query = 0; query < 6; query++) void runWork(endless(), clock);
+  const times = [];
+  for (const ms of otherWorkMs) {
+    now += ms;
+    const began = now;
+    for (const run of deferred.splice(0)) run();
+    await new Promise(setImmediate);
+    times.push(now - began);
+  }
+  return times;
+}
+
+const turnsOf = (count: number, ms: number): number[] => new Array(count).fill(ms);
+
+test('queries do not prolong the burst of rows in each second, or a single long pause', async () => {
+  const second = [200, 150, 110, ...turnsOf(30, 10)];
+  const times = await timesAfter([...second, ...second, 5_000, ...turnsOf(30, 10), ...second]);
+  assert.is(Math.max(...times), limits.queries.turnMs);
+});
+
+test('queries get a third of the time while a broker stays busy, and give it back afterwards', async () => {
+  const times = await timesAfter([...turnsOf(20, 300), ...turnsOf(20, 70)]);
+  assert.ok(Math.min(...times.slice(10, 20)) >= 150, times.join());
+  assert.is(Math.max(...times.slice(20)), limits.queries.turnMs);
+});
+
 test('a shared aggregate goes on until its last caller has left, and a later caller gets a new run', async () => {
   const shared = createSharedResults<string>(createVirtualClock(), () => 1);
   const runs: AbortSignal[] = [];

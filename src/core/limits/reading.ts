@@ -80,9 +80,10 @@ export const queries = {
   readsMax: 16,
   /** Processing time in one turn of the event loop, for all queries together. */
   turnMs: 5,
-  /** After a turn that counts as a pause, they get this share of its length instead, up to `busyTurnMs`. Otherwise they would starve in a busy broker. */
+  /** While the mean of about `busyTurns` turns counts as a pause, they get this share of a turn instead, up to `busyTurnMs`. Otherwise they would starve. */
   busyShare: 0.4,
   busyTurnMs: 200,
+  busyTurns: 8,
   /** Small queries go on beyond `turnMs`, until the turn has taken this long. */
   longTurnMs: 25,
   /** So many of those that have waited begin in each turn. Each may take a few milliseconds. */
