@@ -1,9 +1,11 @@
 // Work that pauses: how it shares the event loop, and that doing things in parts gives the same results.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { programRoutes } from '../../src/actors/queries/program-routes.ts';
 import { createSharedResults } from '../../src/actors/queries/shared-results.ts';
 import { decodeAggregate, encodeAggregate } from '../../src/actors/transports/grpc/aggregate-codec.ts';
 import { limits } from '../../src/core/limits.ts';
+import { OTHER, PROGRAM_NAME } from '../../src/core/programs/program.ts';
 import { vedette } from '../../src/core/proto.ts';
 import { jsonBytes } from '../../src/core/text-output.ts';
 import { finish, SLICE, sorted, type Work } from '../../src/core/work.ts';
@@ -121,6 +123,34 @@ test('queries get a third of the time while a broker stays busy, and give it bac
   const times = await timesAfter([...turnsOf(20, 300), ...turnsOf(20, 70)]);
   assert.ok(Math.min(...times.slice(10, 20)) >= 150, times.join());
   assert.is(Math.max(...times.slice(20)), limits.queries.turnMs);
+});
+
+test('ranking 20,000 programs causes no pause', async () => {
+  let now = 0;
+  const turnsAt = [0];
+  const clock = {
+    now: () => 0,
+    monotonic: () => now,
+    defer(run: () => void) {
+      setImmediate(() => turnsAt.push(now) && run());
+    },
+  };
+  const labelsOf = (name: string) => ({
+    host: 'web-1',
+    get [PROGRAM_NAME]() {
+      now += 0.005;
+      return name;
+    },
+  });
+  const names = [OTHER, ...Array.from({ length: 20_000 }, (_, at) => `job-${at + 1}`)];
+  const sums = names.map((name, at) => ({ group: labelsOf(name), values: [at], counts: [1] }));
+  const answers = [sums.slice(0, 1), sums];
+  const pool = { call: async () => ({ series: answers.shift(), complete: true }) };
+  const [route] = programRoutes(pool as never, clock as never);
+  const answer = await route?.handle({ query: new URLSearchParams('k=2') } as never);
+  assert.equal(JSON.stringify(answer).match(/job-\d+/g), ['job-20000', 'job-19999']);
+  const longestMs = Math.max(...turnsAt.map((at, turn) => (turnsAt[turn + 1] ?? now) - at));
+  assert.ok(longestMs <= limits.queries.longTurnMs, `a turn of ${longestMs} ms`);
 });
 
 test('a shared aggregate goes on until its last caller has left, and a later caller gets a new run', async () => {

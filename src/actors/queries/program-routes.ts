@@ -5,7 +5,9 @@ import { OTHER, PROGRAM_CPU, PROGRAM_MEMORY, PROGRAM_NAME } from '../../core/pro
 import { highest, meansOf, type RankedProgram, totalsOf, workloadsOf } from '../../core/programs/ranking.ts';
 import type { vedette } from '../../core/proto.ts';
 import { parseCount } from '../../core/units.ts';
+import { mapped, type Work } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
+import { runWork } from '../../streams/run-work.ts';
 import type { Route } from '../api/http-route.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import { checkParameters, choiceOf, listOf } from '../api/query-parameters.ts';
@@ -15,6 +17,16 @@ import { nameWarnings } from './name-warnings.ts';
 
 /** An aggregate has a limit on hosts × series, and hosts have different programs. */
 const HOSTS_AT_ONCE = 200;
+
+function* programsIn(series: vedette.v1.AggregateResponse['series']): Work<RankedProgram[]> {
+  const sums = yield* mapped(series, 20, ({ group, values, counts }) => ({
+    hostId: group?.['host'] ?? '',
+    labels: group ?? {},
+    sum: values?.[0] ?? 0,
+    samples: counts?.[0] ?? 0,
+  }));
+  return yield* meansOf(sums);
+}
 
 export const programRoutes = (pool: QueryPool, clock: Clock): Route[] => [
   route('GET /api/v1/programs', async ({ query, signal }) => {
@@ -47,18 +59,13 @@ export const programRoutes = (pool: QueryPool, clock: Clock): Route[] => [
     for (let at = 0; at < hostIds.length; at += HOSTS_AT_ONCE) {
       const some = hostIds.slice(at, at + HOSTS_AT_ONCE);
       const series = await ask({ metric, hostIds: some, function: 'sum', groupBy: ['host', 'series'] });
-      const sums = series.map(({ group, values, counts }) => ({
-        hostId: group?.['host'] ?? '',
-        labels: group ?? {},
-        sum: values?.[0] ?? 0,
-        samples: counts?.[0] ?? 0,
-      }));
-      programs = programs.concat(meansOf(sums));
-      if (addUp === null) programs = highest(programs, k);
+      programs = programs.concat(await runWork(programsIn(series), clock, signal));
+      if (addUp === null) programs = await runWork(highest(programs, k), clock, signal);
     }
+    if (addUp !== null) programs = await runWork(addUp(programs), clock, signal);
     const warnings = hostIds.length > 0 ? [] : await nameWarnings(pool, clock, { metrics: [], hosts, by: [] }, signal);
     return {
-      programs: highest(addUp?.(programs) ?? programs, k),
+      programs: await runWork(highest(programs, k), clock, signal),
       hostsConsidered: hostIds.length,
       ...completeJson(state),
       ...estimateJson(state),

@@ -3,6 +3,7 @@
 // A program has samples only while it is in its host's list. So its mean is the sum of its samples divided by the rows of its host, which
 // are as many as the samples of `other`. The mean of its own samples would rank a short job above a steady service.
 import { cached } from '../cached.ts';
+import { each, mapped, sorted, type Work } from '../work.ts';
 import {
   CONTAINER_NAME,
   isOther,
@@ -34,29 +35,35 @@ export interface RankedProgram {
 }
 
 /** @param sums all programs of some hosts, including `other`. */
-export function meansOf(sums: readonly ProgramSum[]): RankedProgram[] {
-  const rows = new Map(sums.flatMap(({ hostId, labels, samples }) => (isOther(labels) ? [[hostId, samples]] : [])));
-  return sums.flatMap(({ hostId, labels, sum }) => {
+export function* meansOf(sums: readonly ProgramSum[]): Work<RankedProgram[]> {
+  const rows = new Map<string, number>();
+  const programs: RankedProgram[] = [];
+  yield* each(sums, 20, ({ hostId, labels, samples }) => isOther(labels) && rows.set(hostId, samples));
+  yield* each(sums, 100, ({ hostId, labels, sum }) => {
     const { [PROGRAM_NAME]: name, [UNIT_NAME]: unit = '', [CONTAINER_NAME]: container = '' } = labels;
     const { [NAMESPACE_NAME]: namespace = '', [WORKLOAD_NAME]: workload } = labels;
     const value = sum / (rows.get(hostId) ?? 0);
     const isRanked = name !== undefined && !isOther(labels) && Number.isFinite(value) && value > 0;
-    return isRanked ? { name, unit, container, ...(workload && { namespace, workload }), hostId, hosts: 1, value } : [];
+    if (isRanked)
+      programs.push({ name, unit, container, ...(workload && { namespace, workload }), hostId, hosts: 1, value });
   });
+  return programs;
 }
 
 const workloadIn = ({ namespace, workload }: RankedProgram): string => workloadName(namespace, workload);
 
-export const totalsOf = (programs: readonly RankedProgram[]): RankedProgram[] => addUp(programs, ({ name }) => name);
+export const totalsOf = (programs: readonly RankedProgram[]): Work<RankedProgram[]> =>
+  addUp(programs, ({ name }) => name);
 
-export const workloadsOf = (programs: readonly RankedProgram[]): RankedProgram[] =>
+export const workloadsOf = (programs: readonly RankedProgram[]): Work<RankedProgram[]> =>
   addUp(programs.filter(workloadIn), workloadIn);
 
 /** A total has the name and the host of its largest part. It has a unit, container or workload if all parts agree. */
-function addUp(programs: readonly RankedProgram[], keyOf: (program: RankedProgram) => string): RankedProgram[] {
+function* addUp(programs: readonly RankedProgram[], keyOf: (program: RankedProgram) => string): Work<RankedProgram[]> {
   const byKey = new Map<string, RankedProgram[]>();
-  for (const program of programs) cached(byKey, keyOf(program), () => []).push(program);
-  return Array.from(byKey.values(), (parts) => {
+  yield* each(programs, 20, (program) => cached(byKey, keyOf(program), () => []).push(program));
+  const unitsOf = (parts: readonly RankedProgram[]): number => 100 + 50 * parts.length;
+  return yield* mapped(byKey.values(), unitsOf, (parts) => {
     const {
       namespace = '',
       workload,
@@ -78,5 +85,9 @@ function addUp(programs: readonly RankedProgram[], keyOf: (program: RankedProgra
 
 const compare = (a: string, b: string): number => (a === b ? 0 : a < b ? -1 : 1);
 
-export const highest = (programs: readonly RankedProgram[], k: number): RankedProgram[] =>
-  programs.toSorted((a, b) => b.value - a.value || compare(a.name, b.name) || compare(a.hostId, b.hostId)).slice(0, k);
+const byRank = (a: RankedProgram, b: RankedProgram): number =>
+  b.value - a.value || compare(a.name, b.name) || compare(a.hostId, b.hostId);
+
+export function* highest(programs: readonly RankedProgram[], k: number): Work<RankedProgram[]> {
+  return (yield* sorted(programs, 5, byRank)).slice(0, k);
+}
