@@ -55,8 +55,11 @@ const workloadIn = ({ namespace, workload }: RankedProgram): string => workloadN
 export const totalsOf = (programs: readonly RankedProgram[]): Work<RankedProgram[]> =>
   addUp(programs, ({ name }) => name);
 
-export const workloadsOf = (programs: readonly RankedProgram[]): Work<RankedProgram[]> =>
-  addUp(programs.filter(workloadIn), workloadIn);
+export function* workloadsOf(programs: readonly RankedProgram[]): Work<RankedProgram[]> {
+  const inWorkloads: RankedProgram[] = [];
+  yield* each(programs, 20, (program) => workloadIn(program) && inWorkloads.push(program));
+  return yield* addUp(inWorkloads, workloadIn);
+}
 
 /** A total has the name and the host of its largest part. It has a unit, container or workload if all parts agree. */
 function* addUp(programs: readonly RankedProgram[], keyOf: (program: RankedProgram) => string): Work<RankedProgram[]> {
