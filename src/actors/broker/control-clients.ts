@@ -9,8 +9,9 @@ import { createClusterAccess } from '../access/cluster-access.ts';
 import { createAlerts } from '../alerts/create-alerts.ts';
 import type { ClusterTrouble } from '../alerts/excuses.ts';
 import { createLogLineIntake } from '../alerts/log-line-intake.ts';
+import { spreadAggregates } from '../alerts/spread-queries.ts';
 import { createHostChangeIntake } from '../annotations/host-change-intake.ts';
-import { createLocalPool } from '../api/query-client.ts';
+import { createLocalPool, type QueryPool } from '../api/query-client.ts';
 import { createChecks } from '../checks/checks.ts';
 import type { ControlGroup } from '../control/control-group.ts';
 import type { ControlChanges } from '../control/create-admin-service.ts';
@@ -53,6 +54,12 @@ function startRemoteWrite({ broker, directory, parts }: ControlClientPorts, docu
     inspector: broker.inspector,
     random: broker.random.fork('remote-write'),
   });
+}
+
+function poolOfRules({ broker: { clock }, control, directory, parts: { service } }: ControlClientPorts): QueryPool {
+  const isUpgraded = () => control.features.has('release-0.5');
+  const aggregate = spreadAggregates((...call) => service.aggregate(...call), { directory, isUpgraded, clock });
+  return createLocalPool({ ...service, aggregate });
 }
 
 export function createControlClients(ports: ControlClientPorts) {
@@ -102,7 +109,7 @@ export function createControlClients(ports: ControlClientPorts) {
     control,
     ...documents,
     inspector,
-    pool: createLocalPool(parts.service),
+    pool: poolOfRules(ports),
     explain: parts.explain,
     tokenHosts,
     verdicts: () => checks.verdicts(),
