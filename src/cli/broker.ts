@@ -11,7 +11,6 @@ import { blockTools } from '../actors/history/blocks/node-tools.ts';
 import { createHistoryStore } from '../actors/history/create-history-store.ts';
 import { createEngineClient } from '../actors/history/engine-client.ts';
 import { historyDirectories } from '../actors/history/shard-files.ts';
-import { fellowVoters } from '../actors/peers/partners.ts';
 import { openBrokerDirectory } from '../actors/stores/broker-directory.ts';
 import { openClockFile } from '../actors/stores/clock-file.ts';
 import { type Disk, isSystemError } from '../actors/stores/disk.ts';
@@ -211,8 +210,7 @@ async function runBroker(values: Values): Promise<number> {
     ...openOwnQueue(createWaitingDisk({ ...waiting, waitsFor: isSystemError }), `${directory}/own-rows`, clock),
   });
   // Injected faults of links cannot block pulses, so --allow-faults turns them off.
-  const members = () => (faults === null ? fellowVoters(id, broker.groups, identity.identity.memberList.members) : {});
-  const pulses = sendPulses({ self: id, members, certificates, everyMs: 2 * raft.heartbeatMs, clock, warn });
+  const pulses = faults ? null : sendPulses({ identity, certificates, heartbeatMs: raft.heartbeatMs, clock, warn });
   mainThread.start(broker);
   if (isInstalledAs('broker', values)) feedWatchdog();
   broker.ready.subscribe((ready) => grpc.serving(ready));
@@ -226,7 +224,7 @@ async function runBroker(values: Values): Promise<number> {
   ownRows.stop();
   await new Promise<void>((done) => broker.stop(done));
   await Promise.all([new Promise<void>((done) => grpc.stop(done)), new Promise<void>((done) => http.stop(done))]);
-  pulses.stop();
+  pulses?.stop();
   clients.close();
   await threads.close();
   return 0;

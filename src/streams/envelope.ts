@@ -167,8 +167,8 @@ export interface BrokerHeartbeat {
   readonly isFull?: boolean | undefined;
   /** True if the sender has lately paused much, so it should be given no group. */
   readonly isUnfit?: boolean | undefined;
-  /** True if the sender needs only rare heartbeats from the receiver. If both say so, both send rarely. */
-  readonly offersRest?: boolean | undefined;
+  /** The sender's next heartbeat or pulse may come this much later than usual. */
+  readonly restMs?: Millis | undefined;
   /**
    * The newest heartbeat from the receiver; null if there was none. `refused` has the groups in which the sender does not follow the
    * receiver.

@@ -129,7 +129,13 @@ test('a broker that is alone wakes its groups once a second, and greets its firs
   const group = { ...createFakeRaft('control', [a], { apply() {} }), beat: () => void beats++ };
   const heartbeats = createBrokerHeartbeats({
     ...{ self: a, groups: new Map<GroupId, RaftGroup>([['control', group]]), clock, random: createRandom(1) },
-    ...{ heartbeatMs: 50, electionMinMs: 250, electionMaxMs: 500, isAlone: () => isAlone, send: () => void sent++ },
+    ...{
+      heartbeatMs: 50,
+      electionMinMs: 250,
+      electionMaxMs: 500,
+      peerCount: () => (isAlone ? 0 : 1),
+      send: () => void sent++,
+    },
   });
   clock.advance(9_100);
   assert.equal(beats, 10);

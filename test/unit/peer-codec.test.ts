@@ -299,7 +299,7 @@ test('broker heartbeats are the same after decoding', () => {
               })
               .map(withoutUndefined),
           ),
-          offersRest: fc.constantFrom(true, undefined),
+          restMs: fc.constantFrom(400, undefined),
           isFull: fc.constantFrom(true, undefined),
         })
         .map(withoutUndefined),

@@ -1,9 +1,8 @@
-// Two brokers that do not depend on each other's vote exchange few heartbeats. test/sim/many-brokers.test.ts has a whole cluster.
+// Two brokers of a large cluster exchange few heartbeats. test/sim/many-brokers.test.ts has a whole cluster.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
 import { createBrokerHeartbeats } from '../../src/actors/peers/broker-heartbeats.ts';
-import { fellowVoters } from '../../src/actors/peers/partners.ts';
-import type { RaftGroup } from '../../src/actors/raft/raft-group.ts';
+import { inTurn } from '../../src/actors/peers/rests.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import type { Confirmation } from '../../src/machines/raft/events.ts';
 import type { BrokerHeartbeat } from '../../src/streams/envelope.ts';
@@ -11,20 +10,16 @@ import { createRandom } from '../../src/streams/random.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { createFakeRaft } from '../support/fake-raft.ts';
 
-const [A, B, C, D] = 'abcd'.split('') as [BrokerId, BrokerId, BrokerId, BrokerId];
-const placed = (voters: BrokerId[], learners: BrokerId[]) => ({
-  index: 1,
-  configuration: { voters, learners, outgoing: [], joining: [] },
-});
+const A = 'a' as BrokerId;
+const B = 'b' as BrokerId;
 
-/** Broker a leads a group in which b is a learner. */
-function startPair({ delayMs = 1, onTheWay = (heartbeat: BrokerHeartbeat) => heartbeat } = {}) {
+/** Broker a leads a group in which b is a member. */
+function startPair({ brokers = 24, delayMs = 1, onTheWay = (heartbeat: BrokerHeartbeat) => heartbeat } = {}) {
   const clock = createVirtualClock();
   const confirmations: (Confirmation | null | undefined)[] = [];
   let sent = 0;
   function start(self: BrokerId, peer: BrokerId) {
     const group = createFakeRaft('shard-0', [A], { apply() {} });
-    group.become({ leader: A, configuration: placed([A], [B]) });
     group.follows = () => true;
     if (self === A) {
       group.claimTo = () => ({ term: 1, commit: 0 });
@@ -35,6 +30,7 @@ function startPair({ delayMs = 1, onTheWay = (heartbeat: BrokerHeartbeat) => hea
       groups: new Map([[group.id, group]]),
       clock,
       random: createRandom(self),
+      peerCount: () => brokers - 1,
       heartbeatMs: 50,
       electionMinMs: 250,
       electionMaxMs: 500,
@@ -51,22 +47,37 @@ function startPair({ delayMs = 1, onTheWay = (heartbeat: BrokerHeartbeat) => hea
   function perSecond() {
     sent = 0;
     clock.advance(10_000);
-    return Math.round(sent / 10);
+    return sent / 10;
   }
   return { ...ends, clock, confirmations, perSecond };
 }
 
-test('a link rests until either end needs it', () => {
-  for (const end of ['a', 'b'] as const) {
-    const pair = startPair();
-    assert.equal(pair.perSecond(), 4);
-    pair[end].group.become({ configuration: placed([A, B], []) });
-    assert.equal(pair.perSecond(), 40);
+test('up to five brokers send every heartbeat, and a broker of a larger cluster has no more to handle', () => {
+  for (let brokers = 2; brokers <= 32; brokers++) {
+    const ofLink = startPair({ brokers }).perSecond();
+    if (brokers <= 5) assert.equal(ofLink, 40);
+    assert.ok((brokers - 1) * ofLink <= 160, `${ofLink} on each link of ${brokers} brokers`);
+  }
+});
+
+test('a new term, and the end of a refusal, do not wait for the end of a rest', () => {
+  for (let phaseMs = 0; phaseMs < 450; phaseMs += 50) {
+    const { a, b, clock, confirmations, perSecond } = startPair();
+    b.group.follows = () => false;
+    clock.advance(1_000 + phaseMs);
+    assert.equal(confirmations.at(-1)?.isRecent, false);
+    b.group.follows = () => true;
+    clock.advance(160);
+    assert.equal(confirmations.at(-1)?.isRecent, true);
+    a.group.claimTo = () => ({ term: 2, commit: 0 });
+    clock.advance(60);
+    assert.equal(b.linkState(A, 'shard-0', 2, 0).watched, true);
+    assert.ok(perSecond() < 5);
   }
 });
 
 test('a link to a release that knows no rests keeps all its heartbeats', () => {
-  const { perSecond } = startPair({ onTheWay: (heartbeat) => ({ ...heartbeat, offersRest: undefined }) });
+  const { perSecond } = startPair({ onTheWay: (heartbeat) => ({ ...heartbeat, restMs: undefined }) });
   assert.equal(perSecond(), 40);
 });
 
@@ -83,13 +94,28 @@ test('a resting peer counts as heard, until it stops', () => {
   assert.equal(confirmations.at(-1)?.isRecent, false);
 });
 
-test('rests and their pulses do not put off a later election', () => {
+test('a rest is no silence of the leader, and is not learned as a usual gap', () => {
   const { b, clock } = startPair();
-  for (let pulse = 0; pulse < 10; pulse++) {
-    clock.advance(100);
-    b.notePulse(A);
-    assert.equal(b.linkState(A, 'shard-0', 1, 0).normalSilenceMs < 10, true);
+  for (let tick = 0; tick < 40; tick++) {
+    clock.advance(50);
+    const { heardAt, normalSilenceMs, watched } = b.linkState(A, 'shard-0', 1, 0);
+    assert.ok(watched && clock.monotonic() - heardAt <= 50 && normalSilenceMs < 100);
   }
+});
+
+test('rare pulses keep a busy leader for two seconds', () => {
+  const { a, b, clock } = startPair();
+  function isOverdue() {
+    const { heardAt, normalSilenceMs } = b.linkState(A, 'shard-0', 1, 0);
+    return clock.monotonic() - heardAt >= Math.max(250, normalSilenceMs);
+  }
+  a.stop();
+  const overdue = Array.from({ length: 7 }, () => {
+    b.notePulse(A);
+    clock.advance(500);
+    return isOverdue();
+  });
+  assert.ok(overdue.indexOf(true) >= 4, overdue.join());
 });
 
 test('both ends of a resting link know its round trip', () => {
@@ -100,11 +126,13 @@ test('both ends of a resting link know its round trip', () => {
   }
 });
 
-test('pulses go to the brokers that vote in a group together with the sender', () => {
-  const groups = [placed([A, B], [C]), placed([D], [A])].map((configuration) => ({
-    status: { configuration },
-  }));
-  assert.deepEqual(fellowVoters(A, groups as unknown as RaftGroup[], { b: 'b:1', c: 'c:1', d: 'd:1' }), { b: 'b:1' });
+test('peers take turns in fours, and none is left out', () => {
+  for (let length = 0; length < 32; length++) {
+    const peers = Array.from({ length }, (_, at) => at);
+    const rounds = Array.from({ length: Math.ceil(length / 4) }, (_, round) => inTurn(peers, 7 + round));
+    assert.ok(rounds.every((round) => round.length <= 4));
+    assert.deepEqual(new Set(rounds.flat()), new Set(peers));
+  }
 });
 
 test.run();

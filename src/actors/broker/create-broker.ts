@@ -136,7 +136,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     pulses: ports.peers.pulses,
     send: (to, envelope) => peers.sendRaft(to, envelope),
     sendHeartbeat: (to, heartbeat) => peers.send(to, heartbeat),
-    isAlone: () => peers.views.length === 0,
+    peerCount: () => peers.views.length,
     patienceMs: () => parts.pacing.patienceMs(),
     options: ports.raft,
     snapshots,

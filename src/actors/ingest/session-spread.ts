@@ -11,6 +11,7 @@ import type { Clock } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
 import type { Peers } from '../peers/peers.ts';
 import { isLinked } from '../peers/relay.ts';
+import { inTurn } from '../peers/rests.ts';
 import type { Ingest } from './ingest.ts';
 
 export interface SessionSpread {
@@ -33,10 +34,15 @@ const { spreadEveryMs, spreadAfterMs, spreadShare } = limits.ingest;
 
 export function createSessionSpread({ peers, ingest, isOpen, clock }: SessionSpreadPorts): SessionSpread {
   const sessionsOfOthers = new Map<BrokerId, { sessions: number; readonly since: Millis }>();
+  let sentCount: number | null = null;
+  let round = 0;
 
   function broadcastCount(): void {
     if (!isOpen()) return;
-    for (const { id } of peers.views) peers.send(id, { kind: 'sessions', count: ingest.sessions });
+    const count = ingest.sessions;
+    const receivers = count === sentCount ? inTurn(peers.views, round++) : peers.views;
+    sentCount = count;
+    for (const { id } of receivers) peers.send(id, { kind: 'sessions', count });
   }
 
   function moveSurplus(): void {

@@ -18,15 +18,15 @@
 //      still counts, like the last heartbeat before a silence. So a short interruption causes no election, unless the Raft option
 //      `closedConnectionHint` is set.
 //   4. A pause of this process does not count as silence of the others.
-//   5. Brokers send at the same time: each adopts the timing of its partner with the lowest id. Waking an idle process costs more
+//   5. Brokers send at the same time: unless links rest, each adopts the timing of the lowest id. Waking an idle process costs more
 //      than the work it does then, so it should wake once per interval, not once for each broker.
 //   6. If a follower relies on these heartbeats (`LinkState.watched`), it is told once when they end: after half of the minimum election
 //      timeout without a heartbeat, when the stream ends, and when the leader no longer lists the group.
 //   7. The replies measure the round trip to each broker (round-trip.ts). Each heartbeat also says whether the sender's disk is full.
 //   8. While a peer's pulses arrive (transports/grpc/pulses.ts), its heartbeats may be up to `busyMs` late. A process that is killed,
 //      stopped or cut off sends no pulses either, so it is replaced as quickly as without them.
-//   9. A link rests while both ends offer it, because they are not partners (partners.ts). It then has one heartbeat in REST_INTERVALS.
-//      Either end wakes it with its next tick. Older releases never offer it.
+//   9. In a large cluster, each heartbeat announces a rest (rests.ts), which does not count as silence. A link rests only if both ends
+//      announce one, which older releases never do, and agree on who leads.
 import { present } from '../../core/assert.ts';
 import { cached } from '../../core/cached.ts';
 import type { BrokerId, GroupId, Millis, Term } from '../../core/ids.ts';
@@ -39,6 +39,8 @@ import type { Random } from '../../streams/random.ts';
 import { alignedDelay } from '../../streams/repeat.ts';
 import type { PeerState, RaftGroup } from '../raft/raft-group.ts';
 import {
+  heardUntil,
+  isDue,
   isResting,
   type Link,
   NEVER,
@@ -46,11 +48,12 @@ import {
   noteConfirmed,
   notePulse,
   nothingHeard,
+  prepareReply,
   pulsedSilenceMs,
   updateList,
 } from './heartbeat-link.ts';
-import { partnersOf } from './partners.ts';
 import { createProcessPauses } from './process-pauses.ts';
+import { restMsFor } from './rests.ts';
 import { Slowness } from './slowness.ts';
 
 /** What the pauses of the brokers say about them (slowness.ts). */
@@ -93,8 +96,8 @@ export interface BrokerHeartbeatsPorts {
   readonly electionMaxMs: Millis;
   /** True if the disk of this broker has no space for proposals. */
   readonly isFull?: () => boolean;
-  /** True if the cluster has no other broker. */
-  readonly isAlone?: () => boolean;
+  /** The number of other brokers in the cluster. Default: 1. */
+  readonly peerCount?: (() => number) | undefined;
   /** Silences of this length count as normal, whatever was measured. */
   readonly patienceMs?: (() => Millis) | undefined;
   readonly send: (to: BrokerId, heartbeat: BrokerHeartbeat) => void;
@@ -104,8 +107,6 @@ export interface BrokerHeartbeatsPorts {
 const REMEMBERED = 512;
 /** Two intervals for the heartbeat and two for its reply, as each can be up to one interval late. */
 const CONFIRMED_FOR_INTERVALS = 4;
-/** Round trips fade by only a tenth in this time (round-trip.ts), so the timeouts of requests still follow a slow link. */
-const REST_INTERVALS = 10;
 /** A broker that follows another one's timing waits this much longer than the interval, and then sends by itself. */
 const FOLLOWER_INTERVAL_FACTOR = 1.1;
 /** A broker without peers has nobody to tell that it lives. Its groups only look at their disk, together with its other periodic work. */
@@ -129,8 +130,7 @@ function fitnessOf(
 }
 
 export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHeartbeats {
-  const { self, groups, clock, heartbeatMs, electionMinMs, electionMaxMs } = ports;
-  const restMs = REST_INTERVALS * heartbeatMs;
+  const { self, groups, clock, heartbeatMs, electionMinMs, electionMaxMs, peerCount = () => 1 } = ports;
   const links = new Map<BrokerId, Link>();
   const pauses = createProcessPauses(heartbeatMs / 2);
   const slowness = new Slowness();
@@ -160,7 +160,8 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
     let longestNormalSilenceMs = links.size === 0 ? patienceMs : 0;
     longestRoundTripMs = 0;
     for (const [peer, link] of links) {
-      if (!link.silent && isSilent(link, at)) fallSilent(peer, link);
+      // Half of the timeout, so that noticing it one tick late is still early enough.
+      if (!link.silent && silenceMs(link, at) >= electionMinMs / 2) fallSilent(peer, link, at);
       const roundTripMs = link.roundTrip.tick(at);
       peers.set(peer, { roundTripMs, isHeard: !link.silent, isFull: link.isFull });
       longestRoundTripMs = Math.max(longestRoundTripMs, roundTripMs);
@@ -178,12 +179,12 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
     }
     seq++;
     sentAt[seq % REMEMBERED] = at;
-    const partners = partnersOf(self, groups.values());
-    for (const [peer, link] of links) if (link.open) sendIfDue(peer, link, !partners.has(peer), at);
+    const restMs = restMsFor(peerCount(), heartbeatMs);
+    for (const [peer, link] of links) if (link.open) sendIfDue(peer, link, restMs, at);
   }
 
   function nextWait(): Millis {
-    if (ports.isAlone?.() === true) return alignedDelay(clock, ALONE_MS);
+    if (peerCount() === 0) return alignedDelay(clock, ALONE_MS);
     return pacemaker() === null ? heartbeatMs : heartbeatMs * FOLLOWER_INTERVAL_FACTOR;
   }
 
@@ -206,12 +207,13 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
 
   // ---------------------------------------------------------------- sending
 
-  function sendIfDue(peer: BrokerId, link: Link, offersRest: boolean, at: Millis): void {
-    if (offersRest && isResting(link) && at - link.sentAt < restMs) return;
+  function sendIfDue(peer: BrokerId, link: Link, restMs: Millis, at: Millis): void {
+    const commits = updateList(link, peer, groups);
+    if (!isDue(link, at)) return;
     const held = isResting(link) ? { heldMs: Math.round(at - link.heardAt) } : null;
     link.sentAt = at;
-    link.offersRest = offersRest;
-    const commits = updateList(link, peer, groups);
+    link.restMs = restMs;
+    link.owesReply = false;
     const { version, acknowledged } = link;
     ports.send(peer, {
       kind: 'brokerHeartbeat',
@@ -222,7 +224,7 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
       commits,
       ...(ports.isFull?.() === true ? { isFull: true } : {}),
       ...(slowness.isUnfit(clock.monotonic()) ? { isUnfit: true } : {}),
-      ...(offersRest ? { offersRest } : {}),
+      ...(restMs > 0 ? { restMs } : {}),
       ack:
         link.peerRunId === 0
           ? null
@@ -238,8 +240,8 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
     const { acknowledged, version } = link;
     const refusedAfter = link.refused.get(group);
     if (refusedAfter !== undefined) return refusedAfter === NEVER ? null : { at: refusedAfter, isRecent: false };
-    // The rests of both ends are no silence. A learner that seemed silent would get no snapshot, and its promotion could depose the leader.
-    const confirmedAt = isResting(link) ? Math.min(at, link.confirmedAt + 2 * restMs) : link.confirmedAt;
+    // The rests of both ends are no silence.
+    const confirmedAt = Math.min(at, link.confirmedAt + (isResting(link) ? link.restMs + link.peerRestMs : 0));
     const recentMs = CONFIRMED_FOR_INTERVALS * heartbeatMs + roundTripTo(peer);
     // If the list has changed and the reply to the new one is on its way, the peer is not silent.
     return { at: confirmedAt, isRecent: acknowledged === version && at - confirmedAt < recentMs };
@@ -250,8 +252,9 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
   function receive(from: BrokerId, heartbeat: BrokerHeartbeat): void {
     if (stopped) return;
     const link = linkTo(from);
-    const { heardAt, heardTerms: before } = link;
+    const before = link.heardTerms;
     const at = clock.monotonic();
+    const heardAt = heardUntil(link, at);
     const isListOmitted = heartbeat.ledGroups === null && heartbeat.runId === link.peerRunId;
     if (heartbeat.runId !== link.peerRunId) Object.assign(link, nothingHeard(), { peerRunId: heartbeat.runId });
     else if (heartbeat.seq <= link.seq) return;
@@ -259,7 +262,7 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
     link.seq = heartbeat.seq;
     link.isFull = heartbeat.isFull === true;
     link.isUnfit = heartbeat.isUnfit === true;
-    link.peerOffersRest = heartbeat.offersRest === true;
+    link.peerRestMs = heartbeat.restMs ?? 0;
     if (heartbeat.ledGroups !== null) {
       link.heardVersion = heartbeat.version;
       link.heardGroups = heartbeat.ledGroups;
@@ -272,9 +275,7 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
       for (const [group, term] of before)
         if (link.heardTerms.get(group) !== term) groups.get(group)?.linkSilent(from, term, until);
     }
-    link.refusing = link.heardGroups
-      .filter(({ group, term }, at) => groups.get(group)?.follows(from, term, heartbeat.commits[at] ?? 0) !== true)
-      .map(({ group }) => group);
+    prepareReply(link, from, heartbeat, groups);
     noteAnswer(link, heartbeat.ack, at);
     if (dueAt - at > heartbeatMs / 2 || from !== pacemaker()) return;
     timer.cancel();
@@ -282,22 +283,19 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
   }
 
   function noteArrival(link: Link, at: Millis): void {
-    if (link.heardAt !== NEVER && !link.peerOffersRest) {
-      const gap = at - link.heardAt - pauses.within(link.heardAt, at, dueAt);
-      link.detector = arrived(link.detector, gap, at, electionMaxMs);
-    }
+    if (link.heardAt !== NEVER) link.detector = arrived(link.detector, silenceMs(link, at), at, electionMaxMs);
     link.heardAt = at;
     link.silent = false;
   }
 
-  /** A peer is silent after half of the minimum election timeout, so that noticing it one tick late is still early enough. */
-  function isSilent({ heardAt, peerOffersRest }: Link, at: Millis): boolean {
-    return at - heardAt - pauses.within(heardAt, at, dueAt) >= electionMinMs / 2 + (peerOffersRest ? restMs : 0);
+  function silenceMs(link: Link, at: Millis): Millis {
+    const since = heardUntil(link, at);
+    return at - since - pauses.within(since, at, dueAt);
   }
 
-  function fallSilent(peer: BrokerId, link: Link): void {
+  function fallSilent(peer: BrokerId, link: Link, at: Millis): void {
     link.silent = true;
-    const until = withoutPauses(link.heardAt, clock.monotonic());
+    const until = withoutPauses(heardUntil(link, at), at);
     for (const [group, term] of link.heardTerms) groups.get(group)?.linkSilent(peer, term, until);
   }
 
@@ -327,8 +325,7 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
       const link = linkTo(peer);
       const { version, detector, roundTrip, confirmedAt, confirmedGroups, refused } = link;
       links.set(peer, { ...newLink(heartbeatMs), version, detector, roundTrip, confirmedAt, confirmedGroups, refused });
-      const until = withoutPauses(link.heardAt, clock.monotonic());
-      for (const [group, term] of link.heardTerms) groups.get(group)?.linkSilent(peer, term, until);
+      fallSilent(peer, link, clock.monotonic());
     },
     receive,
     fitness,
@@ -337,7 +334,7 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
       const at = clock.monotonic();
       const link = links.get(leader);
       const isInLedGroups = link?.heardTerms.get(group) === term;
-      const last = isInLedGroups ? Math.max(heardAt, link.heardAt) : heardAt;
+      const last = isInLedGroups ? Math.max(heardAt, heardUntil(link, at)) : heardAt;
       return {
         heardAt: withoutPauses(last, at),
         normalSilenceMs: normalSilenceOf(leader, at),

@@ -7,6 +7,7 @@ import { repeat } from '../../streams/repeat.ts';
 import type { LinkStatus } from '../api/admin-service.ts';
 import type { Peers } from './peers.ts';
 import { isLinked } from './relay.ts';
+import { inTurn } from './rests.ts';
 import type { Rpc } from './rpc.ts';
 
 export interface BrokerLinks {
@@ -35,6 +36,7 @@ const NEWEST_WEIGHT = 0.3;
 
 export function createBrokerLinks({ self, peers, ask, clock }: BrokerLinksPorts): BrokerLinks {
   const links = new Map<BrokerId, Link>();
+  let round = 0;
 
   function updateLinks(): void {
     const { views } = peers;
@@ -60,7 +62,7 @@ export function createBrokerLinks({ self, peers, ask, clock }: BrokerLinksPorts)
 
   const subscription = consume(peers.changes, updateLinks);
   const timer = repeat(clock, pingEveryMs, () => {
-    for (const { id } of peers.views) if (isLinked(peers.views, id)) ping(id);
+    for (const { id } of inTurn(peers.views, round++)) if (isLinked(peers.views, id)) ping(id);
   });
 
   return {

@@ -10,8 +10,10 @@ export interface Link {
   open: boolean;
   // The heartbeats to the peer.
   sentAt: Millis;
-  /** True if the last one said that the peer is no partner. */
-  offersRest: boolean;
+  /** The rest that the last one announced. */
+  restMs: Millis;
+  /** True if the peer waits to learn which groups this broker confirms. */
+  owesReply: boolean;
   /** The list of groups that this broker leads, as it was last sent. */
   ledGroups: readonly LedGroup[];
   /** The version of that list. */
@@ -29,7 +31,7 @@ export interface Link {
   // The heartbeats from the peer.
   isFull: boolean;
   isUnfit: boolean;
-  peerOffersRest: boolean;
+  peerRestMs: Millis;
   peerRunId: number;
   seq: number;
   heardVersion: number;
@@ -49,7 +51,8 @@ export const NEVER: Millis = Number.NEGATIVE_INFINITY;
 export const newLink = (heartbeatMs: Millis): Link => ({
   open: false,
   sentAt: NEVER,
-  offersRest: false,
+  restMs: 0,
+  owesReply: false,
   ledGroups: [],
   version: 1,
   acknowledged: 0,
@@ -60,7 +63,7 @@ export const newLink = (heartbeatMs: Millis): Link => ({
   roundTrip: createRoundTrip(heartbeatMs),
   isFull: false,
   isUnfit: false,
-  peerOffersRest: false,
+  peerRestMs: 0,
   ...nothingHeard(),
   detector: newDetector,
 });
@@ -76,13 +79,21 @@ export const nothingHeard = () => ({
   refusing: [],
 });
 
-export const isResting = (link: Link): boolean => link.offersRest && link.peerOffersRest;
+export const isResting = (link: Link): boolean => link.restMs > 0 && link.peerRestMs > 0;
 
-export function notePulse(link: Link | undefined, at: Millis): void {
-  if (link !== undefined && !isResting(link) && at - link.heardAt <= limits.peers.busyMs) link.pulseAt = at;
+/** The peer's silence begins when the rest after its last heartbeat is over. */
+export const heardUntil = (link: Link, at: Millis): Millis => Math.min(at, link.heardAt + link.peerRestMs);
+
+export function isDue(link: Link, at: Millis): boolean {
+  const isSettled = link.acknowledged === link.version && link.refused.size === 0 && !link.owesReply;
+  return !isResting(link) || !isSettled || at - link.sentAt > link.restMs;
 }
 
-/** With this as the normal silence, a follower's timeout begins at the last pulse. */
+export function notePulse(link: Link | undefined, at: Millis): void {
+  if (link !== undefined && at - heardUntil(link, at) <= limits.peers.busyMs) link.pulseAt = at;
+}
+
+/** With this as the normal silence, a follower's timeout begins at the last pulse, or after its rest. */
 export const pulsedSilenceMs = ({ pulseAt, heardAt }: Link, electionMinMs: Millis): Millis =>
   pulseAt > heardAt ? electionMinMs + pulseAt - heardAt : 0;
 
@@ -101,6 +112,20 @@ export function updateList(link: Link, peer: BrokerId, groups: ReadonlyMap<Group
     link.version++;
   }
   return commits;
+}
+
+/** Finds the groups in the peer's list that this broker does not confirm. */
+export function prepareReply(
+  link: Link,
+  peer: BrokerId,
+  { ledGroups, commits }: BrokerHeartbeat,
+  groups: ReadonlyMap<GroupId, RaftGroup>,
+): void {
+  const wasRefusing = link.refusing.length > 0;
+  link.refusing = link.heardGroups
+    .filter(({ group, term }, at) => groups.get(group)?.follows(peer, term, commits[at] ?? 0) !== true)
+    .map(({ group }) => group);
+  link.owesReply ||= ledGroups !== null || link.heardVersion === 0 || wasRefusing || link.refusing.length > 0;
 }
 
 /** Records which groups a reply confirms. @param askedAt when the heartbeat that it answers was sent. */

@@ -46,8 +46,7 @@ export interface RaftGroupsPorts {
   readonly pulses?: Observable<BrokerId> | undefined;
   readonly send: (to: BrokerId, envelope: RaftEnvelope) => void;
   readonly sendHeartbeat: (to: BrokerId, heartbeat: BrokerHeartbeat) => void;
-  /** True if the cluster has no other broker. */
-  readonly isAlone?: () => boolean;
+  readonly peerCount?: BrokerHeartbeatsPorts['peerCount'];
   readonly patienceMs?: BrokerHeartbeatsPorts['patienceMs'];
   readonly options: RaftGroupOptions;
   readonly snapshots?: SnapshotPorts;
@@ -107,7 +106,7 @@ export function createRaftGroups(ports: RaftGroupsPorts): RaftGroups {
     electionMinMs: options.electionMinMs,
     electionMaxMs: options.electionMaxMs,
     isFull: () => log.full,
-    isAlone: () => ports.isAlone?.() === true,
+    peerCount: ports.peerCount,
     patienceMs: ports.patienceMs,
     send(to, heartbeat) {
       showHeartbeat('sent', self, to, heartbeat);

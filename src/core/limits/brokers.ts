@@ -129,7 +129,7 @@ export const peers = {
   tickMs: 500,
   /** The interval at which brokers repeat their news to each other, such as shard leaders and host heartbeats. Not Raft's heartbeat. */
   beatMs: 1_000,
-  /** The interval at which the latency of a link is measured. */
+  /** The interval at which the latency of links is measured. In a large cluster, they take turns. */
   pingEveryMs: 2_000,
   /** Backoff between attempts to connect. */
   redialBaseMs: 20,

@@ -11,7 +11,7 @@ export function encodeBrokerHeartbeat({
   commits,
   isFull,
   isUnfit,
-  offersRest,
+  restMs,
   ack,
 }: BrokerHeartbeat): vedette.v1.IBrokerHeartbeat {
   return {
@@ -24,7 +24,7 @@ export function encodeBrokerHeartbeat({
     commits: [...commits],
     ...(isFull === true ? { full: true } : {}),
     ...(isUnfit === true ? { unfit: true } : {}),
-    ...(offersRest === true ? { offersRest } : {}),
+    ...(restMs ? { restMs } : {}),
     heard:
       ack === null
         ? null
@@ -39,7 +39,7 @@ export function encodeBrokerHeartbeat({
 }
 
 export function decodeBrokerHeartbeat(heartbeat: vedette.v1.IBrokerHeartbeat): BrokerHeartbeat {
-  const { session, seq, version, listed, groups, terms, commits, full, unfit, offersRest, heard } = heartbeat;
+  const { session, seq, version, listed, groups, terms, commits, full, unfit, restMs, heard } = heartbeat;
   return {
     kind: 'brokerHeartbeat',
     runId: session ?? 0,
@@ -52,7 +52,7 @@ export function decodeBrokerHeartbeat(heartbeat: vedette.v1.IBrokerHeartbeat): B
     commits: commits ?? [],
     ...(full === true ? { isFull: true } : {}),
     ...(unfit === true ? { isUnfit: true } : {}),
-    ...(offersRest === true ? { offersRest } : {}),
+    ...(restMs ? { restMs } : {}),
     ack: heard
       ? {
           runId: heard.session ?? 0,

@@ -5,11 +5,13 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { toUrl } from '../../../core/url.ts';
 import type { PulseSettings, PulseTargets } from './pulses.ts';
 
-const { path, frame, everyMs } = workerData as PulseSettings;
+const { path, frame } = workerData as PulseSettings;
 /** A peer that has not read so many pulses gets a new connection. */
 const UNREAD_MAX = 100;
 
 const streams = new Map<string, ClientHttp2Stream>();
+/** 0 until the first targets arrive. */
+let intervalMs = 0;
 
 function open(address: string, tls: PulseTargets['tls']): ClientHttp2Stream {
   const url = toUrl(`${tls === null ? 'http' : 'https'}://${address}`);
@@ -31,13 +33,16 @@ function open(address: string, tls: PulseTargets['tls']): ClientHttp2Stream {
   return stream.on('error', end).on('response', end).on('close', end);
 }
 
-parentPort?.on('message', ({ addresses, tls }: PulseTargets) => {
+parentPort?.on('message', ({ addresses, everyMs, tls }: PulseTargets) => {
   for (const [address, stream] of streams) if (!addresses.includes(address)) stream.destroy();
   for (const address of addresses) if (!streams.has(address)) streams.set(address, open(address, tls));
+  if (intervalMs === 0) setTimeout(pulse, everyMs);
+  intervalMs = everyMs;
 });
 
-setInterval(() => {
+function pulse(): void {
+  setTimeout(pulse, intervalMs);
   for (const stream of streams.values())
     if (stream.writableLength > UNREAD_MAX * frame.length) stream.destroy();
     else if (!stream.pending) stream.write(frame);
-}, everyMs);
+}

@@ -8,6 +8,8 @@ import { vedette } from '../../../core/proto.ts';
 import type { Clock } from '../../../streams/clock.ts';
 import { repeat } from '../../../streams/repeat.ts';
 import { RAFT } from '../../api/grpc-methods.ts';
+import { restMsFor } from '../../peers/rests.ts';
+import type { IdentityStore } from '../../stores/identity.ts';
 import { threadProgram } from '../../stores/thread-program.ts';
 import type { Certificates } from '../certificates.ts';
 
@@ -15,20 +17,18 @@ export interface PulseSettings {
   readonly path: string;
   /** One message, with gRPC's prefix. */
   readonly frame: Uint8Array;
-  readonly everyMs: Millis;
 }
 
 export interface PulseTargets {
   readonly addresses: readonly string[];
+  readonly everyMs: Millis;
   readonly tls: { readonly ca: string; readonly cert: string; readonly key: string } | null;
 }
 
 export interface PulsePorts {
-  readonly self: BrokerId;
-  /** The gRPC address of each member that gets pulses. */
-  readonly members: () => Readonly<Record<string, string>>;
+  readonly identity: Pick<IdentityStore, 'identity'>;
   readonly certificates: Certificates | null;
-  readonly everyMs: Millis;
+  readonly heartbeatMs: Millis;
   readonly clock: Clock;
   readonly warn: (message: string) => void;
 }
@@ -43,12 +43,13 @@ function frameOf(brokerId: BrokerId): Uint8Array {
   return Uint8Array.from(frame);
 }
 
-export function sendPulses({ self, members, certificates, everyMs, clock, warn }: PulsePorts): { stop(): void } {
+export function sendPulses({ identity, certificates, heartbeatMs, clock, warn }: PulsePorts): { stop(): void } {
+  const self = identity.identity.broker;
   /** A broker that is alone needs none. */
   let thread: Worker | null = null;
 
   function startThread(): Worker {
-    const workerData: PulseSettings = { path: RAFT.SendPulses.path, frame: frameOf(self), everyMs };
+    const workerData: PulseSettings = { path: RAFT.SendPulses.path, frame: frameOf(self) };
     const resourceLimits = { maxYoungGenerationSizeMb: 1 };
     const program = threadProgram('pulse-thread', import.meta.url);
     const started = new Worker(program, { eval: true, workerData, resourceLimits, execArgv: [] });
@@ -58,11 +59,14 @@ export function sendPulses({ self, members, certificates, everyMs, clock, warn }
   }
 
   const timer = repeat(clock, UPDATE_EVERY_MS, () => {
-    const addresses = Object.entries(members()).flatMap(([id, address]) => (id === self ? [] : address));
+    const { memberList, features } = identity.identity;
+    const addresses = Object.entries(memberList.members).flatMap(([id, address]) => (id === self ? [] : address));
     if (addresses.length > 0) thread ??= startThread();
     const { ca, own } = certificates?.current ?? {};
     const tls = ca && own ? { ca: String(ca), cert: String(own.cert), key: String(own.key) } : null;
-    thread?.postMessage({ addresses, tls } satisfies PulseTargets);
+    // Older releases know of no rests.
+    const everyMs = 2 * heartbeatMs + (features.includes('release-0.5') ? restMsFor(addresses.length, heartbeatMs) : 0);
+    thread?.postMessage({ addresses, everyMs, tls } satisfies PulseTargets);
   });
   return {
     stop() {
