@@ -37,7 +37,7 @@ const ownProcessMetrics = ({
   ...processMetrics(process),
   ['vedette_build_info', 'gauge', 'Always 1. Label: version.', version === undefined ? [] : [[{ version }, 1]]],
   ['vedette_disk_free_bytes', 'gauge', 'Free disk space for the data directory.', diskFreeBytes],
-  ['vedette_pulses_received_total', 'counter', 'Pulses of other brokers; by default, ten a second from each.', pulses],
+  ['vedette_pulses_received_total', 'counter', 'Pulses of other brokers; usually up to ten a second each.', pulses],
   [
     'vedette_pauses_total',
     'counter',
