@@ -14,9 +14,15 @@ const A = 'a' as BrokerId;
 const B = 'b' as BrokerId;
 
 /** Broker a leads a group in which b is a member. */
-function startPair({ brokers = 24, delayMs = 1, onTheWay = (heartbeat: BrokerHeartbeat) => heartbeat } = {}) {
+function startPair({
+  brokers = 24,
+  lateMs = 0,
+  delayMs = 1,
+  onTheWay = (heartbeat: BrokerHeartbeat) => heartbeat,
+} = {}) {
   const clock = createVirtualClock();
   const confirmations: (Confirmation | null | undefined)[] = [];
+  const sentAt: Record<string, number> = {};
   let sent = 0;
   function start(self: BrokerId, peer: BrokerId) {
     const group = createFakeRaft('shard-0', [A], { apply() {} });
@@ -28,7 +34,12 @@ function startPair({ brokers = 24, delayMs = 1, onTheWay = (heartbeat: BrokerHea
     const heartbeats = createBrokerHeartbeats({
       self,
       groups: new Map([[group.id, group]]),
-      clock,
+      clock: {
+        now: () => clock.now(),
+        monotonic: () => clock.monotonic(),
+        defer: (run) => clock.defer(run),
+        after: (ms, run) => clock.after(ms + lateMs, run),
+      },
       random: createRandom(self),
       peerCount: () => brokers - 1,
       heartbeatMs: 50,
@@ -36,10 +47,12 @@ function startPair({ brokers = 24, delayMs = 1, onTheWay = (heartbeat: BrokerHea
       electionMaxMs: 500,
       send(to, heartbeat) {
         sent++;
+        sentAt[self] = clock.now();
         clock.after(delayMs, (): void => (to === A ? ends.a : ends.b).receive(self, onTheWay(heartbeat)));
       },
     });
     heartbeats.opened(peer);
+    clock.advance(20);
     return { ...heartbeats, group };
   }
   const ends = { a: start(A, B), b: start(B, A) };
@@ -49,7 +62,7 @@ function startPair({ brokers = 24, delayMs = 1, onTheWay = (heartbeat: BrokerHea
     clock.advance(10_000);
     return sent / 10;
   }
-  return { ...ends, clock, confirmations, perSecond };
+  return { ...ends, clock, confirmations, sentAt, perSecond };
 }
 
 test('up to five brokers send every heartbeat, and a broker of a larger cluster has no more to handle', () => {
@@ -58,6 +71,12 @@ test('up to five brokers send every heartbeat, and a broker of a larger cluster 
     if (brokers <= 5) assert.equal(ofLink, 40);
     assert.ok((brokers - 1) * ofLink <= 160, `${ofLink} on each link of ${brokers} brokers`);
   }
+});
+
+test('with timers that fire late, as real ones do, brokers still rest, and wake together', () => {
+  const { perSecond, sentAt } = startPair({ brokers: 8, lateMs: 1 });
+  assert.equal(Math.round(perSecond()), 20);
+  assert.equal(sentAt[A], sentAt[B]);
 });
 
 test('a new term, and the end of a refusal, do not wait for the end of a rest', () => {

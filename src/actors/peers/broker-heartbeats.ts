@@ -18,7 +18,7 @@
 //      still counts, like the last heartbeat before a silence. So a short interruption causes no election, unless the Raft option
 //      `closedConnectionHint` is set.
 //   4. A pause of this process does not count as silence of the others.
-//   5. Brokers send at the same time: unless links rest, each adopts the timing of the lowest id. Waking an idle process costs more
+//   5. Brokers send at the same time: each follows the lowest id, or the wall clock if its links rest. Waking an idle process costs more
 //      than the work it does then, so it should wake once per interval, not once for each broker.
 //   6. If a follower relies on these heartbeats (`LinkState.watched`), it is told once when they end: after half of the minimum election
 //      timeout without a heartbeat, when the stream ends, and when the leader no longer lists the group.
@@ -40,8 +40,8 @@ import { alignedDelay } from '../../streams/repeat.ts';
 import type { PeerState, RaftGroup } from '../raft/raft-group.ts';
 import {
   heardUntil,
-  isDue,
   isResting,
+  isUrgent,
   type Link,
   NEVER,
   newLink,
@@ -53,7 +53,7 @@ import {
   updateList,
 } from './heartbeat-link.ts';
 import { createProcessPauses } from './process-pauses.ts';
-import { restMsFor } from './rests.ts';
+import { isSharedTick, restMsFor, untilMultiple } from './rests.ts';
 import { Slowness } from './slowness.ts';
 
 /** What the pauses of the brokers say about them (slowness.ts). */
@@ -154,7 +154,8 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
     const pausedMs = pauses.ticked(dueAt, at);
     slowness.paused(pausedMs, at);
     const patienceMs = fitness.patienceMs();
-    const wait = nextWait();
+    const restMs = restMsFor(peerCount(), heartbeatMs);
+    const wait = nextWait(restMs);
     dueAt = at + wait;
     timer = clock.after(wait, tick);
     let longestNormalSilenceMs = links.size === 0 ? patienceMs : 0;
@@ -179,13 +180,13 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
     }
     seq++;
     sentAt[seq % REMEMBERED] = at;
-    const restMs = restMsFor(peerCount(), heartbeatMs);
     for (const [peer, link] of links) if (link.open) sendIfDue(peer, link, restMs, at);
   }
 
-  function nextWait(): Millis {
+  function nextWait(restMs: Millis): Millis {
     if (peerCount() === 0) return alignedDelay(clock, ALONE_MS);
-    return pacemaker() === null ? heartbeatMs : heartbeatMs * FOLLOWER_INTERVAL_FACTOR;
+    if (pacemaker() !== null) return heartbeatMs * FOLLOWER_INTERVAL_FACTOR;
+    return restMs > 0 ? untilMultiple(clock.now(), heartbeatMs) : heartbeatMs;
   }
 
   const roundTripTo = (peer: BrokerId): Millis => peers.get(peer)?.roundTripMs ?? 0;
@@ -209,7 +210,7 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
 
   function sendIfDue(peer: BrokerId, link: Link, restMs: Millis, at: Millis): void {
     const commits = updateList(link, peer, groups);
-    if (!isDue(link, at)) return;
+    if (!isUrgent(link, at, heartbeatMs) && !isSharedTick(clock.now(), restMs, heartbeatMs)) return;
     const held = isResting(link) ? { heldMs: Math.round(at - link.heardAt) } : null;
     link.sentAt = at;
     link.restMs = restMs;

@@ -84,9 +84,10 @@ export const isResting = (link: Link): boolean => link.restMs > 0 && link.peerRe
 /** The peer's silence begins when the rest after its last heartbeat is over. */
 export const heardUntil = (link: Link, at: Millis): Millis => Math.min(at, link.heardAt + link.peerRestMs);
 
-export function isDue(link: Link, at: Millis): boolean {
+/** True if a heartbeat cannot wait for the shared tick. Timers are not exact, so a rest lasts until half an interval after its end. */
+export function isUrgent(link: Link, at: Millis, heartbeatMs: Millis): boolean {
   const isSettled = link.acknowledged === link.version && link.refused.size === 0 && !link.owesReply;
-  return !isResting(link) || !isSettled || at - link.sentAt > link.restMs;
+  return !isResting(link) || !isSettled || at - link.sentAt > link.restMs + heartbeatMs / 2;
 }
 
 export function notePulse(link: Link | undefined, at: Millis): void {

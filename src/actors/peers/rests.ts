@@ -13,6 +13,15 @@ export function restMsFor(peers: number, heartbeatMs: Millis): Millis {
   return Math.min(REST_MAX_MS, Math.round((intervals - 1) * heartbeatMs));
 }
 
+/** The time until the wall clock shows a multiple of `intervalMs`. A timer may fire early, so one that is very near is skipped. */
+export function untilMultiple(now: Millis, intervalMs: Millis): Millis {
+  return (Math.round(now / intervalMs) + 1) * intervalMs - now;
+}
+
+/** True at one tick in each rest. It is the same tick for all brokers whose clocks agree. */
+export const isSharedTick = (now: Millis, restMs: Millis, heartbeatMs: Millis): boolean =>
+  Math.round(now / heartbeatMs) % (Math.floor(restMs / heartbeatMs) + 1) === 0;
+
 /** The peers whose turn it is to get a message that is not urgent. */
 export function inTurn<Peer>(peers: readonly Peer[], round: number): Peer[] {
   const rounds = Math.ceil(peers.length / PEERS_PER_ROUND);

@@ -41,7 +41,8 @@ parentPort?.on('message', ({ addresses, everyMs, tls }: PulseTargets) => {
 });
 
 function pulse(): void {
-  setTimeout(pulse, intervalMs);
+  // The pulses of all brokers leave together, so that a receiver wakes once for them.
+  setTimeout(pulse, intervalMs + 1 - (Date.now() % intervalMs));
   for (const stream of streams.values())
     if (stream.writableLength > UNREAD_MAX * frame.length) stream.destroy();
     else if (!stream.pending) stream.write(frame);
