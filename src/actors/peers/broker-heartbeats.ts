@@ -238,14 +238,13 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
     const link = links.get(peer);
     if (link?.confirmedGroups.ledGroups.some((line) => line.group === group && line.term === term) !== true)
       return null;
-    const { acknowledged, version } = link;
     const refusedAfter = link.refused.get(group);
     if (refusedAfter !== undefined) return refusedAfter === NEVER ? null : { at: refusedAfter, isRecent: false };
     // The rests of both ends are no silence.
     const confirmedAt = Math.min(at, link.confirmedAt + (isResting(link) ? link.restMs + link.peerRestMs : 0));
     const recentMs = CONFIRMED_FOR_INTERVALS * heartbeatMs + roundTripTo(peer);
     // If the list has changed and the reply to the new one is on its way, the peer is not silent.
-    return { at: confirmedAt, isRecent: acknowledged === version && at - confirmedAt < recentMs };
+    return { at: confirmedAt, isRecent: link.acknowledged === link.version && at - confirmedAt < recentMs };
   }
 
   // ---------------------------------------------------------------- receiving
