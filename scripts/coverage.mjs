@@ -1,9 +1,11 @@
 // `npm run coverage`: runs the tests and prints how much of src they cover. Details for each line are in coverage/lcov.info. Words after `--`
 // select test files, as for `npm test`.
-import './setup.mjs';
 import { spawn } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { setUp } from './setup.mjs';
+
+setUp('tools');
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const options = ['--include=src', '--reporter=text-summary', '--reporter=lcovonly'];

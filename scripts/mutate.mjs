@@ -1,8 +1,10 @@
 // `npm run mutate`: sets up what is missing, and runs test/mutation/main.ts.
-import './setup.mjs';
 import { spawn } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { setUp } from './setup.mjs';
+
+setUp('start', 'tests');
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const main = ['--import', 'tsx', join(root, 'test/mutation/main.ts')];

@@ -8,7 +8,6 @@
 //   npm run package -- --out DIR     into another folder
 //
 // The archive contains the files of `npm pack` (see "files" in package.json), and the dependencies for its platform.
-import './setup.mjs';
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
@@ -31,6 +30,7 @@ import { parseArgs } from 'node:util';
 import { packClient } from './package-client.mjs';
 import { buildDeb } from './package-deb.mjs';
 import { writeNotices } from './package-notices.mjs';
+import { setUp } from './setup.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
@@ -57,6 +57,7 @@ const officialNode = values.node === undefined ? null : resolve(process.env.INIT
 const archives =
   values.out === undefined ? join(root, 'dist/archives') : resolve(process.env.INIT_CWD ?? '', values.out);
 const nodes = new Map(platforms.map((platform) => [platform, chooseNode(platform)]));
+setUp('package');
 
 const work = mkdtempSync(join(tmpdir(), 'vedette-package-'));
 process.on('exit', () => rmSync(work, { recursive: true, force: true }));

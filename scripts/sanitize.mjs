@@ -1,9 +1,12 @@
 // `npm run native:sanitize` runs the addon's tests with AddressSanitizer and UndefinedBehaviorSanitizer.
-import './setup.mjs';
 import { spawnSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { compileAddon, findCompiler } from './native.mjs';
+import { compileAddon, findCompiler } from './setup/native.mjs';
+import { setUp } from './setup.mjs';
+import { bundledName } from './test-files.mjs';
+
+setUp('start', 'tests');
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const addon = 'dist/native/sanitized.node';
@@ -21,8 +24,8 @@ if (compiler === undefined) {
   process.exit(0);
 }
 const sanitizers = ['-fsanitize=address,undefined', '-fno-sanitize-recover=all'];
-const problem = compileAddon(compiler, addon, ['-O1', '-g', '-fno-omit-frame-pointer'].concat(sanitizers));
-if (problem !== null) fail(problem);
+const options = ['-O1', '-g1', '-fno-omit-frame-pointer', ...sanitizers];
+await compileAddon(compiler, addon, options).catch((error) => fail(error.message));
 
 const libraries = ['libasan.so', 'libubsan.so'].map((name) =>
   spawnSync(compiler, [`-print-file-name=${name}`], { encoding: 'utf8' }).stdout.trim(),
@@ -34,10 +37,10 @@ const env = Object.assign({}, process.env, {
   ASAN_OPTIONS: 'detect_leaks=0',
   UBSAN_OPTIONS: 'print_stacktrace=1',
 });
-const runs = tests.map((name) => [name, `test/unit/${name}.test.ts`]);
+const runs = tests.map((name) => [name, `dist/tests/${bundledName(`unit/${name}.test.ts`)}`]);
 runs.push(['fuzzed blocks', 'dist/test/fuzz/main.js', 'blocks', '--inputs=25000', '--jobs=1']);
 for (const [name, ...command] of runs) {
-  const run = spawnSync(process.execPath, ['--import', 'tsx', ...command], { cwd: root, env, encoding: 'utf8' });
+  const run = spawnSync(process.execPath, command, { cwd: root, env, encoding: 'utf8' });
   if (run.status !== 0) fail(`${name}\n${run.stdout}${run.stderr}`);
   process.stdout.write(`✔ ${name}\n`);
 }

@@ -1,5 +1,6 @@
-// `npm start`: sets up what is missing, then runs `vedette up` with the arguments after `--`. Must run on old versions of Node, like setup.mjs.
-import './setup.mjs';
+// `npm start`: sets up what running needs, then runs `vedette up` with the arguments after `--`. Must run on old versions of Node, like setup.mjs.
+import { setUp } from './setup.mjs';
 
+setUp('start');
 process.argv.splice(2, 0, 'up');
 void import('../bin/vedette.mjs');

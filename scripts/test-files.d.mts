@@ -8,6 +8,7 @@ export interface TestFile {
   readonly mayRetry: boolean;
 }
 
+export function bundledName(path: string): string;
 export function optionOf(args: readonly string[], name: string): string | undefined;
 export function chooseTests(root: string, directory: string, args: readonly string[]): TestFile[];
 export function leftOutTests(root: string, directory: string, args: readonly string[]): TestFile[];

@@ -87,3 +87,6 @@ export function leftOutTests(root, directory, args) {
   const words = args.filter((arg) => !arg.startsWith('--'));
   return chooseTests(root, directory, words.concat('--level=all')).filter((file) => !chosen.has(file.path));
 }
+
+/** Returns the name in dist/tests for a path below test/. */
+export const bundledName = (path) => path.replace(/\//g, '.').replace(/\.ts$/, '.js');

@@ -4,9 +4,11 @@
 //   npm run test:upgrade -- 0.3.0       starts only from this release
 //   npm run test:upgrade -- COMMIT      starts from this tag or commit
 //   npm run test:upgrade -- DIRECTORY   starts from this built checkout
-import './setup.mjs';
 import { RELEASES } from './upgrade-build.mjs';
 import { upgradeFrom } from './upgrade-run.mjs';
+import { setUp } from './setup.mjs';
+
+setUp('start');
 
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(130));
 

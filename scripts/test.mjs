@@ -9,7 +9,7 @@ import { fileURLToPath } from 'url';
 import { provideGrafana } from './grafana-libraries.mjs';
 import { CONDA_PROGRAMS, provideProgram } from './conda-programs.mjs';
 import { provideKubernetes } from './kubernetes-programs.mjs';
-import { compileTests } from './setup.mjs';
+import { checkNode, setUp } from './setup.mjs';
 import { checkArguments, chooseTests } from './test-files.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -141,8 +141,11 @@ function install(names) {
   process.exit(1);
 }
 
+checkNode();
 checkArguments(root, join(root, 'test'), words);
-const needed = new Set(chooseTests(root, join(root, 'test'), words).flatMap((file) => file.needs));
+const files = chooseTests(root, join(root, 'test'), words);
+setUp('tests', files.some((file) => file.level === 'slow') ? 'all' : 'start');
+const needed = new Set(files.flatMap((file) => file.needs));
 needed.delete('registry');
 for (const need of Object.keys(CONDA_PROGRAMS))
   if (needed.delete(need)) process.env[CONDA_PROGRAMS[need].variable] = provideProgram(root, need);
@@ -151,8 +154,7 @@ if (needed.delete('grafana')) provideGrafana(root);
 const missing = Array.from(needed).filter((name) => !locate(name));
 if (missing.length > 0) install(missing);
 
-compileTests();
-const runner = spawn(process.execPath, ['--import', 'tsx', join(root, 'test/run.ts')].concat(words), {
+const runner = spawn(process.execPath, [join(root, 'dist/tests/run.js')].concat(words), {
   cwd: root,
   stdio: ['ignore', 'inherit', 'inherit'],
 });

@@ -8,20 +8,21 @@
 // Words and `--level` select the files (scripts/test-files.mjs). `--in=DIR` takes them from DIR instead of test/. With `--retry`, a file that
 // has failed runs once more at the end, alone, unless its marks forbid it. If it passes then, it counts as passed, and is named as flaky.
 // `--jobs=N` runs N files at a time. `--record-times` writes the times of those that pass to times.txt.
-// The files are compiled (`compileTests` in scripts/setup.mjs), unless a mark, `--in` or coverage forbids it.
+// The files run from their bundles (scripts/setup/build-tests.mjs), unless a mark, `--in` or coverage forbids it.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
-import { dirname, join, relative, resolve } from 'node:path';
+import { join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { chooseTests, leftOutTests, optionOf, type TestFile } from '../scripts/test-files.mjs';
+import { bundledName, chooseTests, leftOutTests, optionOf, type TestFile } from '../scripts/test-files.mjs';
+import { packageRoot } from '../src/actors/stores/package-root.ts';
 import { mapStackToSources } from '../src/actors/stores/source-maps.ts';
 import { describeLeftOut } from './runner/left-out.ts';
 import { atMost, fillCores, type Job, runQueue } from './runner/queue.ts';
 import { giveSpareTime } from './runner/spare-time.ts';
 import { processorSecondsOfChildren, readTimes, saveTimes, type Times } from './runner/times.ts';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const root = resolve(fileURLToPath(packageRoot));
 const args = process.argv.slice(2);
 const directory = resolve(optionOf(args, 'in') ?? join(root, 'test'));
 const hasCoverage = process.env['NODE_V8_COVERAGE'] !== undefined;
@@ -111,9 +112,8 @@ function nodeArguments(file: TestFile): string[] {
   const openHandles = join(root, 'test/support/open-handles.ts');
   if (!mayCompile || !file.isCompiled)
     return ['--enable-source-maps', '--import', 'tsx', '--import', openHandles, file.path];
-  const compiled = (source: string) => join(root, 'dist/tests', relative(root, source).replace(/\.ts$/, '.js'));
   const flags = isSimulation(file) ? SIMULATION_FLAGS : [];
-  return [...flags, '--import', compiled(openHandles), compiled(file.path)];
+  return [...flags, '--import', join(root, 'dist/test/support/open-handles.js'), join(root, 'dist/tests', bundledName(nameOf(file)))];
 }
 
 /** With NODE_EXTRA_CA_CERTS, each start of Node.js takes up to 90 ms more. Only the way to npm's registry may need these authorities. */

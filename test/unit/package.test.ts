@@ -5,10 +5,9 @@ import * as assert from 'uvu/assert';
 
 const test = suite('package');
 
-/** Runs the script after the code in `disguise`. Node.js pretends to be on linux-x64 only after the set-up, which needs the real platform. */
+/** Runs the script after the code in `disguise`. Node.js pretends to be on linux-x64. */
 function refusal(disguise: string, ...args: string[]): string {
   const program = `
-    await import('./scripts/setup.mjs');
     const pretend = (name, value) => Object.defineProperty(process, name, { value });
     pretend('platform', 'linux');
     pretend('arch', 'x64');

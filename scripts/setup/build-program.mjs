@@ -1,0 +1,50 @@
+// The step `program`: compiles the sources into dist, and bundles the command line into dist/bundle, which bin/vedette runs. A process
+// loads a few small files instead of a thousand modules, so it starts sooner and holds less code.
+//
+// Each `import()` begins a file of its own, so a process loads only what it uses, and no module twice. Functions keep their names, and
+// src/actors/stores/source-maps.ts reads the source maps when there is a stack trace to print.
+//
+// Worker threads, the history process, benchmarks and the simulator run from dist/src.
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { build } from 'rolldown';
+import { BUNDLE_OPTIONS, keepOnly } from './bundle.mjs';
+import { root } from './commands.mjs';
+import { compileFolder } from './compile.mjs';
+
+const dir = join(root, 'dist/bundle');
+
+// The generated messages are copied without comments and indentation, which saves 3 MB in each process.
+const messages = readFileSync(join(root, 'gen/proto.js'), 'utf8');
+mkdirSync(join(root, 'dist/gen'), { recursive: true });
+writeFileSync(join(root, 'dist/gen/proto.js'), messages.replace(/^\s*\/\*\*[\s\S]*?\*\/\n/gm, '').replace(/^ +/gm, ''));
+for (const folder of ['src', 'gen/services', 'scenarios/engine', 'bench']) compileFolder(folder);
+
+const options = {
+  ...BUNDLE_OPTIONS,
+  // Tests and benchmarks change limits before the program starts.
+  input: { main: 'src/cli/main.ts', limits: 'src/core/limits.ts' },
+  output: {
+    dir,
+    // CommonJS loads faster than modules, and an `import` of one of Node's own modules loads all of its optional parts.
+    format: 'cjs',
+    entryFileNames: '[name].cjs',
+    // A process that outlives its build must not load a file of the next one, in which the short names mean something else.
+    chunkFileNames: '[name]-[hash].cjs',
+    sourcemap: 'hidden',
+    sourcemapExcludeSources: true,
+    comments: false,
+    // V8 keeps the text of a file. With one character beyond Latin-1, each takes two bytes.
+    minify: { mangle: false, compress: { keepNames: { function: true, class: true } }, codegen: { asciiOnly: true } },
+  },
+};
+const program = await build(options);
+// A thread holds this file in memory, and runs it when the disk hangs (notifications/alarm-thread.ts). So it must load no other.
+const alarm = await build({
+  ...options,
+  input: 'src/actors/transports/notifications/blocked-alarm.ts',
+  external: [],
+  treeshake: { moduleSideEffects: false },
+  output: { ...options.output, codeSplitting: false, sourcemap: false },
+});
+keepOnly(dir, [program, alarm]);
