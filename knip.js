@@ -24,6 +24,7 @@ export default ({ production = false }) => ({
   entry: [
     ...ships.map((path) => `${path}!`),
     'scripts/*.mjs',
+    'scripts/setup/{main,build-program,build-tests}.mjs',
     'scripts/reference/man.ts',
     'scripts/services/main.ts',
     'test/run.ts',

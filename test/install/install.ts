@@ -3,7 +3,7 @@ import { strict as assert } from 'node:assert';
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { startCluster } from '../support/cluster-process.ts';
+import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 
@@ -25,6 +25,14 @@ export function freshRepository(): string {
   return repository;
 }
 
+export function untilLiveData(cluster: ClusterProcess) {
+  async function hasRows() {
+    const top = await cluster.json('/api/v1/topk?metric=system.uptime&start=-5m');
+    return ((top as { rows?: { samples: number }[] }).rows?.[0]?.samples ?? 0) >= 3;
+  }
+  return until('the agent has reported three rows', hasRows, 60_000);
+}
+
 export async function installAndRun(source: string): Promise<void> {
   const folder = tempDirectory('installed');
   // Without this file, npm would install into a folder above that has one.
@@ -32,14 +40,7 @@ export async function installAndRun(source: string): Promise<void> {
   run(folder, 'npm', 'install', '--no-audit', '--no-fund', '--prefer-offline', source);
   const cluster = await startCluster([], [join(folder, 'node_modules/.bin/vedette')]);
   try {
-    await until(
-      'the agent has reported three rows',
-      async () => {
-        const top = await cluster.json('/api/v1/topk?metric=system.uptime&start=-5m');
-        return ((top as { rows?: { samples: number }[] }).rows?.[0]?.samples ?? 0) >= 3;
-      },
-      60_000,
-    );
+    await untilLiveData(cluster);
     assert.match(
       JSON.stringify(await cluster.json('/prometheus/api/v1/query?query=system_uptime_seconds')),
       /"instance"/,

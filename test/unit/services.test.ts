@@ -66,6 +66,12 @@ function makeNetwork() {
   return { asked, sent, servers, hanging, connect, fetchPage };
 }
 
+/** A connection that is left open would keep the process alive, with the real timer of its driver. */
+const started: { stop(): void }[] = [];
+test.after.each(() => {
+  for (const services of started.splice(0)) services.stop();
+});
+
 function makeHost({ reads = true, settings = '', root = tempDirectory('services') } = {}) {
   const clock = createVirtualClock();
   const directory = `${root}/data`;
@@ -105,6 +111,7 @@ function makeHost({ reads = true, settings = '', root = tempDirectory('services'
     consent: { remedy: 'allow it' },
     reading: reads ? { remembered, start } : null,
   });
+  started.push(services);
   async function pass(seconds: number): Promise<void> {
     for (let step = 0; step <= seconds / 5; step++) {
       clock.advance(step === 0 ? 0 : 5_000);

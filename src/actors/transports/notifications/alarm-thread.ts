@@ -11,7 +11,7 @@ import type { SignOfLife, ThreadData } from './watch-main-thread.ts';
 
 type Code = typeof import('./blocked-alarm.ts');
 
-/** scripts/bundle.mjs writes the file. It needs only the modules of Node.js. */
+/** scripts/setup/build-program.mjs writes the file. It needs only the modules of Node.js. */
 function readBundle(): Code {
   const filename = fileURLToPath(new URL('../../../../bundle/blocked-alarm.cjs', import.meta.url));
   const bytes = readFileSync(filename);
