@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // `vedette export` writes the history of a broker as Parquet.
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';

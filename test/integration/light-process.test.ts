@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // What a process loads and holds, as bin/vedette starts it.
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // Parquet becomes blocks and blocks become Parquet without a loss, and a broker with `--parquet on` keeps its copy up to date.
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';

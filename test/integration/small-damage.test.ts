@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // Damage of a block costs only its own bytes, and is repaired from whatever still has them.
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';

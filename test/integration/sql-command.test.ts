@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // `vedette sql` reads the files of a broker that is not running.
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';

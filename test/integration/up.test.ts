@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 180s
 // `vedette up` with real processes: what it refuses, what it restarts, and that it leaves no process behind, however it ends.
 import { spawn } from 'node:child_process';

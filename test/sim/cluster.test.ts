@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 120s
 // Complete brokers on virtual time: what they know about leaders, links and members, which brokers they refuse, and how they stop and fail.
 import { strict as assert } from 'node:assert';

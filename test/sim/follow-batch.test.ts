@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // The page's own code follows one batch through a simulated cluster and its dashboard.
 import { strict as assert } from 'node:assert';
 import { Subject } from 'rxjs';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 360s
 // Random lives of the whole product: a few seeds pass, each planted bug is found, and the lives that once found a bug pass now.
 import { readdirSync } from 'node:fs';
@@ -19,7 +19,8 @@ const FOUND_BY: Readonly<Record<WorldBug, number>> = {
   outdatedSteps: 3,
 };
 
-for (const seed of new Set(Object.values(FOUND_BY)))
+// one-life.test.ts has seed 2.
+for (const seed of [FOUND_BY.deletingClock, FOUND_BY.outdatedSteps])
   test(`the life of seed ${seed} equals the model, also in answers from files`, async () => {
     const { failure, counts } = await fuzzLife(seed, { bug: null, shrinkRuns: 0 });
     assert.is(failure, null, failure?.scenario);

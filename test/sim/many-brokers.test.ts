@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 180s
 // In a cluster of ten brokers, links rest, and all brokers gather the queries of rules.
 import { strict as assert } from 'node:assert';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // The files that "Save as a scenario" writes on the map.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // What other programs send comes back under its own name: any instance, the names of Prometheus 3, and the resources of OTLP.
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';

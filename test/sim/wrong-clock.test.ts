@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // A wrong clock destroys nothing. Complete brokers run on virtual time; a leap of both their clocks stands for hours that really pass.
 // watchdog: 180s
 import { suite } from 'uvu';

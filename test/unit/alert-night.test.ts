@@ -1,3 +1,4 @@
+// level: slow
 // A night of samples, on a virtual clock: how often somebody would have been woken.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // Built-in rules that need an hour of history. The scenarios in scenarios/alerts test the other rules.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

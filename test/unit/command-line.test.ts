@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 120s
 // Flags and units, and the usage errors of the compiled program.
 import { spawn } from 'node:child_process';

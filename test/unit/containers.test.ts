@@ -1,3 +1,4 @@
+// level: slow
 // What the agent says about the containers of an engine in memory. test/machines/containers.test.ts has real engines.
 import { mkdirSync, rmdirSync } from 'node:fs';
 import { suite } from 'uvu';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // A sample of what `npm run fuzz` does: every parser of network data and files accepts or refuses mutated inputs.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

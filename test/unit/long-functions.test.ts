@@ -1,3 +1,4 @@
+// level: slow
 // scripts/long-functions.mjs refuses new functions of more than 100 lines, and lets the list of exceptions only shrink.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';

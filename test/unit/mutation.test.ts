@@ -1,3 +1,4 @@
+// level: slow
 // compile: never
 // The mutation of charts (`npm run mutate`), with a small chart.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,3 +1,4 @@
+// level: slow
 // Runs the scripts in test/promql. The same runner takes Prometheus's own tests, which are not part of this repository:
 //
 //   PROMQL_TESTDATA=…/prometheus/promql/promqltest/testdata npm test -- unit/promql

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // Recordings of simulated runs.
 import { gzipSync } from 'node:zlib';
 import { suite } from 'uvu';

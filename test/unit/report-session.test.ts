@@ -1,3 +1,4 @@
+// level: slow
 // The session of an agent at a broker: what is accepted, split, refused and acknowledged. The leaders of the shards are fake.
 import { Subject } from 'rxjs';
 import { suite } from 'uvu';

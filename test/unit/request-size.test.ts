@@ -1,5 +1,5 @@
 // No small request is expensive: its items are counted before it is decoded, and so are the aliases of a file.
-// level: full
+// level: slow
 import { readdirSync } from 'node:fs';
 import protobuf from 'protobufjs';
 import SnappyJS from 'snappyjs';

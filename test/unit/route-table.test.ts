@@ -1,3 +1,4 @@
+// level: slow
 // The table of routes: what it refuses, its errors for wrong bodies, and the OpenAPI document that is made from it.
 import { spawnSync } from 'node:child_process';
 import { suite } from 'uvu';

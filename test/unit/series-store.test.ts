@@ -1,3 +1,4 @@
+// level: slow
 // The series store against a plain model of everything that was added.
 import { deepStrictEqual } from 'node:assert';
 import { suite } from 'uvu';

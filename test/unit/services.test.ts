@@ -1,3 +1,4 @@
+// level: slow
 // watchdog: 180s
 // The services of a made-up /proc, with servers in memory and a virtual clock. test/integration/services.test.ts has the real ones.
 import { mkdirSync, rmSync, statSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';

@@ -1,3 +1,4 @@
+// level: slow
 // The units of a made-up systemd, second by second. test/machines/units.test.ts has a real one.
 import { mkdirSync, rmSync, symlinkSync, utimesSync } from 'node:fs';
 import { test } from 'uvu';

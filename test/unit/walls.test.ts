@@ -1,3 +1,4 @@
+// level: slow
 // scripts/walls.mjs finds and names each violation of the laws in docs/architecture.md.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';

@@ -161,6 +161,6 @@ export async function surveyDeclaredMetrics({ checkout }: Program, names: Names)
   for (const file of readdirSync(code, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.js')))
     names.add(
       'metrics with certificates',
-      matches(readFileSync(join(code, file), 'utf8'), /'(vedette_certificate_\w+)'/g),
+      matches(readFileSync(join(code, file), 'utf8'), /['"](vedette_certificate_\w+)['"]/g),
     );
 }
