@@ -19,7 +19,7 @@ import { packageRoot } from '../src/actors/stores/package-root.ts';
 import { mapStackToSources } from '../src/actors/stores/source-maps.ts';
 import { describeLeftOut } from './runner/left-out.ts';
 import { atMost, fillCores, type Job, runQueue } from './runner/queue.ts';
-import { giveSpareTime } from './runner/spare-time.ts';
+import { giveSpareTime, PRIORITIES } from './runner/spare-time.ts';
 import { processorSecondsOfChildren, readTimes, saveTimes, type Times } from './runner/times.ts';
 
 const root = resolve(fileURLToPath(packageRoot));
@@ -113,7 +113,12 @@ function nodeArguments(file: TestFile): string[] {
   if (!mayCompile || !file.isCompiled)
     return ['--enable-source-maps', '--import', 'tsx', '--import', openHandles, file.path];
   const flags = isSimulation(file) ? SIMULATION_FLAGS : [];
-  return [...flags, '--import', join(root, 'dist/test/support/open-handles.js'), join(root, 'dist/tests', bundledName(nameOf(file)))];
+  return [
+    ...flags,
+    '--import',
+    join(root, 'dist/test/support/open-handles.js'),
+    join(root, 'dist/tests', bundledName(nameOf(file))),
+  ];
 }
 
 /** With NODE_EXTRA_CA_CERTS, each start of Node.js takes up to 90 ms more. Only the way to npm's registry may need these authorities. */
@@ -133,7 +138,8 @@ function runProcess(file: TestFile, busyUntil?: Promise<unknown>): Promise<End> 
     detached: true,
   });
   running.add(child);
-  if (busyUntil !== undefined && child.pid !== undefined) giveSpareTime(child.pid);
+  const priority = file.level === 'slow' ? PRIORITIES.lowest : PRIORITIES.low;
+  if (busyUntil !== undefined && child.pid !== undefined) giveSpareTime(child.pid, priority);
   let output = '';
   let hung = false;
   let processorSeconds = 0;

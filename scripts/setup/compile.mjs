@@ -10,8 +10,7 @@ const OPTIONS = {
   typescript: { onlyRemoveTypeImports: true, rewriteImportExtensions: true },
 };
 
-const filesIn = (folder) =>
-  fs.readdirSync(join(root, folder), { recursive: true }).map((name) => join(folder, name));
+const filesIn = (folder) => fs.readdirSync(join(root, folder), { recursive: true }).map((name) => join(folder, name));
 
 /** A process that runs may load a module at any time, so most files are left as they are. */
 function update(path, text) {

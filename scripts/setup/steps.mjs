@@ -25,9 +25,19 @@ const SOURCES = ['src', 'gen/proto.js', 'gen/services', 'scenarios/engine', 'ben
 
 function generate() {
   fs.mkdirSync(join(root, 'gen'), { recursive: true });
-  const files = PROTO_FOLDERS.flatMap((folder) => fs.readdirSync(join(root, folder)).map((name) => `${folder}/${name}`));
+  const files = PROTO_FOLDERS.flatMap((folder) =>
+    fs.readdirSync(join(root, folder)).map((name) => `${folder}/${name}`),
+  );
   const flags = '-t static-module -w es6 --es6 --force-number --no-service --no-verify --no-delimited'.split(' ');
-  return runNode('node_modules/protobufjs-cli/bin/pbjs', ...flags, '-p', 'proto', '-o', 'gen/proto.js', ...files.sort());
+  return runNode(
+    'node_modules/protobufjs-cli/bin/pbjs',
+    ...flags,
+    '-p',
+    'proto',
+    '-o',
+    'gen/proto.js',
+    ...files.sort(),
+  );
 }
 
 export const STEPS = {
@@ -96,7 +106,8 @@ export const STEPS = {
       ...SHARED_WITH_PAGES,
     ],
     outputs: ['dist/web/index.html'],
-    act: () => runNode('node_modules/vite/bin/vite.js', 'build', '--config', 'web/vite.config.ts', '--logLevel', 'warn'),
+    act: () =>
+      runNode('node_modules/vite/bin/vite.js', 'build', '--config', 'web/vite.config.ts', '--logLevel', 'warn'),
   },
   tests: {
     what: 'bundling the tests',

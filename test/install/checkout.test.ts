@@ -26,7 +26,8 @@ test('the first start shows live data, computes with the addon, and installs no 
 });
 
 test('a binary that npm has left out for another Node.js is installed', () => {
-  const binaries = () => readdirSync(join(clone, 'node_modules/@rolldown')).filter((name) => name.startsWith('binding-'));
+  const binaries = () =>
+    readdirSync(join(clone, 'node_modules/@rolldown')).filter((name) => name.startsWith('binding-'));
   const before = binaries();
   for (const name of before) rmSync(join(clone, 'node_modules/@rolldown', name), { recursive: true });
   writeFileSync(join(clone, 'node_modules/.cache/vedette/packages'), 'v20.12.2');

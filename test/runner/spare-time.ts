@@ -1,18 +1,22 @@
 import { writeFileSync } from 'node:fs';
 import { setPriority } from 'node:os';
 
-const LOWEST = 19;
+/**
+ * Only root can raise a priority again. At the lowest, other programs leave a process a hundredth of a core. So that is only for the slow
+ * suite, which has the machine to itself. At the other, they leave it a quarter.
+ */
+export const PRIORITIES = { lowest: 19, low: 5 };
 /** Without root, Linux allows one change of a group in this time. */
 const RETRY_MS = 100;
 
-/** Lets a process and its children run only when no other test wants the core. */
-export function giveSpareTime(pid: number): void {
+/** Lets a process and its children give way to the other tests. */
+export function giveSpareTime(pid: number, priority: number): void {
   try {
-    setPriority(pid, LOWEST);
+    setPriority(pid, priority);
     // Linux may share the cores among sessions first, and each file has its own.
-    writeFileSync(`/proc/${pid}/autogroup`, String(LOWEST));
+    writeFileSync(`/proc/${pid}/autogroup`, String(priority));
   } catch (error) {
     // Otherwise this system has no such groups, or the process has ended.
-    if ((error as NodeJS.ErrnoException).code === 'EAGAIN') setTimeout(giveSpareTime, RETRY_MS, pid).unref();
+    if ((error as NodeJS.ErrnoException).code === 'EAGAIN') setTimeout(giveSpareTime, RETRY_MS, pid, priority).unref();
   }
 }
