@@ -7,17 +7,16 @@ import { limits } from '../core/limits.ts';
 import { parseAddresses } from '../core/units.ts';
 import { parseUrl } from '../core/url.ts';
 import { brokersFlag } from './cluster/ask-cluster.ts';
-import { listBrokers } from './common/ask-brokers.ts';
+import { createAskAny, listBrokers } from './common/ask-brokers.ts';
 import { adminCredentialsOf, credentialFlags } from './common/connect.ts';
-import { createFetchJson } from './common/fetch-json.ts';
 import type { Command, Values } from './common/flags.ts';
 import { jsonLine } from './common/printable.ts';
 import { hint } from './common/process.ts';
 import { SUMMARIES } from './summaries.ts';
 
 const METHODS: readonly Method[] = ['GET', 'POST', 'PUT', 'DELETE'];
-/** A query may take long. */
-const WAIT_MS = 2 * 60_000;
+/** A query may take this much longer than other requests. */
+const WAIT_MS = 60_000;
 
 export const apiCommand: Command = {
   name: 'api',
@@ -49,9 +48,9 @@ async function runApi(values: Values): Promise<number> {
   const change = method === 'GET' ? undefined : { method, body: await bodyOf(json) };
   const credentials = adminCredentialsOf(values);
   const brokers = await listBrokers(parseAddresses(values.text('brokers'), 'brokers'), credentials);
-  const { httpAddress } = brokers.find(({ state, httpAddress: address }) => address && state === 'up') ?? {};
-  const path = url.pathname + url.search;
-  const { status, body } = await createFetchJson(credentials)(httpAddress ?? '', path, change, WAIT_MS).catch(
+  const addresses = brokers.flatMap(({ state, httpAddress }) => (state === 'up' && httpAddress) || []);
+  const askAny = createAskAny(addresses, credentials);
+  const { status, body } = await askAny(url.pathname + url.search, { change, waitMs: WAIT_MS }).catch(
     (error: unknown) => {
       throw error instanceof SyntaxError ? invalidArgument('words', `${url.pathname} does not answer in JSON`) : error;
     },

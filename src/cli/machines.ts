@@ -3,12 +3,14 @@ import { machinesOf } from '../actors/dashboard/broker-machines.ts';
 import type { Arrow, Box, Chart } from '../actors/inspector/chart.ts';
 import { type AskMachines, gatherMachines, type MachineList } from '../actors/inspector/machine-questions.ts';
 import { invalidArgument, VedetteError } from '../core/errors.ts';
+import { limits } from '../core/limits.ts';
 import { parseAddresses } from '../core/units.ts';
 import type { MachineDetail } from '../streams/inspector.ts';
 import { listBrokers } from './common/ask-brokers.ts';
 import { brokersFlag } from './cluster/ask-cluster.ts';
 import { adminCredentialsOf, credentialFlags } from './common/connect.ts';
 import { createFetchJson } from './common/fetch-json.ts';
+import { patiently } from './common/patience.ts';
 import type { Command, Values } from './common/flags.ts';
 import { type Paint, paintFor } from './common/paint.ts';
 import { jsonLine, printableValue } from './common/printable.ts';
@@ -89,10 +91,10 @@ const eventText = (event: string): string => event.replace(/^xstate\.after\.([^.
 
 async function askBrokers(values: Values): Promise<AskMachines> {
   const credentials = adminCredentialsOf(values);
-  const fetchJson = createFetchJson(credentials);
+  const fetchEach = createFetchJson(credentials, limits.commands.eachMs);
   const brokers = await listBrokers(parseAddresses(values.text('brokers'), 'brokers'), credentials);
   const processes = brokers.map(({ brokerId, httpAddress }) =>
-    machinesOf({ id: brokerId ?? '', httpAddress: httpAddress ?? '' }, fetchJson),
+    machinesOf({ id: brokerId ?? '', httpAddress: httpAddress ?? '' }, (...request) => patiently(fetchEach(...request))),
   );
   return gatherMachines(null, () => processes);
 }

@@ -1,11 +1,10 @@
 // `vedette storage verify|repair`: compares Redis with the brokers, host by host.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type BrokerPool, createBrokerPool } from '../actors/dashboard/broker-pool.ts';
+import type { BrokerPool } from '../actors/dashboard/broker-pool.ts';
 import { createComparison } from '../actors/redis/compare.ts';
 import { compareHosts, type Findings } from '../actors/redis/compare-hosts.ts';
 import type { Redis } from '../actors/redis/open-redis.ts';
-import { createMonitorClients } from '../actors/transports/grpc/grpc-client.ts';
 import { adminDefinition } from '../actors/transports/grpc/grpc-definitions.ts';
 import { didYouMean } from '../core/did-you-mean.ts';
 import { invalidArgument, unavailable, VedetteError } from '../core/errors.ts';
@@ -19,6 +18,7 @@ import { withTimeout } from '../streams/with-timeout.ts';
 import { brokersFlag } from './cluster/ask-cluster.ts';
 import { adminClientOf, adminCredentialsOf, credentialFlags } from './common/connect.ts';
 import type { Command, Values } from './common/flags.ts';
+import { patientPool, showWaitsWith } from './common/patience.ts';
 import { openProgress } from './common/progress.ts';
 import { jsonLine } from './common/printable.ts';
 import { randomName } from './common/process.ts';
@@ -53,7 +53,7 @@ const ATTEMPTS = 5;
 const CONNECT_MS = 10_000;
 /** The timeout for comparing or repairing one host. */
 const HOST_MS = 30_000;
-/** A page of a large host takes seconds. This many times the usual timeout of a call is still less than `HOST_MS`. */
+/** A page of a large host takes seconds. The next broker is tried after this many times the usual wait. */
 const PAGE_TIMEOUT_FACTOR = 12;
 
 interface Report extends Findings {
@@ -71,16 +71,16 @@ async function runStorage(values: Values): Promise<number> {
   const chosen = url === undefined ? null : redisIn(url);
   const clock = createRealClock();
   const random = createRandom(randomName());
-  const clients = createMonitorClients(adminCredentialsOf(values));
   const seeds = parseAddresses(values.text('brokers'), 'brokers');
   const progress = openProgress();
+  showWaitsWith(progress.say);
   progress.say('asking the brokers for their storage');
   const { cluster, brokerStorage } = await askBrokers(values).catch((error: unknown) => {
     progress.end();
     throw error;
   });
   const storage = { ...(chosen ?? brokerStorage), ttlMs: brokerStorage.ttlMs };
-  const brokers = createBrokerPool({ seeds, clients: clients.get, clock, random });
+  const brokers = patientPool(seeds, adminCredentialsOf(values));
   const redis = redisOf(storage, { id: 'verify', clock, random, inspector: createInspector({ clock }) });
   try {
     progress.say(`connecting to ${storageName(storage)}`);
@@ -132,7 +132,6 @@ async function runStorage(values: Values): Promise<number> {
     progress.end();
     redis.stop();
     brokers.stop();
-    clients.close();
   }
 }
 
@@ -195,7 +194,7 @@ async function checkStorage({ store, storage }: Redis, brokerStorage: RedisStora
   );
 }
 
-async function allHosts(brokers: BrokerPool): Promise<HostId[]> {
+async function allHosts(brokers: Pick<BrokerPool, 'call'>): Promise<HostId[]> {
   const hosts: HostId[] = [];
   let pageToken = '';
   do {

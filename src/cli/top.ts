@@ -7,6 +7,7 @@ import { credentialFlags } from './common/connect.ts';
 import type { Command, Values } from './common/flags.ts';
 import { drawInPlace } from './common/in-place.ts';
 import { paintFor, widthOf } from './common/paint.ts';
+import { showWaitsWith } from './common/patience.ts';
 import { jsonLine, printable } from './common/printable.ts';
 import { stopSignal } from './common/process.ts';
 import { type Period, periodOf, sinceFlag, stepFlag, stepOf, untilFlag } from './common/time-range.ts';
@@ -150,12 +151,13 @@ async function show(values: Values, first: string[], nextLines: () => Promise<st
   const stopping = stopSignal().then(() => true);
   let lines = first;
   let problem: string[] = [];
+  showWaitsWith((text) => drawing.draw([...lines, `not up to date: ${text}`]));
   for (;;) {
     drawing.draw([...lines, ...problem]);
     const pause = new Promise<boolean>((resolve) => setTimeout(() => resolve(false), REFRESH_MS));
     if (await Promise.race([stopping, pause])) break;
     try {
-      lines = await nextLines();
+      lines = await Promise.race([nextLines(), stopping.then(() => lines)]);
       problem = [];
     } catch (error) {
       // Keep showing the last values. The cluster may be back soon.

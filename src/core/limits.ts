@@ -2,7 +2,7 @@
 // that they fit together. The comments become docs/reference/limits.md: each describes the fields up to the next one.
 import { assert } from './assert.ts';
 import { alerts } from './limits/alerts.ts';
-import { health, memory, moving, overload, slowness, peers, supervisor, transport } from './limits/brokers.ts';
+import { commands, health, memory, moving, overload, slowness, peers, supervisor, transport } from './limits/brokers.ts';
 import { checks } from './limits/checks.ts';
 import { connections } from './limits/connections.ts';
 import { containers } from './limits/containers.ts';
@@ -62,6 +62,7 @@ export const limits = {
   promql,
   stepCache,
   supervisor,
+  commands,
   upkeep,
   health,
   memory,
@@ -163,10 +164,10 @@ export const limits = {
     /** Backoff between attempts. */
     retryBaseMs: 20,
     retryMaxMs: 1_000,
-    /** For commands such as `vedette cluster`: the timeout of a call to one broker, and of all attempts together. */
+    /** For commands such as `vedette cluster`: the timeout of a call to one broker, and of all attempts together. After a timeout, `commands.answerMs` applies. */
     clientAttemptMs: 3_000,
     clientDeadlineMs: 15_000,
-    /** If no broker could be reached by then, the command gives up, or reports it and keeps trying. */
+    /** If all connections have failed by then, the command gives up, or reports it and keeps trying. */
     clientReachMs: 1_000,
     /** Requests that wait for an earlier one. More are refused with RESOURCE_EXHAUSTED. */
     waitingMax: 100,

@@ -33,9 +33,9 @@ let nginx: { stop(): void } | undefined;
 let browser: Browser;
 
 async function run(...args: string[]): Promise<string> {
-  const { closed, output } = startVedette(...args);
+  const { closed, output, stdout } = startVedette(...args);
   assert.is(await closed, 0, output());
-  return output();
+  return args.includes('--json') ? stdout() : output();
 }
 
 const newPage = async (options: BrowserContextOptions = {}) =>

@@ -5,6 +5,8 @@ export interface VedetteProcess {
   readonly child: ChildProcess;
   /** Its output on stdout and stderr. */
   readonly output: () => string;
+  /** Its result. On a busy machine, stderr also says what it waits for. */
+  readonly stdout: () => string;
   /** Resolves with the exit code when the process has ended and all its output was read. */
   readonly closed: Promise<number | null>;
 }
@@ -21,5 +23,14 @@ export function startVedette(...args: string[]): VedetteProcess {
     stream.on('data', (chunk: Buffer) => {
       output += chunk.toString('utf8');
     });
-  return { child, output: () => output, closed: new Promise((resolve) => child.once('close', resolve)) };
+  let stdout = '';
+  child.stdout.on('data', (chunk: Buffer) => {
+    stdout += chunk.toString('utf8');
+  });
+  return {
+    child,
+    output: () => output,
+    stdout: () => stdout,
+    closed: new Promise((resolve) => child.once('close', resolve)),
+  };
 }

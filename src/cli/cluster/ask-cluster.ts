@@ -1,16 +1,13 @@
 // Runs the routes of the HTTP API in this process, for commands that print their results. The data comes from the brokers over gRPC.
 import { isReply, type Route } from '../../actors/api/http-route.ts';
 import { hostRoutes } from '../../actors/queries/host-routes.ts';
-import { createMonitorClients } from '../../actors/transports/grpc/grpc-client.ts';
-import { createBrokerPool } from '../../actors/dashboard/broker-pool.ts';
 import { assert } from '../../core/assert.ts';
 import { invalidArgument, unavailable } from '../../core/errors.ts';
 import { parseAddresses } from '../../core/units.ts';
-import { createRandom } from '../../streams/random.ts';
 import { createRealClock } from '../../streams/real-clock.ts';
 import { adminCredentialsOf } from '../common/connect.ts';
 import type { Flag, Values } from '../common/flags.ts';
-import { randomName } from '../common/process.ts';
+import { patientPool } from '../common/patience.ts';
 import type { Answer, CallArguments, Json } from '../../actors/api/table/json.ts';
 
 export const brokersFlag: Flag = {
@@ -44,8 +41,7 @@ type Texts = Readonly<Record<string, string>>;
 export async function askCluster<T>(values: Values, use: (ask: Ask) => Promise<T>): Promise<T> {
   const seeds = parseAddresses(values.text('brokers'), 'brokers');
   const clock = createRealClock();
-  const clients = createMonitorClients(adminCredentialsOf(values));
-  const pool = createBrokerPool({ seeds, clients: clients.get, clock, random: createRandom(randomName()) });
+  const pool = patientPool(seeds, adminCredentialsOf(values));
   const ofHosts = hostRoutes(pool);
   let ofQueries: readonly Route[] | undefined;
   async function routeFor(key: QueryKey): Promise<Route | undefined> {
@@ -65,7 +61,6 @@ export async function askCluster<T>(values: Values, use: (ask: Ask) => Promise<T
     });
   } finally {
     pool.stop();
-    clients.close();
   }
 }
 

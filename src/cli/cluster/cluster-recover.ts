@@ -3,12 +3,13 @@
 import type { Recovery, RecoveryPlan } from '../../actors/control/recovery.ts';
 import type { Risk, SoleVoter } from '../../actors/raft/sole-voter.ts';
 import { isUnreachable } from '../../actors/transports/connection-problem.ts';
-import { createMonitorClients } from '../../actors/transports/grpc/grpc-client.ts';
 import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
 import { type BrokerId, type ClusterId, parseBrokerId } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
 import { membersOf } from '../../machines/raft/membership.ts';
 import { adminCredentialsOf } from '../common/connect.ts';
 import type { Values } from '../common/flags.ts';
+import { patientClients, patiently } from '../common/patience.ts';
 import { jsonLine } from '../common/printable.ts';
 import { keepOwner } from '../common/protect-data.ts';
 import { cell, table } from '../common/table.ts';
@@ -24,8 +25,6 @@ const RISKS: Readonly<Record<Risk, string>> = {
   outsider: 'this broker was no longer a member, so all data since it left is missing',
 };
 
-/** The timeout for addresses that do not answer at all. */
-const TIMEOUT_MS = 2_000;
 
 export async function recover(words: readonly string[], values: Values): Promise<number> {
   if (words.length > 0)
@@ -80,13 +79,13 @@ async function carryOut(
  * @throws VedetteError FAILED_PRECONDITION if this broker itself is running. Its lock on the data directory may not be visible here.
  */
 async function risksOfRunning(self: BrokerId, { cluster, addresses }: RecoveryPlan, values: Values): Promise<string[]> {
-  const clients = createMonitorClients(adminCredentialsOf(values));
+  const clients = patientClients(adminCredentialsOf(values));
   const found: string[] = [];
   try {
     const ask = async ([id, address]: [string, string]): Promise<void> => {
       const answer = await clients
         .get(address)
-        .listBrokers({}, { deadlineMs: TIMEOUT_MS })
+        .listBrokers({}, { deadlineMs: limits.commands.eachMs })
         .catch((error: unknown) => {
           if (!isUnreachable(error)) found.push(`${id} may still be running at ${address} (${describeError(error)})`);
           return null;
@@ -98,7 +97,7 @@ async function risksOfRunning(self: BrokerId, { cluster, addresses }: RecoveryPl
         });
       found.push(`${id} is still running at ${address}, so the old cluster may continue beside the new one`);
     };
-    await Promise.all(Object.entries(addresses).map(ask));
+    await patiently(Promise.all(Object.entries(addresses).map(ask)));
   } finally {
     clients.close();
   }

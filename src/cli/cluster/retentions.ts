@@ -1,10 +1,15 @@
 // Asks each broker for its retention, because each has its own.
 import { adminDefinition } from '../../actors/transports/grpc/grpc-definitions.ts';
 import { describeError } from '../../core/errors.ts';
+import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
+import { createRealClock } from '../../streams/real-clock.ts';
+import { withTimeout } from '../../streams/with-timeout.ts';
 import { adminClientOf } from '../common/connect.ts';
 import type { Values } from '../common/flags.ts';
 import { hint } from '../common/process.ts';
+
+const { eachMs } = limits.commands;
 
 export interface BrokerRetention {
   readonly id: string;
@@ -19,7 +24,8 @@ export async function retentionsOf(
   const all = brokers.map(async ({ id, grpc }) => {
     const client = adminClientOf(values, [grpc ?? '']);
     try {
-      const { retention } = await client.ask(adminDefinition.GetStatus, {});
+      const status = client.ask(adminDefinition.GetStatus, {});
+      const { retention } = await withTimeout(createRealClock(), eachMs, `no answer within ${eachMs / 1000} s`, status);
       return retention ? [{ id: id ?? '', retention }] : [];
     } catch (error) {
       hint(`warning: the retention of ${id} is unknown: ${describeError(error)}`);

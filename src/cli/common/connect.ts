@@ -11,6 +11,7 @@ import { createRandom } from '../../streams/random.ts';
 import { createRealClock } from '../../streams/real-clock.ts';
 import type { Flag, Flags, Values } from './flags.ts';
 import { say, warn } from './log.ts';
+import { patiently } from './patience.ts';
 import { randomName } from './process.ts';
 import { readTextFile } from './read-file.ts';
 
@@ -64,10 +65,15 @@ export function adminClientOf(
   values: Values,
   addresses: readonly string[] = parseAddresses(values.text('brokers'), 'brokers'),
 ): AdminClient {
-  return createAdminClient({
+  const client = createAdminClient({
     addresses,
     clock: createRealClock(),
     random: createRandom(randomName()),
     credentials: adminCredentialsOf(values),
   });
+  return {
+    ask: (...request) => patiently(client.ask(...request)),
+    call: () => patiently(client.call()),
+    close: () => client.close(),
+  };
 }

@@ -14,13 +14,16 @@ const TIMEOUT_MS = 2_000;
 /** A broker gives a change six more round trips if its links are slow (control/create-admin-service.ts). This is for round trips of 2 s. */
 const SLOW_LINKS_MS = 12_000;
 /** A test message to a receiver of alerts is a change, too. */
-const CHANGE_MS = Math.max(limits.control.deadlineMs + SLOW_LINKS_MS, limits.alerts.sendMs) + TIMEOUT_MS;
+const CHANGE_MS = Math.max(limits.control.deadlineMs + SLOW_LINKS_MS, limits.alerts.sendMs);
 
 const problemOf = (error: Error, timeoutMs: Millis): string =>
   error.name === 'AbortError' ? `no answer within ${timeoutMs / 1000} s` : connectionProblem(error.message);
 
-/** @returns a function that throws UNAVAILABLE if the broker does not answer, or DEADLINE_EXCEEDED if it may have received a change. */
-export function createFetchJson({ token, certificates }: Credentials): FetchJson {
+/**
+ * @param answerMs the time for an answer, apart from the time that the broker may hold the request.
+ * @returns a function that throws UNAVAILABLE if the broker does not answer, or DEADLINE_EXCEEDED if it may have received a change.
+ */
+export function createFetchJson({ token, certificates }: Credentials, answerMs: Millis = TIMEOUT_MS): FetchJson {
   let agent = new http.Agent(POOL);
   certificates?.follow(({ ca, own }) => {
     agent.destroy();
@@ -30,7 +33,7 @@ export function createFetchJson({ token, certificates }: Credentials): FetchJson
   const [scheme, request] = certificates === null ? ['http', http.request] : ['https', requestHttps];
 
   return async (broker, path, change, waitMs = 0) => {
-    const timeout = change === undefined ? TIMEOUT_MS + waitMs : CHANGE_MS;
+    const timeout = answerMs + (change === undefined ? waitMs : CHANGE_MS);
     const sentToken = change?.token === undefined ? token : change.token;
     const [status, body] = await new Promise<[number, string]>((resolve, reject) => {
       let isConnected = false;

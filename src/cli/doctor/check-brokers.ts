@@ -1,14 +1,15 @@
 // The part of `vedette doctor` that checks the brokers: they must be reachable and ready, and their clocks and versions must match this host's.
 import type { Health } from '../../actors/broker/broker-health.ts';
 import type { Credentials } from '../../actors/transports/credentials.ts';
-import { createMonitorClients } from '../../actors/transports/grpc/grpc-client.ts';
 import { describeError } from '../../core/errors.ts';
+import { limits } from '../../core/limits.ts';
 import { createFetchJson } from '../common/fetch-json.ts';
+import { patientClients, patiently } from '../common/patience.ts';
 import { programVersion } from '../common/process.ts';
 import type { Finding } from './doctor.ts';
 import type { Json } from '../../actors/api/table/json.ts';
 
-const TIMEOUT_MS = 3_000;
+const { answerMs, eachMs } = limits.commands;
 const CLOCK_OFF_MS = 1_000;
 
 /** @param needsHttp false if only an agent is installed here: it uses only the gRPC ports of the brokers. */
@@ -25,18 +26,16 @@ export async function checkBrokers(
   } catch (error) {
     return [{ about: 'ports', state: 'bad', text: describeError(error) }];
   }
-  const clients = createMonitorClients(credentials);
-  const ask = (address: string) => clients.get(address).listBrokers({}, { deadlineMs: TIMEOUT_MS });
+  const clients = patientClients(credentials);
+  const ask = (address: string, deadlineMs: number = eachMs) => clients.get(address).listBrokers({}, { deadlineMs });
   try {
-    const answers = await Promise.allSettled(seeds.map(ask));
-    const first = answers.find((answer) => answer.status === 'fulfilled');
-    const brokers = first?.value.brokers ?? [];
-    const wrongSeeds = answers.flatMap((answer, at) => {
-      const seed = seeds[at] ?? '';
-      const isMember = brokers.some(({ grpcAddress }) => grpcAddress === seed);
-      return answer.status === 'fulfilled' || isMember ? [] : unreachable('a broker', seed, answer.reason);
-    });
-    const fetchJson = createFetchJson(credentials);
+    const answers = new Map(seeds.map((seed) => [seed, ask(seed, answerMs)]));
+    const first = await patiently(Promise.any(answers.values())).catch(() => null);
+    const brokers = first?.brokers ?? [];
+    const wrongSeeds = [...answers]
+      .filter(([seed]) => !brokers.some(({ grpcAddress }) => grpcAddress === seed))
+      .map(([seed, answer]) => findWrong('a broker', seed, first === null ? answer : ask(seed)));
+    const fetchJson = createFetchJson(credentials, eachMs);
     const checks = brokers.map(async (broker) => {
       const [id, grpcAddress, httpAddress] = [
         broker.brokerId ?? '',
@@ -44,13 +43,11 @@ export async function checkBrokers(
         broker.httpAddress ?? '',
       ];
       const findings: Finding[] = [];
-      await ask(grpcAddress).catch((error: unknown) => findings.push(unreachable(id, grpcAddress, error)));
+      const ofGrpc = findWrong(id, grpcAddress, ask(grpcAddress));
       try {
         const began = Date.now();
         const { body, status } = await fetchJson(httpAddress, '/api/v1/version');
-        // The broker read its clock at some time during the request, so assume the middle.
-        const localMs = (began + Date.now()) / 2;
-        if (status === 200) findings.push(...compare(id, body as Json<'Version'>, localMs));
+        if (status === 200) findings.push(...compare(id, body as Json<'Version'>, began));
         else
           findings.push({
             about: 'version',
@@ -64,6 +61,7 @@ export async function checkBrokers(
         const advice = 'Agents do not need this port. Without it, clocks and versions cannot be compared';
         findings.push({ ...unreachable(id, httpAddress, error), ...(needsHttp ? {} : { state: 'warning', advice }) });
       }
+      findings.unshift(...(await ofGrpc));
       const isReached = !findings.some(({ about }) => about === 'ports');
       const reached: Finding = {
         about: 'ports',
@@ -72,11 +70,17 @@ export async function checkBrokers(
       };
       return [...(isReached ? [reached] : []), ...findings];
     });
-    return [...wrongSeeds, ...(await Promise.all(checks)).flat()];
+    return (await patiently(Promise.all([...wrongSeeds, ...checks]))).flat();
   } finally {
     clients.close();
   }
 }
+
+const findWrong = (id: string, address: string, answer: Promise<unknown>): Promise<Finding[]> =>
+  answer.then(
+    () => [],
+    (error: unknown) => [unreachable(id, address, error)],
+  );
 
 function unreachable(id: string, address: string, error: unknown): Finding {
   const reason = describeError(error);
@@ -88,8 +92,9 @@ function unreachable(id: string, address: string, error: unknown): Finding {
   return { ...finding, advice: 'If it is running, check the firewalls between the two hosts' };
 }
 
-function compare(id: string, { version, nowMs }: Json<'Version'>, localMs: number): Finding[] {
-  const offsetMs = nowMs - localMs;
+function compare(id: string, { version, nowMs }: Json<'Version'>, askedMs: number): Finding[] {
+  // The broker read its clock at some time during the request. A late answer must not look like a wrong clock.
+  const offsetMs = nowMs - Math.min(Math.max(nowMs, askedMs), Date.now());
   const own = programVersion();
   const offText = `the clock of ${id} is ${(Math.abs(offsetMs) / 1000).toFixed(1)} s ${offsetMs > 0 ? 'ahead of' : 'behind'} this one`;
   const mixed = `${id} has version ${version}, and this host has ${own}`;

@@ -1,13 +1,13 @@
 // Asks the brokers whether they accept the token of an agent, so that a wrong token does not replace one that works.
 import { firstValueFrom, timeout } from 'rxjs';
 import type { MonitorClient } from '../../actors/api/monitor-client.ts';
-import { createMonitorClients } from '../../actors/transports/grpc/grpc-client.ts';
-import { VedetteError } from '../../core/errors.ts';
+import { unavailable, VedetteError } from '../../core/errors.ts';
+import { limits } from '../../core/limits.ts';
 import { parseAddresses } from '../../core/units.ts';
+import { askInTurn } from '../common/ask-brokers.ts';
 import { credentialsOf } from '../common/connect.ts';
 import type { Values } from '../common/flags.ts';
-
-const TIMEOUT_MS = 5_000;
+import { patientClients } from '../common/patience.ts';
 
 /** A broker that accepts the token ends the session of `trySession` with INVALID_ARGUMENT. */
 const accepts = (error: VedetteError | null): boolean => error?.code === 'INVALID_ARGUMENT';
@@ -19,11 +19,15 @@ const accepts = (error: VedetteError | null): boolean => error?.code === 'INVALI
 export async function checkAgentToken(values: Values): Promise<void> {
   const credentials = credentialsOf(values);
   if (credentials.token === null) return;
-  const clients = createMonitorClients(credentials);
+  const clients = patientClients(credentials);
   const brokers = parseAddresses(values.text('brokers'), 'brokers');
-  const errors = await Promise.all(brokers.map((address) => trySession(clients.get(address))));
-  clients.close();
+  const errors: (VedetteError | null)[] = [];
   // One broker that accepts the token is enough. Another one may be cut off, and not have heard of the token yet.
+  await askInTurn(brokers, async (address) => {
+    errors.push(await trySession(clients.get(address)));
+    if (!errors.some(accepts)) throw unavailable('it has not accepted the token');
+  }).catch(() => {});
+  clients.close();
   if (errors.some(accepts)) return;
   const refusal = errors.find((error) => error?.code === 'UNAUTHENTICATED' || error?.code === 'PERMISSION_DENIED');
   if (refusal) throw new VedetteError(refusal.code, `${refusal.message}. Nothing was changed`, { field: 'token' });
@@ -33,7 +37,7 @@ export async function checkAgentToken(values: Values): Promise<void> {
 function trySession(client: MonitorClient): Promise<VedetteError | null> {
   const { inbox, outbox } = client.reportMetrics();
   outbox.next({});
-  return firstValueFrom(inbox.pipe(timeout(TIMEOUT_MS)))
+  return firstValueFrom(inbox.pipe(timeout(limits.commands.answerMs)))
     .then(
       () => null,
       (error: unknown) => (error instanceof VedetteError ? error : null),

@@ -26,6 +26,19 @@ export const supervisor = {
   stderrTailLines: 5,
 } as const;
 
+/** How commands wait for brokers. A refused connection fails at once. */
+export const commands = {
+  /** A command waits this long for a broker that is silent. Then it fails. */
+  answerMs: 60_000,
+  /** After this time, it also tries the next broker. A change over HTTP is sent to only one. */
+  nextBrokerMs: 1_000,
+  /** A command that asks every broker, such as `vedette doctor`, waits this long for each. Then it goes on without that one. */
+  eachMs: 10_000,
+  /** After this time, a command says what it waits for. It says so again, but no sooner than the second value. */
+  sayAfterMs: 3_000,
+  sayAgainMs: 8_000,
+} as const;
+
 export const health = {
   /** A broker that cannot take requests logs the reasons after this time, and again from time to time. */
   unreadyLogMs: 3_000,

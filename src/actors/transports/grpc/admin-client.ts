@@ -1,5 +1,6 @@
 // A client of AdminService. It tries a list of brokers in turn, with backoff, until one responds or the deadline has passed. A cluster without a
-// leader usually has one soon. If no broker can be reached at all, waiting rarely helps, so it fails after a second.
+// leader usually has one soon. If all connections fail, waiting rarely helps, so it fails after a second. A silent broker may only be slow, so a
+// timeout extends the deadline.
 //
 // Invariant: a change that carries the result of `call()` is made at most once, even if several brokers receive it
 // (core/control/control-sessions.ts).
@@ -75,7 +76,8 @@ export function createAdminClient({
 
   const ask: AdminClient['ask'] = async (method, request, { attemptMs, deadlineMs } = DEFAULT_TIMEOUTS) => {
     const startedAt = clock.monotonic();
-    const deadline = startedAt + deadlineMs;
+    let isSlow = false;
+    let deadline = startedAt + deadlineMs;
     const failures = new Map<string, string>();
     /** Brokers that refused access. They are not tried again. */
     const refused = new Set<unknown>();
@@ -94,7 +96,13 @@ export function createAdminClient({
         if (!(error instanceof VedetteError) || !RETRIABLE.has(error.code)) throw error;
         // A broker that is unavailable for a moment says when to try again.
         isReached ||= error.code === 'PERMISSION_DENIED' || error.retryAfterMs !== undefined;
-        if (error.code === 'DEADLINE_EXCEEDED') waitMs *= 2;
+        if (error.code === 'DEADLINE_EXCEEDED') {
+          waitMs *= 2;
+          isSlow = true;
+          deadline = startedAt + Math.max(deadlineMs, limits.commands.answerMs);
+        }
+        // A broker that answers is not slow. It gets the usual time to find a leader.
+        if (error.retryAfterMs !== undefined) deadline = Math.min(deadline, clock.monotonic() + deadlineMs);
         // A timeout says less than an earlier answer.
         if (error.code !== 'DEADLINE_EXCEEDED' || !failures.has(next.address))
           failures.set(next.address, describeError(error));
@@ -105,8 +113,8 @@ export function createAdminClient({
       // Try each broker once without a delay, then wait between attempts.
       const round = Math.floor(attempt / clients.length);
       if (round > 0 && !isReached && clock.monotonic() - startedAt >= clientReachMs) {
-        if (onUnreachable === undefined) break;
-        onUnreachable(causesOf(failures));
+        if (onUnreachable === undefined && !isSlow) break;
+        onUnreachable?.(causesOf(failures));
       }
       if (round > 0) await sleep(clock, backoffDelay(round, { baseMs: retryBaseMs, maxMs: retryMaxMs }, random));
     }
