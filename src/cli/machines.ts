@@ -94,7 +94,9 @@ async function askBrokers(values: Values): Promise<AskMachines> {
   const fetchEach = createFetchJson(credentials, limits.commands.eachMs);
   const brokers = await listBrokers(parseAddresses(values.text('brokers'), 'brokers'), credentials);
   const processes = brokers.map(({ brokerId, httpAddress }) =>
-    machinesOf({ id: brokerId ?? '', httpAddress: httpAddress ?? '' }, (...request) => patiently(fetchEach(...request))),
+    machinesOf({ id: brokerId ?? '', httpAddress: httpAddress ?? '' }, (...request) =>
+      patiently(fetchEach(...request)),
+    ),
   );
   return gatherMachines(null, () => processes);
 }

@@ -2,7 +2,17 @@
 // that they fit together. The comments become docs/reference/limits.md: each describes the fields up to the next one.
 import { assert } from './assert.ts';
 import { alerts } from './limits/alerts.ts';
-import { commands, health, memory, moving, overload, slowness, peers, supervisor, transport } from './limits/brokers.ts';
+import {
+  commands,
+  health,
+  memory,
+  moving,
+  overload,
+  slowness,
+  peers,
+  supervisor,
+  transport,
+} from './limits/brokers.ts';
 import { checks } from './limits/checks.ts';
 import { connections } from './limits/connections.ts';
 import { containers } from './limits/containers.ts';

@@ -1,5 +1,5 @@
 // level: slow
-// watchdog: 240s
+// watchdog: 300s
 // Commands wait for a broker that is slow, and say so. SIGSTOP stands for a busy host.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -25,7 +25,8 @@ const [b1] = brokers;
 const ALL = [1, 2, 3].map(at).join();
 
 const start = (line: string, seeds: string) => startVedette(...line.split(' '), '--json', '--brokers', seeds);
-const timesWaiting = ({ output }: VedetteProcess) => output().match(/^waiting for the brokers/gm)?.length ?? 0;
+const timesWaiting = ({ output }: Pick<VedetteProcess, 'output'>) =>
+  output().match(/^waiting for the brokers/gm)?.length ?? 0;
 
 async function resultOf<Result>({ closed, output, stdout }: VedetteProcess): Promise<Result> {
   assert.is(await closed, 0, output());
@@ -74,6 +75,16 @@ test('a refused connection fails without waiting', async () => {
     const command = start(line, at(7));
     assert.is(await command.closed, 1);
     assert.match(command.output(), 'nothing listens');
+  }
+});
+
+test('a command gives up on a silent broker after a minute, and names that time', async () => {
+  b1?.child.kill('SIGSTOP');
+  const commands = ['hosts', 'cluster status', 'doctor'].map((line) => start(line, at(1)));
+  for (const { closed, output } of commands) {
+    assert.is(await closed, 1);
+    assert.match(output(), /no answer within \d\d s/);
+    assert.ok(timesWaiting({ output }) < 10, output());
   }
 });
 

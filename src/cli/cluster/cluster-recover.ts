@@ -25,7 +25,6 @@ const RISKS: Readonly<Record<Risk, string>> = {
   outsider: 'this broker was no longer a member, so all data since it left is missing',
 };
 
-
 export async function recover(words: readonly string[], values: Values): Promise<number> {
   if (words.length > 0)
     throw invalidArgument(

@@ -60,21 +60,27 @@ async function runDoctor(values: Values): Promise<number> {
     checkTimeSync(),
     checkFileLimit(),
     ...(certs === undefined ? [] : checkCertificates(certs)),
-    ...(await checkBrokers(seeds, () => adminCredentialsOf(credentials), !isOnlyAgent)),
   ];
+  // These run side by side, so that the user waits only once for a silent broker.
+  const asked = await Promise.all([
+    checkBrokers(seeds, () => adminCredentialsOf(credentials), !isOnlyAgent),
+    // An agent's token may not list receivers.
+    seeds.length > 0 && !isOnlyAgent ? checkCluster({ ...credentials, text: () => seeds.join() }) : [],
+  ]);
+  findings.push(...asked.flat());
   if (isOnlyAgent) findings.push(...installed.flatMap(checkOwnServices));
-  // An agent's token may not list receivers.
-  if (seeds.length > 0 && !isOnlyAgent) {
-    const asking = findBrokers({ ...credentials, text: () => seeds.join() });
-    findings.push(
-      ...(await asking.then(checkUpkeep).catch((error) => [unchecked('upkeep', 'backups and certificates', error)])),
-      await asking.then(checkHeartbeat).catch((error) => unchecked('heartbeat', 'the receivers', error)),
-      ...(await asking.then(fetchCoverage).then(checkCoverage, (error) => [unchecked('watching', 'services', error)])),
-    );
-  }
   if (values.switch('json')) process.stdout.write(jsonLine({ findings }));
   else process.stdout.write(findings.map(textOf).join(''));
   return findings.some(({ state }) => state === 'bad') ? 1 : 0;
+}
+
+async function checkCluster(values: Values): Promise<Finding[]> {
+  const asking = findBrokers(values);
+  return [
+    ...(await asking.then(checkUpkeep).catch((error) => [unchecked('upkeep', 'backups and certificates', error)])),
+    await asking.then(checkHeartbeat).catch((error) => unchecked('heartbeat', 'the receivers', error)),
+    ...(await asking.then(fetchCoverage).then(checkCoverage, (error) => [unchecked('watching', 'services', error)])),
+  ];
 }
 
 function unchecked(about: string, what: string, error: unknown): Finding {

@@ -15,6 +15,7 @@ import { createGrpcClient, type Credentials, noCredentials } from '../credential
 import { channelOptions, unaryCall } from './grpc-client.ts';
 import { adminDefinition, type Method } from './grpc-definitions.ts';
 import { sleep } from '../../../streams/sleep.ts';
+import { isNoAnswer, noAnswerText } from './grpc-status.ts';
 
 /** Errors after which another broker, or a later attempt, may succeed. */
 const RETRIABLE: ReadonlySet<ErrorCode> = new Set([
@@ -71,8 +72,12 @@ export function createAdminClient({
   let nextClient = 0;
   /** True once a broker has answered a request, refused access, or said when to try again. */
   let isReached = false;
-  const causesOf = (failures: ReadonlyMap<string, string>) =>
-    [...failures].map(([address, cause]) => `${address}: ${cause}`).join('; ');
+
+  /** A silent broker was silent in all attempts, so its cause names the whole wait. */
+  function causesOf(failures: ReadonlyMap<string, string>, startedAt: number): string {
+    const silence = noAnswerText((clock.monotonic() - startedAt) / 1000);
+    return [...failures].map(([address, cause]) => `${address}: ${isNoAnswer(cause) ? silence : cause}`).join('; ');
+  }
 
   const ask: AdminClient['ask'] = async (method, request, { attemptMs, deadlineMs } = DEFAULT_TIMEOUTS) => {
     const startedAt = clock.monotonic();
@@ -114,11 +119,11 @@ export function createAdminClient({
       const round = Math.floor(attempt / clients.length);
       if (round > 0 && !isReached && clock.monotonic() - startedAt >= clientReachMs) {
         if (onUnreachable === undefined && !isSlow) break;
-        onUnreachable?.(causesOf(failures));
+        onUnreachable?.(causesOf(failures, startedAt));
       }
       if (round > 0) await sleep(clock, backoffDelay(round, { baseMs: retryBaseMs, maxMs: retryMaxMs }, random));
     }
-    throw new VedetteError('UNAVAILABLE', `no broker could answer (${causesOf(failures)})`);
+    throw new VedetteError('UNAVAILABLE', `no broker could answer (${causesOf(failures, startedAt)})`);
   };
 
   return {

@@ -45,13 +45,21 @@ export function fromStatus(error: ServiceError): VedetteError {
   });
 }
 
+const NO_ANSWER = 'no answer within';
+
+export const noAnswerText = (seconds: number): string =>
+  `${NO_ANSWER} ${Number(seconds.toFixed(seconds < 10 ? 1 : 0))} s`;
+
+/** True if the cause is the caller's own deadline, and not a broker's word. */
+export const isNoAnswer = (cause: string): boolean => cause.startsWith(NO_ANSWER);
+
 /** Returns the cause of an error, without the words that grpc-js adds. */
 export function plainReason(error: Error & { readonly details?: string }): string {
   const details = error.details || error.message;
   const [, cause] =
     /^No connection established\. Last error: (?:Error: )?(.+?)\. Resolution note: /s.exec(details) ?? [];
   const [, seconds] = /^Deadline exceeded after ([\d.]+)s/.exec(details) ?? [];
-  if (seconds !== undefined) return `no answer within ${Number(Number(seconds).toFixed(1))} s`;
+  if (seconds !== undefined) return noAnswerText(Number(seconds));
   // Other texts come from a broker.
   return cause !== undefined || details.startsWith('Name resolution') ? connectionProblem(cause ?? details) : details;
 }
