@@ -55,6 +55,11 @@ test('unknown values are left out', () => {
   assert.not(lines.some((line) => line.includes('http://')));
 });
 
+test('the screen says what the start waits for', () => {
+  const lines = renderScreen({ ...content, isReady: false, waiting: 'waiting for agent to start (3 s) …' }, plain);
+  assert.ok(lines.includes('  waiting for agent to start (3 s) …'));
+});
+
 test('lines fit the width of the terminal, with and without colours', () => {
   const text = `${colored('green', '●')} ${colored('bold', 'name')} and more`;
   assert.is(clip(text, 100), text);

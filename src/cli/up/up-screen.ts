@@ -11,6 +11,8 @@ import { clusterFigures, type Figures, noFigures, type TroubleScreen } from './u
 export interface Screen extends TroubleScreen {
   /** Called when all processes are ready. Text that is printed after this call stays above the screen. */
   ready(): void;
+  /** Says what the start waits for; null when it is over. */
+  waiting(line: string | null): void;
   close(): void;
 }
 
@@ -43,6 +45,9 @@ function plainScreen({ dashboard }: ScreenPorts): Screen {
       say(wasOverloaded ? overloadText(brokers) : 'the brokers are no longer overloaded');
     },
     ready: () => say(`watch and break it: http://${dashboard}/map`),
+    waiting(line) {
+      if (line !== null) say(line);
+    },
     close: () => {},
   };
 }
@@ -55,6 +60,7 @@ function terminalScreen(ports: ScreenPorts, out: NodeJS.WriteStream): Screen {
   let figures = noFigures;
   let overloaded: readonly string[] = [];
   let isReady = false;
+  let waiting: string | null = null;
   let drawTimer: NodeJS.Timeout | null = null;
   let drawnAt = 0;
 
@@ -62,7 +68,7 @@ function terminalScreen(ports: ScreenPorts, out: NodeJS.WriteStream): Screen {
     drawTimer = null;
     drawnAt = performance.now();
     const lines = renderScreen(
-      { ...ports, children: ports.children(), figures, overloaded, isReady, messages, now: Date.now() },
+      { ...ports, children: ports.children(), figures, overloaded, isReady, waiting, messages, now: Date.now() },
       paint,
     );
     drawing.draw(lines);
@@ -90,10 +96,16 @@ function terminalScreen(ports: ScreenPorts, out: NodeJS.WriteStream): Screen {
     },
     ready() {
       isReady = true;
+      waiting = null;
       drawing.clear();
       drawSoon();
     },
+    waiting(line) {
+      waiting = line;
+      drawSoon();
+    },
     close() {
+      waiting = null;
       clearInterval(polling);
       if (drawTimer !== null) clearTimeout(drawTimer);
       out.off('resize', drawSoon);
@@ -117,13 +129,14 @@ export interface ScreenContent {
   readonly figures: Figures;
   readonly overloaded?: readonly string[];
   readonly isReady: boolean;
+  readonly waiting?: string | null;
   readonly messages: readonly string[];
   /** Milliseconds since 1970. */
   readonly now: number;
 }
 
 export function renderScreen(content: ScreenContent, paint: Paint): string[] {
-  const { children, dashboard, figures, isReady, logs, messages, overloaded = [] } = content;
+  const { children, dashboard, figures, isReady, logs, messages, overloaded = [], waiting = null } = content;
   const { storage } = figures;
   const where = isReady ? paint('cyan', `http://${dashboard}/`) : paint('dim', 'starting …');
   const hosts = figures.hosts === null ? '–' : String(figures.hosts);
@@ -136,6 +149,7 @@ export function renderScreen(content: ScreenContent, paint: Paint): string[] {
     '',
     `  ${hosts} ${hosts === '1' ? 'host' : 'hosts'} · ${rate} rows/s acknowledged${storage === '' ? '' : ` · ${storage}`}`,
     ...(overloaded.length === 0 ? [] : [paint('yellow', `  ${overloadText(overloaded)}`)]),
+    ...(waiting === null ? [] : [paint('yellow', `  ${waiting}`)]),
     paint('dim', `  logs in ${logs} · Ctrl-C stops everything`),
     '',
     ...messages.map((line) => `  ${line}`),

@@ -1,5 +1,6 @@
 // Starts a whole cluster on this host: brokers, an agent and the dashboard, each in its own process.
 import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { answerFaults } from '../../actors/dashboard/faults.ts';
 import { answerOverChannel, isMachineQuestion } from '../../actors/inspector/machine-channel.ts';
 import type { Disk } from '../../actors/stores/disk.ts';
@@ -43,6 +44,7 @@ import { passRemoteWrite, remoteWriteFlags } from '../common/remote-write.ts';
 import { ask, watchTrouble } from './up-figures.ts';
 import { departedFounders } from './up-members.ts';
 import { openScreen } from './up-screen.ts';
+import { watchStart } from './up-waits.ts';
 import { protectData } from '../common/protect-data.ts';
 import { SUMMARIES } from '../summaries.ts';
 
@@ -246,6 +248,14 @@ async function checkPorts({ addresses }: Plan): Promise<void> {
   for (const { address, flag } of addresses) await checkFree(address, flag);
 }
 
+const BROKER_LOCKS = ['log/lock', 'own-rows/lock'];
+const AGENT_LOCKS = ['queue/lock', 'checks/lock'];
+
+const locksOf = ({ brokerHttp }: Plan, data: string): string[] => [
+  ...[...brokerHttp.keys()].flatMap((id) => BROKER_LOCKS.map((lock) => join(data, id, lock))),
+  ...AGENT_LOCKS.map((lock) => join(data, 'agent', lock)),
+];
+
 async function runUp(values: Values): Promise<number> {
   const data = resolve(values.text('data'));
   const disk = createNodeDisk();
@@ -261,9 +271,15 @@ async function runUp(values: Values): Promise<number> {
   protectData(data);
   disk.makeDirectory(data);
   const waiting = createWaitingDisk({ disk, clock: createRealClock(), warn: hint, failed: fail });
-  const lock = await afterEarlierRun(() => waiting.lock(join(data, 'lock')));
+  // A run that was killed has left its lock, and its processes stop only when they notice.
+  const patienceMs = disk.exists(join(data, 'lock')) ? limits.commands.answerMs : EARLIER_RUN_MS;
+  const lock = await afterEarlierRun(EARLIER_RUN_MS, () => waiting.lock(join(data, 'lock')));
   try {
-    await (isNew ? checkPorts(plan) : afterEarlierRun(() => checkPorts(plan)));
+    await afterEarlierRun(isNew ? 0 : patienceMs, async () => {
+      await checkPorts(plan);
+      // A process closes its ports before it leaves its directory.
+      for (const path of locksOf(plan, data)) if (disk.exists(path)) waiting.lock(path).release();
+    });
     return await supervise(plan, (id) => departedFounders(disk, data, [id]).has(id));
   } finally {
     lock.release();
@@ -271,15 +287,16 @@ async function runUp(values: Values): Promise<number> {
 }
 
 /** Tries again for a while: the processes of an earlier run may still be stopping. */
-async function afterEarlierRun<T>(attempt: () => T | Promise<T>): Promise<T> {
-  const until = performance.now() + EARLIER_RUN_MS;
-  for (let hasHinted = false; ; hasHinted = true) {
+async function afterEarlierRun<T>(patienceMs: number, attempt: () => T | Promise<T>): Promise<T> {
+  const until = performance.now() + patienceMs;
+  for (let hintAt = 0; ; await sleep(READY_CHECK_MS)) {
     try {
       return await attempt();
     } catch (error) {
       if (performance.now() > until) throw error;
-      if (!hasHinted) hint('waiting for an earlier run to stop …');
-      await new Promise((resolve) => setTimeout(resolve, READY_CHECK_MS));
+      if (performance.now() < hintAt) continue;
+      hint('waiting for an earlier run to stop …');
+      hintAt = performance.now() + limits.commands.sayAgainMs;
     }
   }
 }
@@ -314,6 +331,14 @@ async function supervise(plan: Plan, hasLeft: (id: string) => boolean): Promise<
     () => isReady,
     screen,
   );
+  const starting = watchStart({
+    clock,
+    children: () => supervisor.children,
+    brokerHttp: plan.brokerHttp,
+    figuresAt: (address) => ask(address, '/api/v1/cluster/metrics', LOOK_TIMEOUT_MS),
+    isReady: () => isReady,
+    show: (line) => screen.waiting(line),
+  });
   const readiness = poll(clock, { everyMs: READY_CHECK_MS }, async (signal) => {
     if (!supervisor.allReady) return;
     // The dashboard is ready as soon as one broker is.
@@ -328,6 +353,7 @@ async function supervise(plan: Plan, hasLeft: (id: string) => boolean): Promise<
     refusal(supervisor),
   ]);
   readiness.stop();
+  starting.stop();
   stopWatching();
   screen.say(reason);
   await new Promise<void>((done) => supervisor.stop(done));
@@ -336,4 +362,6 @@ async function supervise(plan: Plan, hasLeft: (id: string) => boolean): Promise<
 }
 
 const READY_CHECK_MS = 50;
-const READY_TIMEOUT_MS = 10_000;
+const READY_TIMEOUT_MS = limits.commands.answerMs;
+/** A broker that has not answered by then is asked again, so that the line about the wait is not late. */
+const LOOK_TIMEOUT_MS = 2_000;
