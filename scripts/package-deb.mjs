@@ -55,7 +55,7 @@ const changelogText = (version) => `vedette (${version}) stable; urgency=medium
 `;
 
 /** @param home the unpacked archive, which is moved. @returns the path of the package. */
-export function buildDeb({ root, home, archives, version, cpu, run }) {
+export function buildDeb({ root, home, archives, version, cpu, level, run }) {
   const architecture = cpu === 'x64' ? 'amd64' : cpu;
   const tree = join(dirname(home), 'deb');
   function place(path) {
@@ -89,6 +89,6 @@ export function buildDeb({ root, home, archives, version, cpu, run }) {
     chmodSync(join(tree, 'DEBIAN', name), ['control', 'md5sums'].includes(name) ? 0o644 : 0o755);
   const deb = join(archives, `vedette_${version}_${architecture}.deb`);
   // Every dpkg reads gzip, and xz would take minutes.
-  run('dpkg-deb', ['--root-owner-group', '-Zgzip', '-z6', '--build', tree, deb], root);
+  run('dpkg-deb', ['--root-owner-group', '-Zgzip', `-z${level}`, '--build', tree, deb], root);
   return deb;
 }

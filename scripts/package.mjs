@@ -6,6 +6,7 @@
 //   npm run package -- client        only dist/archives/vedette-client-VERSION.tgz
 //   npm run package -- --node FILE   with the Node.js of an official release, such as node-v24.24.0-linux-x64.tar.xz
 //   npm run package -- --out DIR     into another folder
+//   npm run package -- --level 1     with this level of gzip, from 1 (quick) to 9 (small); 6 by default
 //
 // The archive contains the files of `npm pack` (see "files" in package.json), and the dependencies for its platform.
 import { spawnSync } from 'node:child_process';
@@ -48,16 +49,19 @@ const ARM_COPY = {
 };
 
 const { values, positionals } = parseArgs({
-  options: { node: { type: 'string' }, out: { type: 'string' } },
+  options: { node: { type: 'string' }, out: { type: 'string' }, level: { type: 'string', default: '6' } },
   allowPositionals: true,
 });
+const { level } = values;
+if (!/^[1-9]$/.test(level)) refuse(`--level must be a number from 1 to 9, not ${level}`);
 const platforms = positionals.length === 0 ? ['linux-x64'] : positionals.filter((name) => name !== 'client');
 // npm runs scripts in the root of the repository; INIT_CWD is the directory of the user.
 const officialNode = values.node === undefined ? null : resolve(process.env.INIT_CWD ?? '', values.node);
 const archives =
   values.out === undefined ? join(root, 'dist/archives') : resolve(process.env.INIT_CWD ?? '', values.out);
 const nodes = new Map(platforms.map((platform) => [platform, chooseNode(platform)]));
-setUp('package');
+// The client needs neither the pages nor the addon, which take longest to build.
+setUp(...(nodes.size > 0 ? ['package'] : ['program', 'types']));
 
 const work = mkdtempSync(join(tmpdir(), 'vedette-package-'));
 process.on('exit', () => rmSync(work, { recursive: true, force: true }));
@@ -104,7 +108,7 @@ function build(platform, node) {
   say(platform, 'compressing');
   const archive = join(archives, `vedette-${version}-${platform}.tar.gz`);
   const owner = ['--owner=0', '--group=0', '--sort=name'];
-  run('tar', [...owner, '-C', place, '-I', 'gzip -6', '-cf', `${archive}.new`, 'vedette'], root);
+  run('tar', [...owner, '-C', place, '-I', `gzip -${level}`, '-cf', `${archive}.new`, 'vedette'], root);
   renameSync(`${archive}.new`, archive);
   const mebibytes = (bytes) => `${(bytes / 2 ** 20).toFixed(0)} MiB`;
   const unpacked = Number(run('du', ['-sb', home], root).split('\t')[0]);
@@ -113,7 +117,7 @@ function build(platform, node) {
 
   if (spawnSync('dpkg-deb', ['--version']).status !== 0) return say(platform, 'no .deb, because dpkg-deb is missing');
   say(platform, 'Debian package');
-  const deb = buildDeb({ root, home, archives, version, cpu, run });
+  const deb = buildDeb({ root, home, archives, version, cpu, level, run });
   process.stdout.write(`${deb}  ${mebibytes(statSync(deb).size)}\n`);
 }
 

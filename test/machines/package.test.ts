@@ -29,7 +29,7 @@ const work = tempDirectory('package');
 
 await Promise.all([
   builtRelease(LAST).then((release) => unpackProgram(`${work}/old`, release)),
-  here(process.execPath, 'scripts/package.mjs', `linux-${process.arch}`, '--out', `${work}/new`),
+  here(process.execPath, 'scripts/package.mjs', `linux-${process.arch}`, '--level', '1', '--out', `${work}/new`),
 ]);
 chmodSync(work, 0o755);
 // It takes a minute, so it runs beside the other tests. It exits with 2 if it finds an error.

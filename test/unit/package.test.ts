@@ -43,4 +43,8 @@ test('an official release for another processor is refused', () => {
   assert.match(refusal('', '--node', 'node-v24.24.0-linux-arm64.tar.xz'), 'is not for linux-x64');
 });
 
+test('a level that gzip lacks is refused', () => {
+  assert.match(refusal('', '--level', 'quick'), '--level must be a number from 1 to 9, not quick');
+});
+
 test.run();
