@@ -133,13 +133,23 @@ async function stored(): Promise<string> {
     .join(' ');
 }
 
-async function untilStored(wanted: string): Promise<void> {
-  const has = async () => (await stored().catch(() => '')) === wanted;
-  await until(wanted, has, WAIT_MS).catch(async () => assert.is(await stored(), wanted, await log()));
+async function receivers(): Promise<string> {
+  const answer = await api<{ receivers: { name: string }[] }>('/api/v1/alerts/receivers');
+  return answer.receivers.map(({ name }) => name).join(' ');
 }
+
+/** Receivers, rules and dashboards are followed one after another, so one that is stored says nothing about the others. */
+async function untilEqual(read: () => Promise<string>, wanted: string): Promise<void> {
+  const has = async () => (await read().catch(() => '')) === wanted;
+  await until(wanted, has, WAIT_MS).catch(async () => assert.is(await read(), wanted, await log()));
+}
+
+const untilStored = (wanted: string) => untilEqual(stored, wanted);
 
 const untilAnswer = (promql: string, wanted: string) =>
   until(`${promql} is ${wanted}`, async () => (await query(promql)).join() === wanted, WAIT_MS);
+
+const untilLogged = (line: RegExp) => until(`the log has ${line}`, async () => line.test(await log()), WAIT_MS);
 
 test.after(() => machine.stop());
 
@@ -153,7 +163,7 @@ test("vedette takes the place of Prometheus, and Grafana's address still answers
   assert.match(output, /can read all of \S+\/stack, .*prometheus.yml/);
   await run('vedette prometheus check --write compose.yaml && docker-compose up -d');
   const LOGIN = /To log in, make a token: docker compose (.*)/;
-  await until('the log says how to log in', async () => LOGIN.test(await log()), WAIT_MS);
+  await untilLogged(LOGIN);
   token = (await run(`docker-compose ${LOGIN.exec(await log())?.[1]}`)).trim();
   await untilAnswer('orders', '3');
   await untilStored('Blog Few Gone Many More None Orders Shop');
@@ -205,8 +215,7 @@ test('edits are followed, and a broken one costs only its own file', async () =>
   await untilStored('Late Many Mine Mine (mine) More None Orders Shop');
   await untilAnswer('count(orders)', '2');
   await untilAnswer('prometheus_config_last_reload_successful', '0,0');
-  for (const name of ['rules/a.yml', 'alertmanager.yml', 'shop.json'])
-    assert.match(await log(), new RegExp(`WARN .*${name}`));
+  for (const name of ['rules/a.yml', 'alertmanager.yml', 'shop.json']) await untilLogged(new RegExp(`WARN .*${name}`));
   await api('/api/v1/alerts/receivers/team');
 });
 
@@ -223,14 +232,9 @@ test('a new container keeps the data and the login, and notices what has changed
   assert.match(await run('vedette prometheus check --write compose.yaml'), /alertmanager: must stay/);
   await run('docker-compose up -d --force-recreate metrics');
   await untilStored('Late Many Mine Mine (mine) Orders Shop');
-  const { receivers } = await api<{ receivers: { name: string }[] }>('/api/v1/alerts/receivers');
-  assert.equal(
-    receivers.map(({ name }) => name),
-    ['to-alertmanager'],
-    await log(),
-  );
-  assert.equal(await query('last_over_time(pushed[1h])'), ['7']);
-  assert.equal(await query('count(up{job=""})'), ['2']);
+  await untilEqual(receivers, 'to-alertmanager');
+  await untilAnswer('last_over_time(pushed[1h])', '7');
+  await untilAnswer('count(up{job=""})', '2');
 });
 
 test("Prometheus's samples are still there for the import, although their volume has no name", async () => {
@@ -257,7 +261,7 @@ test('the port closes as check says, and the job for Prometheus itself stays up'
   await until('both targets are up', async () => (await count()).includes('"2"]'), WAIT_MS);
   for (const path of ['/api/v1/query?query=up', '/federate', '/api/v1/status/config', '/api/v1/write'])
     assert.match(await fromGrafana(path).catch(String), '403');
-  assert.match(await log(), /WARN .*refused a query.*VEDETTE_OPEN_QUERIES=true/);
+  await untilLogged(/WARN .*refused a query.*VEDETTE_OPEN_QUERIES=true/);
 });
 
 /** The flags that check gives a Prometheus with these neighbours, other than those for files. */
