@@ -53,9 +53,9 @@ const failureOf = (promise: Promise<unknown>) =>
   );
 
 async function run(...args: string[]): Promise<string> {
-  const { closed, output, stdout } = startVedette(...args);
+  const { closed, output } = startVedette(...args);
   assert.is(await closed, 0, output());
-  return args.includes('--json') ? stdout() : output();
+  return output();
 }
 
 test.before(async () => {

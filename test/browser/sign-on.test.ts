@@ -33,9 +33,9 @@ let nginx: { stop(): void } | undefined;
 let browser: Browser;
 
 async function run(...args: string[]): Promise<string> {
-  const { closed, output, stdout } = startVedette(...args);
+  const { closed, output } = startVedette(...args);
   assert.is(await closed, 0, output());
-  return args.includes('--json') ? stdout() : output();
+  return output();
 }
 
 const newPage = async (options: BrowserContextOptions = {}) =>

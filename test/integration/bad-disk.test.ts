@@ -31,7 +31,7 @@ async function mountDisk() {
   const point = tempDirectory('disk');
   const script = 'mount -t tmpfs -o size=1g,nr_inodes=200 disk "$0" && echo mounted && exec cat';
   const holder = spawn('unshare', ['--mount', 'sh', '-c', script, point]);
-  started.push({ child: holder, output: () => '', closed: once(holder, 'close').then(() => 0) });
+  started.push({ child: holder, output: () => '', timesWaiting: () => 0, closed: once(holder, 'close').then(() => 0) });
   await once(holder.stdout, 'data');
   return {
     path: `/proc/${holder.pid}/root${point}`,

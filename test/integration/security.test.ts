@@ -50,10 +50,10 @@ async function start(readyLine: string, ...args: string[]): Promise<void> {
 
 /** Runs a command to its end. @returns what it printed. */
 async function run(...args: string[]): Promise<string> {
-  const { child, output, stdout } = startVedette(...args);
+  const { child, output } = startVedette(...args);
   const [code] = (await once(child, 'close')) as [number | null];
   assert.is(code, 0, output());
-  return args.includes('--json') ? stdout() : output();
+  return output();
 }
 
 /** Runs a command that must fail. @returns what it printed. */

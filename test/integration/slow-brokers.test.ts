@@ -25,12 +25,10 @@ const [b1] = brokers;
 const ALL = [1, 2, 3].map(at).join();
 
 const start = (line: string, seeds: string) => startVedette(...line.split(' '), '--json', '--brokers', seeds);
-const timesWaiting = ({ output }: Pick<VedetteProcess, 'output'>) =>
-  output().match(/^waiting for the brokers/gm)?.length ?? 0;
 
-async function resultOf<Result>({ closed, output, stdout }: VedetteProcess): Promise<Result> {
+async function resultOf<Result>({ closed, output }: VedetteProcess): Promise<Result> {
   assert.is(await closed, 0, output());
-  return JSON.parse(stdout()) as Result;
+  return JSON.parse(output()) as Result;
 }
 
 async function countNotes(text: string): Promise<number> {
@@ -49,16 +47,16 @@ test('commands wait for a broker that stands still, say so, and go on when it do
   const lines = ['annotate once', 'cluster config set frames.futureMaxMs=200000', 'hosts', 'doctor'];
   const commands = lines.map((line) => start(line, at(1)));
   for (const command of commands) {
-    await until('it says so twice', () => timesWaiting(command) >= 2 || command.child.exitCode !== null, WAIT_MS);
+    await until('it says so twice', () => command.timesWaiting() >= 2 || command.child.exitCode !== null, WAIT_MS);
     assert.is(command.child.exitCode, null, command.output());
   }
   b1?.child.kill('SIGCONT');
   const [, config, , doctor] = commands;
   for (const command of commands) if (command !== doctor) await resultOf(command);
   assert.is(await countNotes('once'), 1);
-  assert.is(JSON.parse(config?.stdout() ?? '').version, 1);
+  assert.is(JSON.parse(config?.output() ?? '').version, 1);
   await doctor?.closed;
-  assert.match(doctor?.stdout() ?? '', `b1 answers at ${at(1)}`);
+  assert.match(doctor?.output() ?? '', `b1 answers at ${at(1)}`);
 });
 
 test('a command with several brokers gets past one that stands still, and its change is made once', async () => {
@@ -81,10 +79,10 @@ test('a refused connection fails without waiting', async () => {
 test('a command gives up on a silent broker after a minute, and names that time', async () => {
   b1?.child.kill('SIGSTOP');
   const commands = ['hosts', 'cluster status', 'doctor'].map((line) => start(line, at(1)));
-  for (const { closed, output } of commands) {
+  for (const { closed, output, timesWaiting } of commands) {
     assert.is(await closed, 1);
     assert.match(output(), /no answer within \d\d s/);
-    assert.ok(timesWaiting({ output }) < 10, output());
+    assert.ok(timesWaiting() < 10, 'it waits only once');
   }
 });
 

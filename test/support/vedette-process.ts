@@ -1,12 +1,14 @@
 // Runs the compiled program. Its processes are killed when the test ends.
 import { type ChildProcess, spawn } from 'node:child_process';
 
+const WAITING = /^waiting for the brokers to answer .*\n/gm;
+
 export interface VedetteProcess {
   readonly child: ChildProcess;
-  /** Its output on stdout and stderr. */
+  /** Its output on stdout and stderr, without the lines about waiting for brokers: on a busy machine, any command may print those. */
   readonly output: () => string;
-  /** Its result. On a busy machine, stderr also says what it waits for. */
-  readonly stdout: () => string;
+  /** Counts the lines about waiting for brokers. */
+  readonly timesWaiting: () => number;
   /** Resolves with the exit code when the process has ended and all its output was read. */
   readonly closed: Promise<number | null>;
 }
@@ -23,14 +25,10 @@ export function startVedette(...args: string[]): VedetteProcess {
     stream.on('data', (chunk: Buffer) => {
       output += chunk.toString('utf8');
     });
-  let stdout = '';
-  child.stdout.on('data', (chunk: Buffer) => {
-    stdout += chunk.toString('utf8');
-  });
   return {
     child,
-    output: () => output,
-    stdout: () => stdout,
+    output: () => output.replace(WAITING, ''),
+    timesWaiting: () => output.match(WAITING)?.length ?? 0,
     closed: new Promise((resolve) => child.once('close', resolve)),
   };
 }
