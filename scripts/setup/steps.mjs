@@ -126,7 +126,7 @@ export const STEPS = {
   types: {
     what: "writing the client's types",
     needs: ['typescript', 'services', 'message-types'],
-    inputs: ['src/client', 'src/actors/api/table', 'tsconfig.json', 'tsconfig.client.json'],
+    inputs: ['src', 'proto', 'tsconfig.json', 'tsconfig.client.json'],
     outputs: ['dist/src/client/node.d.ts'],
     act: () => runNode('node_modules/typescript/bin/tsc', '-p', 'tsconfig.client.json'),
   },
