@@ -4,7 +4,6 @@
 // rollups, in merged and in single blocks, in a snapshot, and only in the log. Half of its documents are in a snapshot, and half in the log.
 // It is then killed, as by a loss of power.
 import { strict as assert } from 'node:assert';
-import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, renameSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -15,6 +14,8 @@ import { tempDirectory } from '../support/temp.ts';
 import { HERE, json, type Program, releaseIn, RELEASES, request, run, start } from './program.ts';
 import { type Frame, report } from './report.ts';
 import { assertRollups, assertSamples, DENSE, denseFrames, EXPIRED, MERGED, SINGLE } from './stored/blocks.ts';
+import { BUCKET, serveBucket } from './stored/bucket.ts';
+import { causeDocumentsOf, putCauseDocuments } from './stored/causes.ts';
 import { containerProblems, startEngine } from './stored/containers.ts';
 import { fire, putDocuments, toldIn } from './stored/documents.ts';
 import { onCallDocumentsOf, putOnCallDocuments } from './stored/on-call.ts';
@@ -33,20 +34,7 @@ const writtenSeries: series.Sent[] = [];
 const starts: number[] = [];
 mkdirSync(folder, { recursive: true });
 
-function pack(name: string): string {
-  const archive = join(folder, `${name}.tar.gz`);
-  // A lock names a process of this machine.
-  const anonymous = [
-    '--exclude=lock',
-    '--owner=0',
-    '--group=0',
-    '--numeric-owner',
-    '--sort=name',
-    `--mtime=@${NOW / 1000}`,
-  ];
-  execFileSync('tar', ['--sparse', ...anonymous, '-czf', archive, '-C', join(work, name), '.']);
-  return archive;
-}
+const pack = (name: string): string => stage.pack(join(work, name), join(folder, `${name}.tar.gz`));
 
 async function write(broker: stage.Broker, startMs: number): Promise<void> {
   const frames = framesFrom(startMs, 6);
@@ -94,9 +82,10 @@ function hurried(timeMs: number): Program {
   return { checkout, env: { ...env, NODE_OPTIONS: options, FIXTURE_CHECKOUT: checkout } };
 }
 
+const FOUNDING = ['--peers', `b1=${ADVERTISED}`, '--shards', '2', '--replicas', '1'];
+
 function startAt(timeMs: number, program: Program): Promise<stage.Broker> {
-  if (!existsSync(data))
-    return stage.startBroker(program, data, '--peers', `b1=${ADVERTISED}`, '--shards', '2', '--replicas', '1');
+  if (!existsSync(data)) return stage.startBroker(program, data, ...FOUNDING);
   // The broker must believe that it has run since the last time. Otherwise it doubts the clock, and lets nothing expire.
   writeFileSync(join(data, 'clock.json'), JSON.stringify({ countedMs: timeMs, leadMs: 0, waitedMs: 0 }));
   return stage.startBroker(program, data);
@@ -172,6 +161,7 @@ async function writeLastMinutes(): Promise<void> {
   await putTeamDocuments(broker, 'ops');
   await failUnit(broker, 'ops');
   await putOnCallDocuments(program, broker, 'ops');
+  await putCauseDocuments(broker, 'ops');
   await snapshot(broker);
 
   await write(broker, timeMs - 2 * MINUTE);
@@ -179,6 +169,7 @@ async function writeLastMinutes(): Promise<void> {
   await putTeamDocuments(broker, 'dev');
   await failUnit(broker, 'dev');
   await putOnCallDocuments(program, broker, 'dev');
+  await putCauseDocuments(broker, 'dev');
   await setSetting(broker, 'agents.heartbeatMs', 7_000);
   const [frame] = framesFrom(timeMs - MINUTE, 1) as [Frame];
   await report(broker.grpc, [{ ...frame, hostId: 'gone' }]);
@@ -190,6 +181,7 @@ async function writeLastMinutes(): Promise<void> {
   await importSeries(broker, NOW - 10 * HOUR, stage.IMPORTED_HOST);
   // A backup compares the times of files with the clock, so it runs with the real one.
   await run({ checkout }, 'backup', join(work, 'backup'), '--data', data);
+  await run({ checkout }, 'backup', '--to', BUCKET, ...(await serveBucket(join(work, 'bucket'))), '--data', data);
   await broker.stop('SIGKILL');
   assert.ok(
     Date.now() - beganMs < NOW - timeMs,
@@ -223,6 +215,9 @@ async function assertOnlyInBlocks(archive: string): Promise<void> {
   assert.deepEqual((await json<stage.Rows>(url).finally(() => broker.stop())).timestamps, []);
 }
 
+const hasQueuedRows = async (address: string) =>
+  /^vedette_agent_queued_rows [5-9]/m.test(await (await request(`http://${address}/metrics`)).text());
+
 /** An agent samples its host, an exporter, a service and a container, and reaches no broker. */
 async function writeQueue(): Promise<void> {
   const base = await freePortBase(3);
@@ -242,12 +237,27 @@ async function writeQueue(): Promise<void> {
     // The names of this machine's programs must get into no fixture.
     ...['--programs', 'off'],
   );
-  await agent.until('it has queued rows', async () =>
-    /^vedette_agent_queued_rows [5-9]/m.test(await (await request(`http://${address(3)}/metrics`)).text()),
-  );
+  await agent.until('it has queued rows', () => hasQueuedRows(address(3)));
   await agent.until('it knows the container', () => existsSync(join(work, 'agent/containers-docker')));
   await agent.stop();
   service.close();
+}
+
+/** An agent runs a check, and goes on when its broker has died. */
+async function writeResults(): Promise<void> {
+  const program = at(checkout, NOW - 20 * MINUTE, { FIXTURE_PROC: '1' });
+  const broker = await stage.startBroker(program, join(work, 'lost'), ...FOUNDING);
+  await json(`${broker.api}/checks/queued`, 'PUT', { url: stage.CHECK, every: '1s' });
+  const http = `127.0.0.1:${(await freePortBase(1)) + 1}`;
+  const flags = ['--data', join(work, 'checker'), '--brokers', broker.grpc, '--http', http];
+  const agent = start(program, 'agent', ...stage.CHECKER, ...flags);
+  await agent.until(
+    'it runs the check',
+    async () => (await json<stage.Item>(`${broker.api}/checks/queued`))['state'] === 'up',
+  );
+  await broker.stop('SIGKILL');
+  await agent.until('it has queued rows', () => hasQueuedRows(http));
+  await agent.stop();
 }
 
 const SCENARIO = `name: the leader crashes
@@ -262,8 +272,10 @@ expect:
 await writePast();
 const token = await writeLastHour();
 await writeLastMinutes();
+pack('bucket');
 await writeUpgraded();
 await writeQueue();
+await writeResults();
 const [scenario, recordingFile] = [join(folder, 'scenario.yaml'), join(folder, 'scenario.recording')];
 writeFileSync(scenario, SCENARIO);
 const verdict: unknown = JSON.parse(
@@ -279,6 +291,7 @@ const broker = await stage.startBroker(program, copy);
 const documents = await stage.documentsOf(broker, token);
 const team = await teamDocumentsOf(broker);
 const onCall = await onCallDocumentsOf(broker);
+const causes = await causeDocumentsOf(broker);
 await stage.awaitImport(broker);
 await assertSamples(broker);
 const RAW = `start=${NOW - DAY}&end=${NOW - 1}`;
@@ -335,6 +348,8 @@ const agent = {
 };
 const containers = await containerProblems(program, restored, stage.unpack(join(folder, 'agent.tar.gz')));
 assert.notEqual(agent.counters, '[]');
+const results = await stage.sendResults(program, restored, stage.unpack(pack('checker')));
+assert.match(Object.keys(results).join(), /queued/);
 await restored.stop();
 
 const recording = stage.digestOf(await stage.openRecording(program, recordingFile));
@@ -353,6 +368,8 @@ const contents: stage.Contents = {
   agent,
   onCall,
   containers,
+  causes,
+  results,
   recording,
   verdict: verdictFields,
 };

@@ -75,3 +75,23 @@ export function report(
     client.close();
   });
 }
+
+/** Stays connected as the agent of a host with these services, and says yes when it is asked to forget one. */
+export function connectAgent(address: string, hostId: string, services: readonly object[]) {
+  const { client, path, requestSerialize, responseDeserialize } = open(address, 'ReportMetrics');
+  const stream = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
+  // The end of the stream is an error, too.
+  stream.on('error', () => {});
+  stream.on('data', ({ forget }: { forget?: { number: number } }) => {
+    if (forget) stream.write({ forget: { number: forget.number } });
+  });
+  const frame = { hostId, timestampsMs: [Date.now()], columns: [{ metric: 'jobs', values: [1] }] };
+  stream.write({ hello: { agentId: 'compatibility', hostId, forgets: true } });
+  stream.write({ batch: { sequence: 1, frames: [frame] } });
+  const heartbeats = setInterval(() => stream.write({ heartbeat: { services: { services } } }), 200);
+  return function disconnect(): void {
+    clearInterval(heartbeats);
+    stream.cancel();
+    client.close();
+  };
+}

@@ -32,6 +32,7 @@ const alertmanagerFile = (name: string) => ({
     routes: [
       { matchers: [`team="${name}"`], receiver: 'hook', group_wait: '1m', continue: true },
       { match_re: { team: 'a|b' }, receiver: 'chat', repeat_interval: '1h', mute_time_intervals: ['nights'] },
+      { matchers: ['team="none"'], receiver: 'pager' },
     ],
   },
   time_intervals: [{ name: 'nights', time_intervals: [{ times: [{ start_time: '00:00', end_time: '06:00' }] }] }],
@@ -40,6 +41,7 @@ const alertmanagerFile = (name: string) => ({
     { name: 'nobody' },
     { name: 'hook', webhook_configs: [{ url: RECEIVER, send_resolved: false, max_alerts: 5 }] },
     { name: 'chat', slack_configs: [{ api_url: RECEIVER, channel: '#ops', title: '{{ template "own" . }}' }] },
+    { name: 'pager', pagerduty_configs: [{ routing_key: 'a-key', url: RECEIVER, details: { own: { team: name } } }] },
   ],
 });
 

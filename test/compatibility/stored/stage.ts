@@ -61,6 +61,20 @@ export const at = (checkout: string, timeMs: number, env: Record<string, string>
   },
 });
 
+export function pack(directory: string, archive: string): string {
+  // A lock names a process of this machine.
+  const anonymous = [
+    '--exclude=lock',
+    '--owner=0',
+    '--group=0',
+    '--numeric-owner',
+    '--sort=name',
+    `--mtime=@${NOW / 1000}`,
+  ];
+  execFileSync('tar', ['--sparse', ...anonymous, '-czf', archive, '-C', directory, '.']);
+  return archive;
+}
+
 export function unpack(archive: string): string {
   const directory = tempDirectory('fixture');
   execFileSync('tar', ['-xzf', archive, '-C', directory]);
@@ -78,9 +92,9 @@ export async function startBroker(program: Program, data: string, ...flags: stri
   return listen(program, await freePortBase(2), '--data', data, ...advertised, ...flags);
 }
 
-export async function restoreBroker(program: Program, backup: string): Promise<Broker> {
+export async function restoreBroker(program: Program, backup: string, ...flags: string[]): Promise<Broker> {
   const [base, data] = [await freePortBase(2), tempDirectory('restored')];
-  await run(program, 'restore', backup, '--data', data, '--grpc', `127.0.0.1:${base + 1}`);
+  await run(program, 'restore', backup, '--data', data, '--grpc', `127.0.0.1:${base + 1}`, ...flags);
   return listen(program, base, '--data', data);
 }
 
@@ -231,6 +245,10 @@ export interface Contents {
   readonly onCall?: Item;
   /** The problems of containers that the agent remembers. */
   readonly containers?: string[];
+  /** Releases before 0.5.0 lack this and the next, and the backup in a bucket. */
+  readonly causes?: Item;
+  /** The results of checks that an agent has queued. */
+  readonly results?: Points;
   readonly recording: Item;
   /** The fields of `vedette scenario run --json`. */
   readonly verdict: string[];
@@ -261,6 +279,19 @@ export async function sendScrapes(program: Program, { grpc, origin }: Broker, da
   // Scrapes are sent in order, so a new one comes after the whole queue.
   const hasNewScrape = async () => Object.keys(await hourUntil(NOW + HOUR)).length > 0;
   await agent.until('it sends a new scrape', hasNewScrape).finally(() => agent.stop());
+  return hourUntil(NOW - 1);
+}
+
+export const CHECKER = ['--host-id', 'prober', '--label', 'runs=checks', '--run-checks', '--programs', 'off'];
+
+/** Starts an agent on a queue of the results of checks, and returns the samples that reach the broker. */
+export async function sendResults(program: Program, { grpc, origin }: Broker, data: string): Promise<Points> {
+  const agent = start(program, 'agent', ...CHECKER, '--data', data, '--brokers', grpc);
+  const hourUntil = (timeMs: number) =>
+    pointsOf(origin, `query?query=check_up{instance="prober"}[1h]&time=${timeMs / 1000}`, NOW);
+  // Results are sent in order, so a new one comes after the whole queue.
+  const hasNewResult = async () => Object.keys(await hourUntil(NOW + HOUR)).length > 0;
+  await agent.until('it sends a new result', hasNewResult).finally(() => agent.stop());
   return hourUntil(NOW - 1);
 }
 

@@ -5,6 +5,7 @@
 //   FIXTURE_HTTP        the port on the loopback that stands for the HTTP address of broker.invalid, which commands ask
 //   FIXTURE_PROC        hides mounts, devices, sensors, containers and listeners from an agent, so that their names get into no fixture.
 //                       The id of the boot comes from the file `boot-id`
+//   FIXTURE_READS       a directory. The program prints the name of each file that it reads there, and counts no logs
 import dns from 'node:dns/promises';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
@@ -45,6 +46,16 @@ if (process.env.FIXTURE_PROC !== undefined) {
     const real = owner[name];
     owner[name] = (path, ...rest) => real(isHidden(path) ? '/proc/hidden' : standIn(path), ...rest);
   }
+}
+
+const { FIXTURE_READS } = process.env;
+if (FIXTURE_READS !== undefined) {
+  if (process.argv.includes('count-logs')) process.exit();
+  const real = fs.readFileSync;
+  fs.readFileSync = (path, ...rest) => {
+    if (String(path).startsWith(FIXTURE_READS)) console.error(`reads ${path.slice(FIXTURE_READS.length)}`);
+    return real(path, ...rest);
+  };
 }
 
 // With its low priority, the process that reads Parquet files would miss its timeouts while other tests keep all cores busy.

@@ -56,18 +56,18 @@ export async function surveyClient(checkout: string, dashboard: string, names: N
 type Client = ReturnType<Entry['connect']>;
 type Calls = Record<string, () => Promise<unknown>>;
 const SELECTION = { metric: METRIC, fn: 'max', hosts: ['web-*'], labels: { region: 'eu' } };
+const PROMQL = 'system_memory_utilization_ratio';
 const RANKING = { k: 3, order: 'asc', other: true } as const;
 
 function queriesOf({ ApiError, isTransient }: Entry, client: Client): Calls {
   const range = { start: '-5m', end: new Date(), signal: AbortSignal.timeout(60_000) };
-  const promql = 'system_memory_utilization_ratio';
   return {
     'hosts()': () => client.hosts(),
     'rows()': () => client.rows(HOST, { metrics: [METRIC], ...range, step: '10s', fn: 'max' }),
     'aggregate()': () => client.aggregate({ ...SELECTION, ...range, by: 'region', step: 10_000 }),
     'topK()': () => client.topK({ ...SELECTION, ...RANKING, ...range }),
-    'promql()': () => client.promql(promql, { time: Date.now() }),
-    'promqlRange()': () => client.promqlRange(promql, { ...range, step: '1s' }),
+    'promql()': () => client.promql(PROMQL, { time: Date.now() }),
+    'promqlRange()': () => client.promqlRange(PROMQL, { ...range, step: '1s' }),
     'request()': () => client.request('GET /api/v1/hosts/{id}', { params: { id: HOST } }),
     ApiError: () =>
       client.request('GET /api/v1/topk', { query: { metric: METRIC, k: -1 } }).catch((error: unknown) => {
@@ -89,6 +89,14 @@ function subscriptionsOf({ samplesOf }: Entry, client: Client): Calls {
     },
     'watchTopK()': () => first(client.watchTopK({ ...repeated, ...RANKING })),
     'watchAggregate()': () => first(client.watchAggregate({ ...repeated, by: ['region'], stepMs: 10_000 })),
+    async 'subscribe() #labels'() {
+      const options = { metrics: [METRIC], labels: { region: 'eu' }, backfillMs: 60_000, warnings: false };
+      return first(client.subscribe(options), ({ rows }) => rows.length > 0);
+    },
+    'watchPromql()': () => first(client.watchPromql(PROMQL, { everyMs: 1000, onProblem() {} })),
+    'watchPromql() #range': () =>
+      first(client.watchPromql(PROMQL, { windowMs: 60_000, stepMs: 1000, alignMs: 1000, largest: 1 })),
+    'watchAlerts()': () => first(client.watchAlerts({ everyMs: 1000, repeats: true })),
     async status() {
       const subscription = client.subscribe().subscribe();
       return first(client.status, ({ state }) => state === 'live').finally(() => subscription.unsubscribe());

@@ -25,7 +25,7 @@ export async function surveyCommands(program: Program, names: Names): Promise<vo
   const all = [
     ...commands,
     ...['agent', 'broker', 'dashboard', 'server', 'backup'].map((word) => `install ${word}`),
-    ...['check', 'import', 'serve', 'compare'].map((word) => `prometheus ${word}`),
+    ...['check', 'import', 'serve', 'compare', 'mend'].map((word) => `prometheus ${word}`),
   ];
   const helps = await runAll(
     program,

@@ -22,7 +22,12 @@ export async function withPrometheus(
     (await json<{ data: { result: [] } }>(`${url}/api/v1/query?query=up`)).data.result.length > 0;
   try {
     await until('Prometheus has scraped', () => hasScraped().catch(() => false), 60_000);
-    await use({ 'prometheus check': [config], 'prometheus compare': [url], 'prometheus import': [url] });
+    await use({
+      'prometheus check': [config],
+      'prometheus compare': [url],
+      'prometheus import': [url],
+      'prometheus mend': [],
+    });
   } finally {
     server.kill('SIGKILL');
   }

@@ -2,12 +2,14 @@
 
 /** Pairs of subjects and fields. */
 const BY_CHANCE: readonly (readonly [RegExp, RegExp])[] = [
-  [/alerts|explain|why|webhook/, /^((?:.*\.)?(?:changes|explanation))[.:[]/],
+  [/alerts|explain|why|webhook/i, /^((?:.*\.)?(?:changes|explanation|cause))[.:[]/],
   [/availability/, /^(checks\[\]\.(?:up|steps))[:[]/],
   [/hosts|request\(\)/, /^((?:.*\.)?services)[:[]/],
   [/receivers|silence/, /^(matching\.alerts)[:[]/],
   [/alerts[ /]end/, /^(notified|notifiedOfEnd|deliveries)[:[]/],
-  [/alerts list/, /^(alerts\[\]\.notifiedOfEnd)[:[]/],
+  [/alerts list|websocket alerts/, /^(alerts\[\]\.notifiedOfEnd)[:[]/],
+  [/websocket alerts/, /^(past\[\]\.(?:acknowledged|unacknowledged|ruleNow))[.:]/],
+  [/batch-steps/, /^(processes\[\]\.steps)[:[]/],
   [/status\.json/, /^(checks\[\]\.(?:days\[\]\.)?up):/],
   [/webhook/, /^(.*\.acknowledged)[.:]/],
 ];

@@ -197,6 +197,7 @@ export async function surveyPages(call: Call): Promise<void> {
     'logs',
     'upkeep',
     'manual',
+    'map',
     'alerts/{id=1}',
   ])
     await call(`GET /${page}`);

@@ -22,6 +22,7 @@ import { withPrometheus } from './moving.ts';
 import { fieldsOf, Names } from './names.ts';
 import * as onCall from './on-call-routes.ts';
 import * as routes from './routes.ts';
+import * as services from './service-routes.ts';
 import * as team from './team-routes.ts';
 import { surveyWebSocket } from './websocket.ts';
 
@@ -40,6 +41,7 @@ const CHANGES = [
   onCall.surveyCheckHistory,
   onCall.surveyUpkeep,
   onCall.surveyLogs,
+  services.surveyMeaning,
 ];
 
 export async function survey(checkout: string): Promise<Names> {
@@ -94,11 +96,13 @@ export async function survey(checkout: string): Promise<Names> {
       for (const surveySome of CHANGES) await surveySome(call, server, webhook);
     const alertId = await awaitResults(up, broker);
     for (const call of Object.values(calls)) await onCall.surveyAcknowledgement(call, alertId);
+    for (const call of Object.values(calls)) await services.surveyFate(call, alertId);
 
     // This request starts the recording of messages, and the change after it causes some.
     await json(`${dashboard}/api/v1/messages`);
     await json(`${broker}/api/v1/recording-rules/total`, 'PUT', { promql: 'sum(up)' });
     for (const call of Object.values(calls)) await routes.surveyQueries(call);
+    for (const call of Object.values(calls)) await services.surveyMap(call);
     for (const url of [broker, dashboard]) await surveyOpenApi(url, names);
     await surveyClient(checkout, dashboard, names);
     await routes.surveyPages(calls.dashboard);
@@ -116,16 +120,14 @@ export async function survey(checkout: string): Promise<Names> {
     await surveyJsonOutput(client, names, { 'alerts end': [await firedId(up, broker)] });
     await surveyJsonOutput(client, names, await onCall.onCallCommands(work, broker, webhook, alertId));
     await surveyJsonOutput(client, names, await clientCommands(work, broker));
+    await surveyJsonOutput(client, names, await services.bucketCommands(work));
     endWebSocket();
+    await services.withStoppedService(up, address(1), broker, async () => {
+      for (const call of Object.values(calls)) await services.surveyServices(call);
+      await surveyJsonOutput(client, names, services.SERVICE_COMMANDS);
+    });
 
-    await calls.broker('PUT /api/v1/faults/{name=skew}', { clock: { skewMs: 1, jumpMs: 0, drift: 0 }, forMs: 60_000 });
-    await calls.broker('DELETE /api/v1/faults/{name=skew}');
-    await calls.dashboard('PUT /api/v1/faults/{id=broker-2}', { fault: 'heal' });
-    for (const [server, call] of Object.entries(calls)) await call(`DELETE /api/v1/hosts/{id=old-${server}}`);
-    for (const [at, call] of Object.values(calls).entries()) {
-      await routes.surveyTokens(call);
-      await routes.surveyMembers(call, `new-${at}`, address(3 + at), address(11 + at));
-    }
+    await surveyAdministration(calls, address);
     await surveyJsonOutput(client, names, {
       'cluster add': ['new-2', '--grpc', address(5), '--zone', 'a'],
       'cluster remove': ['new-2', '--no-wait'],
@@ -139,6 +141,21 @@ export async function survey(checkout: string): Promise<Names> {
   }
   await surveyJsonOutput(program, names, { 'cluster recover': ['--data', join(work, 'backup'), '--id', 'broker-1'] });
   return names;
+}
+
+/** These calls add faults, tokens and members, so they come last. */
+async function surveyAdministration(
+  calls: Record<'broker' | 'dashboard', routes.Call>,
+  address: (offset: number) => string,
+): Promise<void> {
+  await calls.broker('PUT /api/v1/faults/{name=skew}', { clock: { skewMs: 1, jumpMs: 0, drift: 0 }, forMs: 60_000 });
+  await calls.broker('DELETE /api/v1/faults/{name=skew}');
+  await calls.dashboard('PUT /api/v1/faults/{id=broker-2}', { fault: 'heal' });
+  for (const [server, call] of Object.entries(calls)) await call(`DELETE /api/v1/hosts/{id=old-${server}}`);
+  for (const [at, call] of Object.values(calls).entries()) {
+    await routes.surveyTokens(call);
+    await routes.surveyMembers(call, `new-${at}`, address(3 + at), address(11 + at));
+  }
 }
 
 /** Waits until alerts have fired and ended, a check has run, and programs are measured. Returns the id of an alert that fires. */
@@ -172,6 +189,7 @@ async function documentCommands(broker: string, alertId: string): Promise<Comman
   const annotation = await json<{ id: string }>(`${broker}/api/v1/annotations`, 'POST', { text: 'deployed' });
   return {
     'alerts acknowledge': [alertId],
+    'alerts explain': [alertId],
     'checks add': ['job', '--heartbeat', '1h'],
     'checks list': [],
     'checks delete': ['job'],

@@ -5,6 +5,7 @@ import { fieldsOf, type Names } from './names.ts';
 import { HOST, METRIC } from './routes.ts';
 
 const QUERY = { op: 'subscribe', metric: METRIC, fn: 'max', hosts: ['web-*'], windowMs: 60_000, everyMs: 1000 };
+const PROMQL = 'system_memory_utilization_ratio';
 const ROWS = { op: 'subscribe', hosts: [HOST], metrics: [METRIC], cursor: null, backfillMs: 60_000, events: true };
 
 /** The messages are noted until the function that it returns is called. */
@@ -29,6 +30,20 @@ export async function surveyWebSocket(url: string, names: Names): Promise<() => 
   send({ op: 'unsubscribe', id: 'latest' });
   send({ ...QUERY, id: 'top', kind: 'topk', k: 3, order: 'asc', other: true });
   send({ ...QUERY, id: 'sum', kind: 'aggregate', by: 'region', stepMs: 10_000 });
+  send({ ...ROWS, id: 'labelled', kind: 'labelled', labels: { region: 'eu' } });
+  send({ ...ROWS, id: 'unknown', metrics: ['unknown'], warnings: true });
+  send({ op: 'subscribe', id: 'query', kind: 'promql', query: PROMQL, everyMs: 1000 });
+  send({
+    op: 'subscribe',
+    id: 'range',
+    kind: 'promql',
+    query: PROMQL,
+    windowMs: 60_000,
+    stepMs: 1000,
+    alignMs: 1000,
+    largest: 1,
+  });
+  send({ op: 'subscribe', id: 'alerts', kind: 'alerts', everyMs: 1000 });
   send({ ...ROWS, id: 'wrong', delivery: 'never' });
   send({ op: 'ping' });
   return () => {
