@@ -3,16 +3,19 @@
 // opened with the clock set to the day of the data, and compared with `contents.json`. Rows and series are in the log,
 // in snapshots and in files, with their marks. Some series are imported, and the loss of some files is accepted. Each
 // kind of document is in the log and in a snapshot. Since 0.4.0, the files are blocks of both levels, with no copy in
-// Parquet or in the log, and `upgraded.tar.gz` is the directory of the release before, with converted blocks.
+// Parquet or in the log, and `upgraded.tar.gz` is the directory of the release before, with converted blocks. Since 0.5.0,
+// `bucket.tar.gz` has the objects of a backup in a bucket, and `checker.tar.gz` an agent's unsent results of checks.
 // level: slow
 // watchdog: 400s
 import { strict as assert } from 'node:assert';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
-import { HERE, RELEASES, run, THIS_CHECKOUT } from './program.ts';
+import { HERE, type Program, RELEASES, run, THIS_CHECKOUT } from './program.ts';
 import { report } from './report.ts';
 import { assertRollups, assertSamples } from './stored/blocks.ts';
+import { BUCKET, serveBucket } from './stored/bucket.ts';
+import { causeDocumentsOf } from './stored/causes.ts';
 import { containerProblems } from './stored/containers.ts';
 import { onCallDocumentsOf } from './stored/on-call.ts';
 import { framesFrom } from './stored/rows.ts';
@@ -35,11 +38,21 @@ function limitedTo(expected: unknown, actual: unknown): unknown {
 const assertHas = (actual: unknown, expected: unknown) => assert.deepEqual(limitedTo(expected, actual), expected);
 const hostsIn = (documents: stage.Contents['documents']) => Object.keys(documents['hosts'] as object).sort();
 
+/** By the text of the scenario file, because releases have the same one. */
+const verdicts = new Map<string, string>();
+
+async function verdictOf(scenario: string): Promise<string> {
+  const text = readFileSync(scenario, 'utf8');
+  const verdict = verdicts.get(text) ?? (await run({ checkout: THIS_CHECKOUT }, 'scenario', 'run', scenario, '--json'));
+  verdicts.set(text, verdict);
+  return verdict;
+}
+
 for (const [index, release] of RELEASES.entries()) {
   const file = (name: string) => join(HERE, release, name);
   const contents = JSON.parse(readFileSync(file('contents.json'), 'utf8')) as stage.Contents;
 
-  /** Scrapes that have their own queue may arrive after the rows, so they have their own test. */
+  /** Scrapes that have their own queue may arrive after the rows, so they are compared apart. */
   const rowsIn = (samples: object) =>
     Object.entries(samples)
       .filter(([name]) => contents.scraped === undefined || !name.includes('["job",'))
@@ -56,6 +69,7 @@ for (const [index, release] of RELEASES.entries()) {
       assertHas(await onCallDocumentsOf(broker), contents.onCall);
       await assertSamples(broker);
     }
+    if (contents.causes !== undefined) assertHas(await causeDocumentsOf(broker), contents.causes);
     assert.match(await (await fetch(new URL('/metrics', broker.api))).text(), /^vedette_history_complete 1$/m);
     assert.deepEqual(hostsIn(documents), hostsIn(contents.documents));
     assert.equal(await stage.pathOfReceiver(broker), new URL(stage.RECEIVER).pathname);
@@ -107,50 +121,39 @@ for (const [index, release] of RELEASES.entries()) {
       await assertWhole(broker).finally(() => broker.stop());
     });
 
-  test(`a backup of ${release} is restored, and an agent sends the queue of ${release} to it`, async () => {
+  /** The agents share one broker, because its start takes longer than their work. Each gets a fresh copy of the directory. */
+  async function assertAgentsGoOn(program: Program, broker: stage.Broker): Promise<void> {
+    const { queued, scraped, checked, agent, containers, results } = contents;
+    const directory = () => stage.unpack(file('agent.tar.gz'));
+    const rows = await stage.sendQueue(program, broker, directory(), queued.query);
+    assert.deepEqual(rowsIn(rows), rowsIn(queued.samples));
+    if (scraped !== undefined) assert.deepEqual(await stage.sendScrapes(program, broker, directory()), scraped);
+    if (checked !== undefined) assert.deepEqual(await stage.requestsOfChecks(program, broker, checked.length), checked);
+    if (agent !== undefined) {
+      assert.equal(stage.countersIn(directory()), agent.counters);
+      assert.deepEqual(await stage.rememberedServices(program, broker, directory()), agent.services);
+    }
+    if (containers !== undefined) assert.deepEqual(await containerProblems(program, broker, directory()), containers);
+    if (results !== undefined)
+      assert.deepEqual(await stage.sendResults(program, broker, stage.unpack(file('checker.tar.gz'))), results);
+  }
+
+  test(`a backup of ${release} is restored, and agents send it what ${release} has queued and remembered`, async () => {
     const program = stage.at(THIS_CHECKOUT, NOW);
     const broker = await stage.restoreBroker(program, stage.unpack(file('backup.tar.gz')));
     try {
       await assertWhole(broker);
-      const { query, samples } = contents.queued;
-      const sent = await stage.sendQueue(program, broker, stage.unpack(file('agent.tar.gz')), query);
-      assert.deepEqual(rowsIn(sent), rowsIn(samples));
+      await assertAgentsGoOn(program, broker);
     } finally {
       await broker.stop();
     }
   });
 
-  const { scraped, checked, agent, containers } = contents;
-  if (scraped !== undefined && checked !== undefined)
-    test(`an agent sends the scrapes that ${release} has queued, and another runs its checks with their secrets`, async () => {
-      const program = stage.at(THIS_CHECKOUT, NOW);
-      const broker = await stage.startBroker(program, stage.unpack(file('broker.tar.gz')));
-      try {
-        assert.deepEqual(await stage.sendScrapes(program, broker, stage.unpack(file('agent.tar.gz'))), scraped);
-        assert.deepEqual(await stage.requestsOfChecks(program, broker, checked.length), checked);
-      } finally {
-        await broker.stop();
-      }
-    });
-
-  if (agent !== undefined)
-    test(`an agent continues the counters of ${release}, and misses the service that it has read`, async () => {
-      const program = stage.at(THIS_CHECKOUT, NOW);
-      const data = stage.unpack(file('agent.tar.gz'));
-      assert.equal(stage.countersIn(data), agent.counters);
-      const broker = await stage.startBroker(program, stage.unpack(file('broker.tar.gz')));
-      assert.deepEqual(
-        await stage.rememberedServices(program, broker, data).finally(() => broker.stop()),
-        agent.services,
-      );
-    });
-
-  if (containers !== undefined)
-    test(`an agent still reports the container that ${release} has seen fail`, async () => {
-      const program = stage.at(THIS_CHECKOUT, NOW);
-      const broker = await stage.startBroker(program, stage.unpack(file('broker.tar.gz')));
-      const problems = containerProblems(program, broker, stage.unpack(file('agent.tar.gz')));
-      assert.deepEqual(await problems.finally(() => broker.stop()), containers);
+  if (index >= RELEASES.indexOf('0.5.0'))
+    test(`a backup of ${release} is restored from a bucket`, async () => {
+      const flags = await serveBucket(stage.unpack(file('bucket.tar.gz')));
+      const broker = await stage.restoreBroker(stage.at(THIS_CHECKOUT, NOW), BUCKET, ...flags);
+      await assertWhole(broker).finally(() => broker.stop());
     });
 
   test(`a recording of ${release} opens`, async () => {
@@ -161,7 +164,7 @@ for (const [index, release] of RELEASES.entries()) {
   test(`a scenario file of ${release} runs, and its verdict has the same fields`, async () => {
     const [promised, found] = [new Names(), new Names()];
     promised.add('the verdict', contents.verdict);
-    const verdict = await run({ checkout: THIS_CHECKOUT }, 'scenario', 'run', file('scenario.yaml'), '--json');
+    const verdict = await verdictOf(file('scenario.yaml'));
     found.add('the verdict', fieldsOf(JSON.parse(verdict)));
     assert.deepEqual(promised.missingIn(found), []);
   });

@@ -122,8 +122,9 @@ test('the whole copies of all releases keep their values and their meaning, also
 });
 
 test('a new built-in rule waits for a format that no release has', () => {
-  const released = [...builtInRules.values()].filter(({ since }) => since === null || since === 'release-0.4');
-  assert.is(released.length, 131);
+  const formats = [null, 'release-0.4', 'release-0.5'];
+  const released = [...builtInRules.values()].filter(({ since }) => formats.includes(since));
+  assert.is(released.length, 219);
 });
 
 test('a rule from a PrometheusRule hides nothing', () => {
