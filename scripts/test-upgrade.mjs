@@ -1,7 +1,7 @@
 // `npm run test:upgrade`: upgrades a cluster under load from each of the last two releases to this version, and prints each step. The files in
 // test/upgrade do the same in CI. The last line is `N passed, N failed`, and the exit code is 1 if any check has failed.
 //
-//   npm run test:upgrade -- 0.3.0       starts only from this release
+//   npm run test:upgrade -- 0.4.0       starts only from this release
 //   npm run test:upgrade -- COMMIT      starts from this tag or commit
 //   npm run test:upgrade -- DIRECTORY   starts from this built checkout
 import { RELEASES } from './upgrade-build.mjs';

@@ -104,16 +104,7 @@ export async function recordAnswers(cluster, brokers, old, range, check) {
     return difference && `${id} ${path}: ${difference}`;
   }
 
-  /** It is odd while a broker of the release stops. */
-  let stops = 0;
-
   return {
-    /** A query that meets a stopping broker of 0.3.0 may be empty, and not say so. Answers of that time do not count. */
-    async whileReleaseStops(stop) {
-      stops++;
-      await stop();
-      stops++;
-    },
     /** Every broker must give each answer whole. @param programs those that run `vedette sql`, by broker. */
     async checkAll(when, programs) {
       const differences = [];
@@ -132,18 +123,14 @@ export async function recordAnswers(cluster, brokers, old, range, check) {
     },
     /** Asks the brokers in turn, until `stop`. An answer may fail or say that it is incomplete, but it must not differ. */
     keepAsking() {
-      const counts = { equal: 0, converting: 0, incomplete: 0 };
+      const counts = { equal: 0, incomplete: 0 };
       const differences = new Set();
       let isStopped = false;
       async function askOnce(id, path) {
-        const { convertingHistory } = await cluster.statusAt(id);
-        const before = stops;
         const difference = await compare(id, path);
-        if (before !== stops || stops % 2 === 1) return;
         if (difference === 'incomplete') counts.incomplete++;
         else if (difference === '') counts.equal++;
         else differences.add(difference);
-        if (convertingHistory !== undefined) counts.converting++;
       }
       const asking = (async () => {
         for (let turn = 0; !isStopped; turn++) {
@@ -159,10 +146,10 @@ export async function recordAnswers(cluster, brokers, old, range, check) {
         stop,
         async check() {
           await stop();
-          const { equal, converting, incomplete } = counts;
+          const { equal, incomplete } = counts;
           check(
-            `during the upgrade, ${equal} answers were equal, ${incomplete} said that they were incomplete, and ${differences.size} differed; ${converting} came during a conversion`,
-            differences.size === 0 && equal > 0 && (converting > 0 || !cluster.convertsHistory),
+            `during the upgrade, ${equal} answers were equal, ${incomplete} said that they were incomplete, and ${differences.size} differed`,
+            differences.size === 0 && equal > 0,
             [...differences].join('\n'),
           );
         },

@@ -20,6 +20,7 @@ const remove = (path) => rmSync(path, { recursive: true, force: true, maxRetries
 
 /** The newest comes first. Only a whole hash can be fetched. */
 export const RELEASES = new Map([
+  ['0.5.0', 'c04ef971ed78580bc2e96d9aaaa611bbe5479e9e'],
   ['0.4.0', 'd9778d22bbab4c0c27f4dd5cf0344a8cfe5b75cd'],
   ['0.3.0', '2328feaea5df2eb4e07794488e3723093b2e7282'],
   ['0.2.0', '1c277794b065d71e7eff833c630a32a6b5a0ca1e'],
@@ -66,7 +67,9 @@ async function build(commit) {
   await run('tar', ['-xf', archive], draft);
   remove(archive);
   await sharePackages(draft);
-  await run(process.execPath, ['scripts/setup.mjs', 'generate', 'native', 'program'], draft);
+  // Releases before 0.5.0 refuse this step.
+  const services = existsSync(join(draft, 'scripts/services')) ? ['services'] : [];
+  await run(process.execPath, ['scripts/setup.mjs', 'generate', ...services, 'native', 'program'], draft);
   renameSync(draft, join(CACHE, commit));
 }
 

@@ -29,9 +29,6 @@ const formatsOf = async (program) => (await import(join(program, 'dist/src/core/
 async function createCluster(work, old) {
   const readByOld = await formatsOf(old);
   const newFormats = (await formatsOf(THIS_VERSION)).filter((name) => !readByOld.includes(name));
-  const convertsHistory = newFormats.includes('blocks');
-  // Each shard has files of its own, so more shards would take longer to convert.
-  const shards = convertsHistory ? 4 : 16;
   // This module exists only after the set-up, so it cannot be imported above.
   const { freePortBase } = await import(join(THIS_VERSION, 'dist/scenarios/engine/live/ports.js'));
   const base = await freePortBase(7);
@@ -47,10 +44,9 @@ async function createCluster(work, old) {
     httpOf,
     dashboard,
     newFormats,
-    convertsHistory,
     beganMs: Date.now(),
     startBroker(id, program, ...flags) {
-      const addresses = ['--grpc', grpcOf(id), '--http', httpOf(id), '--peers', peers, '--shards', String(shards)];
+      const addresses = ['--grpc', grpcOf(id), '--http', httpOf(id), '--peers', peers, '--shards', '16'];
       return start(id, program, 'broker', '--id', id, '--data', join(work, id), ...addresses, ...flags);
     },
     startFleet: (program) => startClient(program, 'fleet', '--hosts', String(HOSTS)),
@@ -98,11 +94,8 @@ async function upgradeBrokers(cluster, old, answers, check) {
   const { newFormats } = cluster;
   const { enabled: before } = await cluster.formatsAt('b1');
   const stored = [];
-  const programs = new Map(BROKERS.map((id) => [id, old]));
   async function restart(id, program, ...flags) {
-    const isBefore04 = programs.get(id) === old && newFormats.includes('release-0.4');
-    await (isBefore04 ? answers.whileReleaseStops(() => stop(id)) : stop(id));
-    programs.set(id, program);
+    await stop(id);
     cluster.startBroker(id, program, ...flags);
     await cluster.ready(id);
     console.log(`  ${id} runs ${[program === old ? 'the release' : 'this version', ...flags].join(' with ')}`);
@@ -192,14 +185,8 @@ async function checkWhole(cluster, written, stored, check) {
 }
 
 async function checkHistory(cluster, answers, check) {
-  const isDone = async () => (await cluster.statusAt('b1')).convertingHistory === undefined;
-  const isConverted = await becomes(isDone);
   const status = await cluster.statusAt('b1');
-  check(
-    'no file waits for its conversion, and none is missing',
-    isConverted && !status.missingHistory,
-    JSON.stringify(status),
-  );
+  check('no history file is missing', !status.missingHistory, JSON.stringify(status));
   await answers.checkAll('at the end', Object.fromEntries(BROKERS.map((id) => [id, THIS_VERSION])));
 }
 
