@@ -17,7 +17,7 @@ export interface HostJob {
   readonly isDown: boolean;
   /** The reason why the scrape fails; '' if it is not known. */
   readonly error: string;
-  /** The time between its samples, if it reports rarely. Needs the format `release-0.4`. */
+  /** The time between its samples, if it reports rarely. */
   readonly intervalMs?: Millis | undefined;
 }
 

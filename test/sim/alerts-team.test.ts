@@ -31,7 +31,7 @@ interface Body {
   readonly event_action?: string;
 }
 
-async function alone(receivers: Readonly<Record<string, object>>, { shards = 1, holdsFormats = false } = {}) {
+async function alone(receivers: Readonly<Record<string, object>>, { shards = 1 } = {}) {
   const messages: Message[] = [];
   const urls: string[] = [];
   /** The events that PagerDuty got. */
@@ -45,7 +45,7 @@ async function alone(receivers: Readonly<Record<string, object>>, { shards = 1, 
     messages.push({ id, to: new URL(url).hostname, at: cluster.clock.monotonic(), alerts: texts });
   };
   const cluster = createWorld({ brokers: 1, shards, replicas: 1, seed: 1, sendMessage });
-  cluster.start(BROKER, { holdsFormats });
+  cluster.start(BROKER);
   await cluster.until('the broker is ready', allReady(cluster));
   const alerts = () => cluster.broker(BROKER).alerts;
   const done = <T>(call: Promise<T>) => answerOf(cluster, 'it is done', call);
@@ -197,12 +197,6 @@ test('one request acknowledges several alerts, and skips those that are gone', a
     rules.map((rule) => active(rule)?.acknowledged?.by),
     ['Anna', 'Anna', undefined],
   );
-});
-
-test('a note and an undo are refused while their format is off', async () => {
-  const { alerts, done } = await alone({}, { holdsFormats: true });
-  await rejects(done(alerts().acknowledge('any', 'Anna', 'note')), /the format "release-0.4" is off/);
-  await rejects(done(alerts().unacknowledge('any', 'Anna')), /the format "release-0.4" is off/);
 });
 
 test('the time for an escalation begins when a silence is over', async () => {

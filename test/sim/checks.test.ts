@@ -15,7 +15,6 @@ import type { BrokerPool } from '../../src/actors/dashboard/broker-pool.ts';
 import { clusterRoutes } from '../../src/actors/dashboard/cluster-routes.ts';
 import { openQueue } from '../../src/actors/stores/queue.ts';
 import type { ProbeInput } from '../../src/core/checks/probe.ts';
-import { FEATURES } from '../../src/core/control/features.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
 import type { AgentId, BrokerId, HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
@@ -648,7 +647,7 @@ test('a job lists its last runs, with a duration only if the start is clear', as
   assert.deepEqual((await history()).runs, []);
 });
 
-test('a title can be changed alone, and needs its format', async () => {
+test('a title can be changed alone', async () => {
   const { put } = await started();
   await put('shop', { ...SHOP, title: ' Web shop ' });
   assert.equal((await put('shop', { paused: true })).title, 'Web shop');
@@ -657,9 +656,6 @@ test('a title can be changed alone, and needs its format', async () => {
   assert.equal((await put('shop', { title: '' })).title, undefined);
   await assert.rejects(put('shop', { title: 'a\nb' }), /title is "a\\nb"; it must be one line/);
   await assert.rejects(put('shop', { title: 'a'.repeat(101) }), /title has 101 characters; at most 100/);
-
-  const older = await started(1, { readsFormats: FEATURES.slice(0, FEATURES.indexOf('release-0.4')) });
-  await assert.rejects(older.put('shop', { ...SHOP, title: 'Web shop' }), /title needs the new formats/);
 });
 
 test('only the agents get the secrets of a check, and a change need not repeat them', async () => {
@@ -724,14 +720,6 @@ test('the defaults of a request are not stored', async () => {
   const { put } = await started(1);
   const { method, body, expect } = await put('shop', { ...SHOP, method: 'GET', body: '', expect: { absent: '' } });
   assert.deepEqual([method, body, expect], [undefined, undefined, {}]);
-});
-
-test('retries, the name for the greeting of SMTP, and more kinds of mail wait for their format', async () => {
-  const { put } = await started(1, { readsFormats: FEATURES.slice(0, FEATURES.indexOf('release-0.4')) });
-  assert.equal((await put('mail', { url: 'smtp://mail.test', retries: 1 })).retries, 1);
-  for (const url of ['smtp://mail.test?hello=mon.example.com', 'smtps://mail.test', 'POP3://mail.test'])
-    await assert.rejects(put('mail', { url }), /"release-0.4" is off/);
-  await assert.rejects(put('shop', { ...SHOP, retries: 0 }), /retries needs the new formats/);
 });
 
 test('a wrong check is refused with its field', async () => {

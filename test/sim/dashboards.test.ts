@@ -12,7 +12,6 @@ import { createLocalPool } from '../../src/actors/api/query-client.ts';
 import type { Answer, CallArguments, Json } from '../../src/actors/api/table/json.ts';
 import { type RouteKey, splitKey } from '../../src/actors/api/table/routes.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
-import { FEATURES } from '../../src/core/control/features.ts';
 import { limits } from '../../src/core/limits.ts';
 import { allReady, answerOf, startAgent, started } from '../support/scenes.ts';
 
@@ -216,42 +215,6 @@ test('a dashboard is stored without its defaults, and a large one survives a sna
   assert.equal((await call('GET /api/v1/dashboards')).dashboards[0], {
     ...{ name: 'new', version: saved.version, title: 'A / B', description: '', hosts: [], panelCount: 31 },
   });
-});
-
-test('while 0.3.0 is among the brokers, new panels are refused, and those from Grafana are stored as it reads them', async () => {
-  const cluster = createWorld({ brokers: 3, shards: 1, replicas: 3, seed: 1 });
-  const readsFormats = FEATURES.slice(0, FEATURES.indexOf('release-0.4'));
-  for (const id of cluster.ids) cluster.start(id, id === THIRD ? { readsFormats } : {});
-  await cluster.until('the brokers are ready', allReady(cluster));
-  const { state } = cluster.broker(FIRST).documents;
-  await cluster.until('the formats of 0.3.0 are on', () => state.features.has('grafana-dashboards'));
-  const { save, read } = clientOf(cluster);
-  const panels = [{ legend: ['max'] }, { shift: '1d' }, { kind: 'states' }].map((own) => ({ ...UP, ...own }));
-  for (const panel of panels)
-    await rejects(save('own', { panels: [panel] }), /a panel with the .*"release-0.4" is off/);
-  const imported = { panels: panels.map((panel) => ({ ...panel, likeGrafana: true })) };
-  const { warnings, ...saved } = await save('imported', imported);
-  assert.match(String(warnings), /draws less of 3 panels/);
-  assert.equal(await read('imported'), saved);
-  assert.not.match(state.documents.get('dashboard', 'imported')?.body ?? '', /"(?:legend|shift|states)"/);
-  assert.equal(
-    saved.panels.map(({ undrawn }) => undrawn?.split(',')[0]),
-    [undefined, 'has the field shift', 'has the kind states'],
-  );
-  const variables = [{ name: 'a', kind: 'query', query: 'up', sort: 'natural-desc' }];
-  const steps = [{ ...UP, stepMin: '1m' }, { ...UP, pointsMax: 100 }, { queries: [{ promql: 'up', stepFactor: 2 }] }];
-  for (const body of [{ variables }, ...steps.map((panel) => ({ panels: [panel] }))])
-    await rejects(save('own', body), /"release-0.4" is off/);
-  await save('steps', { variables, panels: steps.map((panel) => ({ ...panel, likeGrafana: true })) });
-  assert.not.match(state.documents.get('dashboard', 'steps')?.body ?? '', /natural|pointsMax|stepFactor/);
-  const [first] = (await read('steps')).panels;
-  assert.equal([first?.stepMin, first?.queries[0]?.stepMin], [undefined, '1m']);
-
-  cluster.crash(THIRD);
-  cluster.start(THIRD);
-  await cluster.until('the format is on', () => state.features.has('release-0.4'));
-  await save('imported', imported);
-  assert.is((await read('imported')).panels[1]?.shift, '1d');
 });
 
 test('at their limits, the oldest annotations go, dashboards are refused, and rules still have room', async () => {

@@ -12,7 +12,6 @@ import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
 import { startCheckRunner } from '../../src/actors/checks/runner.ts';
 import { openQueue } from '../../src/actors/stores/queue.ts';
-import { FEATURES } from '../../src/core/control/features.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
 import type { AgentId, BrokerId, HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
@@ -38,7 +37,7 @@ test.after.each(() => addresses.clear());
 /** In the place of a status. */
 const HANGS = 0;
 
-async function started(receivers: Readonly<Record<string, object>> = { ops: {} }, readsFormats = [...FEATURES]) {
+async function started(receivers: Readonly<Record<string, object>> = { ops: {} }) {
   let told: string[] = [];
   const sendMessage: SendMessage = async ({ url }, { body }) => {
     const { alerts } = JSON.parse(body) as { alerts: SentAlert[] };
@@ -46,7 +45,7 @@ async function started(receivers: Readonly<Record<string, object>> = { ops: {} }
   };
   const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, heartbeatMs: 1_000, sendMessage });
   const { clock } = cluster;
-  cluster.start(BROKER, { readsFormats });
+  cluster.start(BROKER);
   await cluster.until('the broker is ready', allReady(cluster));
   await cluster.advance(3_000);
 
@@ -452,7 +451,7 @@ test('each receiver has a reason why it was told of an alert, or not', async () 
   await rejects(call('alerts/explain?id=none'), /there is no alert "none"/);
 });
 
-test('saving warns of what has no effect, and older brokers get no new fields', async () => {
+test('saving warns of what has no effect', async () => {
   const { put, host, news } = await started();
   host('db-1');
   await news(5);
@@ -463,10 +462,6 @@ test('saving warns of what has no effect, and older brokers get no new fields', 
   assert.match(saved.warnings.join('|'), /^equal: .* zome.*did you mean zone/);
   await rejects(put('alerts/inhibitions/i', { target: ['a="b"'] }), /source has no matcher/);
   await rejects(put('alerts/inhibitions/i', row('a="b"', 'a=~"("')), /^Error: target has "a=~\("/);
-
-  const old = await started({}, FEATURES.slice(0, FEATURES.indexOf('release-0.4')));
-  await rejects(old.put('alerts/inhibitions/i', row('a="b"', 'a="c"')), /"release-0.4" is off/);
-  await rejects(old.put('checks/a', { heartbeat: '1h', host: '' }), /host needs the new formats/);
 });
 
 const PG_UP = 'pg_up{job=postgresql,port=5432}';

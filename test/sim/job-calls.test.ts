@@ -3,9 +3,7 @@
 import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
-import { FEATURES } from '../../src/core/control/features.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { MINUTE_MS } from '../../src/core/units.ts';
 import { allReady, answerOf } from '../support/scenes.ts';
@@ -13,12 +11,11 @@ import { allReady, answerOf } from '../support/scenes.ts';
 const test = suite('the calls of jobs');
 const NOON = Date.UTC(2026, 0, 1, 12);
 const CHECK = '/api/v1/checks/backup';
-const OLDER_FORMATS = FEATURES.slice(0, FEATURES.indexOf('release-0.4'));
 
-async function started(job: object, options: Parameters<World['start']>[1] = {}) {
+async function started(job: object) {
   const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, heartbeatMs: 200, startMs: NOON });
   const id = cluster.ids[0] as BrokerId;
-  cluster.start(id, options);
+  cluster.start(id);
   await cluster.until('the broker is ready', allReady(cluster));
   async function call<Answer = Json<'Check'>>(path: string, method?: 'PUT' | 'POST', body?: unknown): Promise<Answer> {
     const answer = await answerOf(cluster, path, cluster.fetchJson(`http-${id}:1`, path, method && { method, body }));
@@ -150,11 +147,6 @@ test('a late call counts only for the start that lacks one, and a call long befo
   const { owedAfterCallAt } = await started(EVERY_TWO_MINUTES);
   assert.equal(await owedAfterCallAt(30), 2);
   assert.equal(await owedAfterCallAt(220), 4);
-});
-
-test('an early call is not marked while an older broker would judge it differently', async () => {
-  const { owedAfterCallAt } = await started(EVERY_TWO_MINUTES, { readsFormats: OLDER_FORMATS });
-  assert.equal(await owedAfterCallAt(100), 2);
 });
 
 test.run();

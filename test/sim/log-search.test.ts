@@ -10,8 +10,6 @@ import { countPatterns } from '../../src/actors/agent/logs/count-patterns.ts';
 import type { LogPorts } from '../../src/actors/agent/logs/read-logs.ts';
 import { type Caller, localCaller } from '../../src/actors/api/caller.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
-import type { BrokerPool } from '../../src/actors/dashboard/broker-pool.ts';
-import { clusterRoutes, type FetchJson } from '../../src/actors/dashboard/cluster-routes.ts';
 import { logRoutes } from '../../src/actors/logs/log-routes.ts';
 import { logAgentHandlers, searchLogs } from '../../src/actors/logs/log-search.ts';
 import { createLocalPool } from '../../src/actors/api/query-client.ts';
@@ -245,34 +243,23 @@ test('a search has limits of hosts and bytes, and finds a rare line far from the
   assert.match(texts(large).at(-1) ?? '', /^199 x{3995}…$/);
 });
 
-test('brokers and agents of an older release are named, and a dashboard asks the next broker', async () => {
+test('an agent of an older release is named, and so is a broker that does not answer', async () => {
   const cluster = await started();
-  startHost(cluster, 'behind-old');
+  startHost(cluster, 'behind-b2');
   await cluster.advance(2_000);
   const oldAgent = { hostId: 'old', access: 0, isOverdue: false, ask: () => assert.unreachable() as never };
   const pool = createLocalPool({ ...cluster.broker(FIRST).service, ...logAgentHandlers(() => [oldAgent]) });
-  const oldBroker = { findLogAgents: () => Promise.reject(new VedetteError('UNIMPLEMENTED', '')) };
+  const silent = { findLogAgents: () => Promise.reject(new VedetteError('UNAVAILABLE', '')) };
   const directory = {
     self: FIRST,
     brokers: [FIRST, 'b2' as BrokerId].map((id) => ({ id, state: 'up', grpcAddress: '', httpAddress: '', zone: '' })),
-    client: () => oldBroker as unknown as MonitorClient,
+    client: () => silent as unknown as MonitorClient,
     slackMs: () => 0,
   };
   assert.equal(reasons(await searcher(cluster, (search) => searchLogs({ directory, pool }, search))('')), [
-    'behind-old: it may report to b2, which is of an older release',
+    'behind-b2: it may report to b2, which does not answer',
     'old: its agent is of an older release',
   ]);
-
-  const brokers = ['old', 'http-broker-1:1'].map((httpAddress) => ({ id: httpAddress, httpAddress }));
-  const fetchJson: FetchJson = async (address, ...rest) =>
-    address === 'old' ? { status: 404, body: {} } : cluster.fetchJson(address, ...rest);
-  const routes = clusterRoutes({ brokers } as unknown as BrokerPool, cluster.clock, fetchJson);
-  const route = routes.find(({ path }) => path === '/api/v1/logs');
-  const request = { params: {}, query: new URLSearchParams(), headers: {}, body: undefined };
-  assert.match(
-    JSON.stringify(await answerOf(cluster, 'the dashboard', Promise.resolve(route?.handle(request)))),
-    '"complete":true',
-  );
 });
 
 test('patterns count each new line once, from 0', async () => {

@@ -6,7 +6,6 @@ import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
-import { FEATURES } from '../../src/core/control/features.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { HOUR_MS, MINUTE_MS } from '../../src/core/units.ts';
 import { allReady, answerOf, startAgent } from '../support/scenes.ts';
@@ -20,7 +19,7 @@ const OFFICE = [{ days: ['mon-fri'], from: '09:00', to: '17:00', zone: 'UTC' }];
 const WEEKLY = { receivers: ['ana', 'ben'], start: '2026-12-28T09:00', shift: '7d', zone: 'UTC' };
 
 /** The broker starts a minute before the office opens on a Monday, and Ana hands over to Ben. */
-async function alone(receivers: Readonly<Record<string, object>>, readsFormats = FEATURES.slice()) {
+async function alone(receivers: Readonly<Record<string, object>>) {
   const messages: string[] = [];
   const sendMessage: SendMessage = async ({ url }, { body }) => {
     const { alerts } = JSON.parse(body) as { alerts: Record<string, string>[] };
@@ -28,7 +27,7 @@ async function alone(receivers: Readonly<Record<string, object>>, readsFormats =
   };
   const startMs = Date.parse('2027-01-04T08:59Z');
   const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, sendMessage, startMs });
-  cluster.start(BROKER, { readsFormats });
+  cluster.start(BROKER);
   await cluster.until('the broker is ready', allReady(cluster));
   const alerts = () => cluster.broker(BROKER).alerts;
   const done = <T>(call: Promise<T>) => answerOf(cluster, 'it is done', call);
@@ -95,12 +94,6 @@ test('a drill follows hours, rotations, escalations and silences, and leaves no 
   await rejects(drill({ at: 'someday' }), /at is "someday"; it must be a time such as "sun 03:00"/);
   await cluster.advance(10_000);
   assert.equal([messages, alerts().list()], [[], { alerts: [], past: [] }]);
-});
-
-test('hours and rotations are refused while their format is off', async () => {
-  const { put } = await alone({}, FEATURES.slice(0, FEATURES.indexOf('release-0.4')));
-  await rejects(put('office', { during: OFFICE }), /during needs the new formats.*"release-0.4"/);
-  await rejects(put('pager', { rotation: WEEKLY }), /rotation needs the new formats.*"release-0.4"/);
 });
 
 test('a change of a rotation says whose alerts it changes', async () => {

@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import { NotSent, type SendMessage } from '../../src/actors/alerts/send-message.ts';
 import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
+import { BUILT_IN } from '../../src/core/alerts/built-in.ts';
 import { FEATURES, REQUIRED_FEATURES } from '../../src/core/control/features.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { parseSelector } from '../../src/core/names.ts';
@@ -261,16 +262,15 @@ test('the series of the exporters also tell of limits, refusals and restarts', a
 test('a threshold that was changed under release 0.3.0 applies to all limits after the upgrade', async () => {
   const role = 'pg_connections_ratio{limit=app}';
   const db: Page = { pg_up: 1, pg_stat_database_numbackends: 60, pg_settings_max_connections: 100, [role]: 0.7 };
-  const { news, cluster, id, alerts, ask } = await watched(
-    { db },
-    { readsFormats: FEATURES.slice(0, FEATURES.indexOf('release-0.4')) },
-  );
-  await ask(alerts().putRule('postgresql-connections-full', { threshold: 0.5 }, undefined));
-  assert.equal(await news(3 * MINUTE), ['ops: PostgreSQL on db uses 60 % of its connections']);
-  cluster.crash(id);
-  cluster.start(id);
-  await cluster.until('the broker is ready', allReady(cluster));
-  assert.equal(await news(4 * MINUTE), ['ops: PostgreSQL on db uses 70 % of its connections: app']);
+  const { news, cluster, id, ask } = await watched({ db });
+  const name = 'postgresql-connections-full';
+  const { json, former } = BUILT_IN.get(name) ?? {};
+  const body = JSON.stringify({ ...json, ...former, threshold: 0.5, recover: undefined });
+  await ask(cluster.broker(id).documents.change({ documentChanged: { kind: 'rule', name, body } }));
+  assert.equal(await news(4 * MINUTE), [
+    'ops: PostgreSQL on db uses 60 % of its connections',
+    'ops: PostgreSQL on db uses 70 % of its connections: app',
+  ]);
 });
 
 test("a user's rule about the same metric is sent instead, for the servers and receivers that it covers", async () => {
@@ -403,23 +403,15 @@ test('a rule that says `replaces` is sent instead, for the server that its label
   assert.equal(await news(2 * MINUTE), ['ops: Redis 2 on db is down', 'ops: The queue 1 of db fails']);
 });
 
-test('no rule that release 0.3.0 lacks begins while it can lead, because it would end the alerts', async () => {
-  const { cluster, id, alerts, ask } = await watched({}, { readsFormats: [...REQUIRED_FEATURES] });
+test('no rule that release 0.4.0 lacks begins while it can lead, because it would end the alerts', async () => {
+  const { cluster, id, alerts } = await watched({}, { readsFormats: [...REQUIRED_FEATURES] });
   const names = () => Array.from(alerts().rules(), ({ name }) => name);
-  assert.not.ok(names().includes('mysql-down'));
-  assert.is(names().length, 68, 'a new built-in rule needs the field since');
-  const change = () =>
-    ask(
-      alerts()
-        .putRule('rule-blind', { for: '5m' }, undefined)
-        .then(() => 'stored', String),
-    );
-  assert.match(await change(), '"release-0.4" is off');
+  assert.not.ok(names().includes('haproxy-down'));
+  assert.is(names().length, 131, 'a new built-in rule needs the field since');
   cluster.crash(id);
   cluster.start(id);
   await cluster.until('the broker is ready', allReady(cluster));
-  await cluster.until('mysql-down is listed', () => names().includes('mysql-down'));
-  assert.is(await change(), 'stored');
+  await cluster.until('haproxy-down is listed', () => names().includes('haproxy-down'));
 });
 
 const status = (name: string) => `mysql_global_status_${name}`;

@@ -7,6 +7,8 @@ import type { AgentServices } from '../../src/actors/agent/agent.ts';
 import { loadSchemas } from '../../src/actors/api/check-body.ts';
 import { createLocalPool } from '../../src/actors/api/query-client.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
+import type { BrokerPool } from '../../src/actors/dashboard/broker-pool.ts';
+import { clusterRoutes, type FetchJson } from '../../src/actors/dashboard/cluster-routes.ts';
 import { serviceRoutes } from '../../src/actors/services/service-routes.ts';
 import { FEATURES } from '../../src/core/control/features.ts';
 import { describeError } from '../../src/core/errors.ts';
@@ -65,6 +67,18 @@ test('only listed services are dismissed, and each can be taken back', async () 
   assert.match(await dismiss(cluster, ['later']), 'nothing to dismiss');
   assert.is(await dismiss(cluster, ['db-1'], false), 'took back the dismissal of redis:6379 on db-1');
   assert.equal(await dismissedHosts(cluster), ['db-2']);
+});
+
+test('a dashboard asks the next broker if one lacks the route', async () => {
+  const cluster = await started(1);
+  const brokers = ['old', 'http-broker-1:1'].map((httpAddress) => ({ id: httpAddress, httpAddress }));
+  const fetchJson: FetchJson = async (address, ...rest) =>
+    address === 'old' ? { status: 404, body: {} } : cluster.fetchJson(address, ...rest);
+  const routes = clusterRoutes({ brokers } as unknown as BrokerPool, cluster.clock, fetchJson);
+  const route = routes.find(({ method, path }) => method === 'GET' && path === '/api/v1/services/dismissals');
+  const request = { params: {}, query: new URLSearchParams(), headers: {}, body: undefined };
+  const answer = await answerOf(cluster, 'the dashboard', Promise.resolve(route?.handle(request)));
+  assert.match(JSON.stringify(answer), '"complete":true');
 });
 
 test('a dismissal waits for its format', async () => {

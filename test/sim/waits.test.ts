@@ -14,7 +14,6 @@ import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
 import { startCheckRunner } from '../../src/actors/checks/runner.ts';
 import { openQueue } from '../../src/actors/stores/queue.ts';
-import { FEATURES } from '../../src/core/control/features.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
 import type { AgentId, BrokerId, HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
@@ -49,13 +48,13 @@ type Sockets = Readonly<Record<string, readonly OwnedGroup[]>>;
 type Sent = Pick<Json<'Alert'>, 'rule' | 'text' | 'waitsFor'>;
 
 /** Resolves when all has worked for two minutes. @param usual the sockets of each host in that time. */
-async function started(usual: (second: number) => Sockets = () => ({}), readsFormats = [...FEATURES]) {
+async function started(usual: (second: number) => Sockets = () => ({})) {
   const sent: Sent[] = [];
   const sendMessage: SendMessage = async (_, { body }) =>
     void sent.push(...(JSON.parse(body) as { alerts: Sent[] }).alerts);
   const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, heartbeatMs: 1_000, sendMessage });
   const { clock } = cluster;
-  cluster.start(BROKER, { readsFormats });
+  cluster.start(BROKER);
   await cluster.until('the broker is ready', allReady(cluster));
   await cluster.advance(3_000);
 
@@ -257,11 +256,6 @@ test('an alert about a program does not get a wait that has ended', async () => 
     sent.flatMap(({ rule, waitsFor }) => (rule === 'slow' ? [waitsFor] : [])),
     [undefined],
   );
-});
-
-test('nothing is recorded while a broker of release 0.3.0 could not read it', async () => {
-  const { fail } = await started(undefined, FEATURES.slice(0, FEATURES.indexOf('release-0.4')));
-  assert.is((await fail(chainOf(APP_WAITS))).waitsFor, undefined);
 });
 
 test.run();

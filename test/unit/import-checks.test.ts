@@ -18,7 +18,6 @@ async function check(retention: object, flags: readonly string[] = [], cluster: 
   const status = {
     brokers: [],
     shards: [{}],
-    formats: { enabled: ['imports', 'release-0.4'] },
     retention: { samplesMs: 30 * DAY_MS, minutesMs: 400 * DAY_MS, ...retention },
     ...cluster,
   };
@@ -51,12 +50,6 @@ test('it is refused if retention has already removed the samples of its time, un
   assert.is(await check({ removedBeforeMs: NOON - DAY_MS }), '');
   assert.match(await check({ removedBeforeMs: NOON }), /^refused: .* already removed .* --since 2026-01-01T12:00/);
   assert.match(await check({ removedBeforeMs: NOON }, ['accept-estimates']), /^warning: .* only estimates/);
-});
-
-test('it warns that a broker of release 0.3.0 does not watch its size limit', async () => {
-  const mixed = { formats: { enabled: ['imports'] } };
-  assert.match(await check({ bytesMax: 10_000 * MB }, [], mixed), /^warning: .*0\.3\.0.* --retention-bytes/);
-  assert.is(await check({}, [], mixed), '');
 });
 
 test('it is refused while a broker with replicas is down', async () => {

@@ -57,7 +57,6 @@ function story(fields: object, others: Readonly<Record<string, object>> = {}) {
       ...{ clock, random: createRandom(1), warn: (message) => void warnings.push(message) },
       ...{
         isLeading: () => true,
-        hasFeature: () => true,
         isExplaining: () => false,
         linesOf: () => undefined,
         isAnnounced: () => false,

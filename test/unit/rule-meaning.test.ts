@@ -110,11 +110,11 @@ test('the whole copies of all releases keep their values and their meaning, also
   for (const [release, copy] of Object.entries(WHOLE_COPIES)) {
     const rule = readRule(copy.name, copy);
     assert.ok(rule.isBuiltIn, release);
-    assert.is(rule.promql, builtInRules.get(copy.name)?.promql);
-    assert.equal(
-      storedRule(rule, () => false),
-      copy,
-    );
+    const usual = builtInRules.get(copy.name);
+    assert.is(rule.promql, usual?.promql);
+    // The query of 0.3.0 becomes today's, and so does its message.
+    const renewed = release === '0.3.0' ? { promql: usual?.promql, message: usual?.message } : {};
+    assert.equal(storedRule(rule, asRelease04), { ...copy, ...renewed });
     const changes = storedRule(rule, allOn);
     assert.equal(Object.keys(changes), ['changes']);
     assert.equal(readRule(copy.name, changes), rule);

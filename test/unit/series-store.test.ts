@@ -234,7 +234,6 @@ test('a large host whose series grow is not sorted into jobs every second, but i
   const watcher = createJobWatcher({
     series: () => store,
     hosts,
-    mayLogIntervals: () => true,
     announce: (update) => announced.push(update),
     clock,
   });

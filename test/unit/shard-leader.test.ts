@@ -48,7 +48,6 @@ function replica() {
     inspector: createInspector({ clock }),
     seriesMemory: new SeriesMemory(() => 0),
     seriesLimits: () => seriesLimitsOf(1_000, 0, 0),
-    mayLogIntervals: () => true,
     filedHosts: async () => [],
     filedCounters: async () => new Map(),
     budget: createWindowBudget(() => 1e9),

@@ -121,7 +121,6 @@ export const tokenKind: ServedKind<Token, '/api/v1/tokens'> = {
   key: 'id',
   read: parseToken,
   stored: ({ id: _, ...token }) => token,
-  formats: ({ role }) => (role === 'rules' ? [{ feature: 'release-0.4', field: 'role', what: 'the role rules' }] : []),
   audit: {
     deleted: (id, token) => (token?.person ? `ended the login ${id} of ${token.name}` : `revoked the token ${id}`),
   },

@@ -16,7 +16,6 @@ import { metricsInQuery } from '../../core/alerts/parsed-query.ts';
 import { ruleJson } from '../../core/alerts/rule.ts';
 import { adviceOf } from '../../core/alerts/text.ts';
 import { remembered } from '../../core/cached.ts';
-import { needsFormat } from '../../core/control/features.ts';
 import { VedetteError } from '../../core/errors.ts';
 import type { vedette } from '../../core/proto.ts';
 import { forEachConcurrently } from '../../streams/concurrency.ts';
@@ -92,12 +91,8 @@ export function createActiveAlerts(
     isNeeded: (alert: AgreedAlert) => boolean,
     also: readonly string[] = [],
   ) {
-    const { id, setsNote, undoes } = change;
+    const { id } = change;
     await ports.caughtUp();
-    if (!ports.hasFeature('release-0.4') && (setsNote || undoes))
-      throw undoes
-        ? needsFormat('release-0.4', 'id', 'undoing an acknowledgement')
-        : needsFormat('release-0.4', 'note');
     const before = firedAlert(ports.dispatch(), id);
     const others = also.flatMap((other) => activeAlert(ports.state.alerts, other) ?? []);
     const ids = [before, ...others].filter((alert) => alert.firedMs > 0 && isNeeded(alert)).map(alertId);

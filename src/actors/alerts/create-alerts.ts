@@ -108,7 +108,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
         silences: documents.silences(),
         inhibitions: stores.inhibitions.all(),
         externalLabels: documents.routed() && knownLabels(),
-        foresee: (of, causes) => alertTiesOf(of)?.prospectsUnder(causes) ?? [],
+        foresee: (of, causes) => alertTiesOf(of).prospectsUnder(causes),
         versionOf: stores.receivers.versionOf,
         now: clock.now(),
       }),

@@ -10,7 +10,6 @@ import { kindOf } from '../../core/alerts/receivers/all.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import type { Labels } from '../../core/alerts/selection.ts';
 import type { Silence } from '../../core/alerts/silence.ts';
-import { withQueryOfRelease } from '../../core/alerts/stored-rule.ts';
 import { cached, remembered } from '../../core/cached.ts';
 import { type Feature, FEATURES } from '../../core/control/features.ts';
 import { type DocumentPorts, openDocuments } from '../control/document-store.ts';
@@ -40,7 +39,7 @@ function allRules(stored: ReadonlyMap<string, Rule>, has: (feature: Feature) => 
   const all = new Map([...builtInRules].filter(([, { since }]) => since === null || has(since)));
   // The role `rules` may have taken a name before a release gave it to a built-in rule. The follower then stores its rule under another one.
   for (const [name, rule] of stored) if (!(rule.hidesNothing && all.has(name))) all.set(name, rule);
-  return new Map(Array.from(all, ([name, rule]) => [name, withQueryOfRelease(rule, has('release-0.4'))]));
+  return all;
 }
 
 export const getsAlerts = ([, receiver]: readonly [string, Receiver]): boolean => !kindOf(receiver).isWatchdog;

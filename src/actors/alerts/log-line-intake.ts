@@ -6,7 +6,7 @@ import type { Feature } from '../../core/control/features.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { type Millis, parseHostId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import { lastLines, NEW_FAILURES, OF_CONTAINER, plainText } from '../../core/log-lines/lines.ts';
+import { lastLines, NEW_FAILURES, plainText } from '../../core/log-lines/lines.ts';
 import type { vedette } from '../../core/proto.ts';
 import { createSpareRoom, withSpare } from '../../core/spare-room.ts';
 import { hostCheck } from '../access/tokens.ts';
@@ -67,10 +67,7 @@ export function createLogLineIntake(ports: LogLineIntakePorts): MonitorService['
       throw new VedetteError('RESOURCE_EXHAUSTED', 'too many log lines arrive at once', { retryAfterMs: callGapMs });
     calledAt.set(hostId, now);
     // An older broker would give these lines to other alerts.
-    const isAgreed = (unit: string) =>
-      unit.startsWith(NEW_FAILURES)
-        ? ports.features().has('release-0.5')
-        : !unit.startsWith(OF_CONTAINER) || ports.features().has('release-0.4');
+    const isAgreed = (unit: string) => !unit.startsWith(NEW_FAILURES) || ports.features().has('release-0.5');
     const sent = excerpts.map(checked).filter(({ unit }) => isAgreed(unit));
     busy.add(sender);
     return store(hostId, sent).finally(() => busy.delete(sender));

@@ -40,7 +40,7 @@ import type { Outcome } from './sender.ts';
 
 export interface NotifierPorts
   extends FormerIncidentsPorts,
-    Pick<AlertContext, 'isLeading' | 'dispatch' | 'hasFeature' | 'record' | 'random' | 'inspector'> {
+    Pick<AlertContext, 'isLeading' | 'dispatch' | 'record' | 'random' | 'inspector'> {
   readonly self: string;
   /** Includes those that get no alerts. */
   readonly receivers: () => ReadonlyMap<string, Receiver>;
@@ -208,7 +208,7 @@ function createOutbox(ports: NotifierPorts, former: FormerIncidents, first: Addr
   }
 
   async function record(): Promise<Untimed<OutboxEvent>> {
-    for (const change of recordsOf(to, unrecorded, ports.dispatch().alerts, ports.hasFeature('release-0.4')))
+    for (const change of recordsOf(to, unrecorded, ports.dispatch().alerts))
       if (!(await ports.record(change))) return { type: 'record.failed' };
     unrecorded = [];
     return { type: 'recorded' };

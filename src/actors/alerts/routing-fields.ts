@@ -23,8 +23,8 @@ export interface Router {
 export interface RouterPorts {
   /** Undefined if the host is not known now, for example because its shard has no leader. */
   readonly labelsOf: (host: string) => Labels | undefined;
-  /** Missing without the format `release-0.4`. */
-  readonly alertTies?: Pick<AlertTies, 'tiesOf' | 'awaitedBy'> | undefined;
+  /** Missing in a drill. */
+  readonly alertTies?: Pick<AlertTies, 'tiesOf' | 'awaitedBy'>;
 }
 
 const sameTexts = (one: readonly string[], other: readonly string[]): boolean =>
@@ -77,8 +77,7 @@ export function createRouter(dispatch: Dispatch, { labelsOf, alertTies }: Router
       const mayWait = isSent && deliveries.length === 0 && (!same?.firedMs || Boolean(same.ties?.awaits));
       const awaits = (mayWait && alertTies?.awaitedBy(alert)) || '';
       const isTied = ties !== NO_TIES || awaits !== '';
-      // Like the ties, it needs the format `release-0.4`.
-      const textNow = (alertTies && watched.textNow) ?? '';
+      const textNow = watched.textNow ?? '';
       const fields = {
         hostLabels,
         seriesLabels,

@@ -24,10 +24,7 @@ export interface AlertTies {
 /** In `awaits`, while the list of hosts lacks some that might be the cause. */
 const THE_HOSTS = 'the list of hosts';
 
-export function createSurroundings(
-  ports: AlertContext,
-  traffic: () => Traffic,
-): (dispatch: Dispatch) => AlertTies | undefined {
+export function createSurroundings(ports: AlertContext, traffic: () => Traffic): (dispatch: Dispatch) => AlertTies {
   const { list, clock } = ports;
   const finders = new WeakMap<object, FindHost>();
   const byDispatch = new WeakMap<Dispatch, AlertTies>();
@@ -76,5 +73,5 @@ export function createSurroundings(
     };
   }
 
-  return (dispatch) => (ports.hasFeature('release-0.4') ? cached(byDispatch, dispatch, alertTiesOf) : undefined);
+  return (dispatch) => cached(byDispatch, dispatch, alertTiesOf);
 }

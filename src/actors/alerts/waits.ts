@@ -73,7 +73,6 @@ export function createWaits(ports: AlertContext): Waits {
     metric === 'vedette.check.down' ? ports.checks().get(subject)?.check : undefined;
 
   function mayWait(alert: AgreedAlert, rule: Rule): boolean {
-    if (!ports.hasFeature('release-0.4')) return false;
     const check = checkOf(alert, rule);
     if (check !== undefined) return endpointOf(check).port > 0 && ownerOf(check, fleetNow().findHost) !== '';
     const subjects = subjectsOf(alert);

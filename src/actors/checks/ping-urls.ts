@@ -27,7 +27,7 @@ export function errorForCaller(key: RouteKey, error: unknown): unknown {
 export const failureOfCall = ({ params, query, body }: HttpRequest): JobFailure | undefined =>
   failureIn({ result: params['result'], query, body });
 
-/** The path by which a dashboard passes on a call. Its result is in the path, because a broker of 0.3.0 reads nothing else. */
+/** The path by which a dashboard passes on a call. It has the result, because the body is not passed on. */
 export function pathOfCall(pattern: string, request: HttpRequest): string {
   const plain = pattern.replace('/{result}', '');
   const failure = failureOfCall(request);

@@ -65,7 +65,7 @@ export function checkHold(directory: string, stored: Identity | null): void {
   if (REQUIRED_FEATURES.every((feature) => stored.features.includes(feature))) return;
   throw new VedetteError(
     'FAILED_PRECONDITION',
-    `--hold-formats cannot keep the way back open: ${directory} lacks formats of release 0.3.0. This version must turn them on, and releases before 0.3.0 cannot read them. Make a backup and start without the flag, or first let the cluster turn on its formats with 0.3.0 or a later release`,
+    `--hold-formats cannot keep the way back open: ${directory} lacks formats of release 0.4.0. This version must turn them on, and releases before 0.4.0 cannot read them. Make a backup and start without the flag, or first let the cluster turn on its formats with 0.4.0 or 0.5.0`,
     { field: 'hold-formats' },
   );
 }

@@ -1,7 +1,6 @@
 // Saved dashboards over HTTP (docs/dashboards.md). The server of the pages is in ../dashboard.
 import { dashboardKind, panelCount } from '../../core/dashboards/dashboard.ts';
 import { translateDashboard } from '../../core/dashboards/grafana/translate.ts';
-import { storedAnswer } from '../../core/dashboards/older-brokers.ts';
 import { runWork } from '../../streams/run-work.ts';
 import { changed, type Route } from '../api/http-route.ts';
 import { route } from '../api/route.ts';
@@ -20,10 +19,6 @@ export function dashboardRoutes(ports: DocumentPorts): Route[] {
       dashboards
         .list()
         .map(({ window: _, variables: __, panels, ...rest }) => ({ ...rest, panelCount: panelCount(panels) })),
-    put: (name, written, version, signal) =>
-      dashboards
-        .put(name, written, version, signal)
-        .then((saved) => (ports.state.features.has('release-0.4') ? saved : storedAnswer(saved))),
     get: (name) => dashboards.list().find((one) => one.name === name),
   });
   return [...documents, translate];

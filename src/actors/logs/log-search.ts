@@ -1,7 +1,7 @@
 // A search in the logs of hosts. An agent has a session with one broker, so the broker that gets the search asks all brokers for their agents.
 //
 //   search ─▶ all brokers: whose sessions do you have? ─▶ the broker of each host ─▶ its agent ─▶ merged by time
-import { describeError, VedetteError } from '../../core/errors.ts';
+import { describeError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { plainText } from '../../core/log-lines/lines.ts';
@@ -88,9 +88,8 @@ export async function findSessions({ directory }: LogSearchPorts, own: CallClien
       // A broker keeps the session of an agent that has moved until it notices that.
       for (const agent of agents)
         if (!agent.isOverdue || !sessions.has(agent.hostId ?? '')) sessions.set(agent.hostId ?? '', { client, agent });
-    } catch (error) {
-      const isOld = error instanceof VedetteError && error.code === 'UNIMPLEMENTED';
-      doubts.push(`${id}, which ${isOld ? 'is of an older release' : 'does not answer'}`);
+    } catch {
+      doubts.push(`${id}, which does not answer`);
     }
   });
   await Promise.all(asked);

@@ -13,15 +13,7 @@ import { matchingText } from './matching.ts';
 import { planReceivers } from './receiver-names.ts';
 import { KINDS, type RuleFile, type Section } from './rule-file.ts';
 import { type Naming, nameRules } from './rule-names.ts';
-import {
-  askAbout,
-  checkCurrent,
-  contentsOf,
-  readList,
-  storeDocument,
-  type StoredList,
-  warningsAbout,
-} from './stored-documents.ts';
+import { askAbout, checkCurrent, contentsOf, readList, storeDocument, warningsAbout } from './stored-documents.ts';
 
 export interface Done {
   readonly outcome: string;
@@ -52,12 +44,7 @@ export const isMissing = (error: unknown): boolean => error instanceof VedetteEr
 
 /** Returns the list of a section, and its documents as a file has them. */
 export async function readSection(ask: AskBrokers, section: Section) {
-  const list = await readList(ask, KINDS[section]).catch((error: unknown): StoredList => {
-    // Brokers of release 0.3.0 have neither.
-    if ((section === 'inhibitions' || section === 'routes') && isMissing(error))
-      return { answer: {}, items: new Map() };
-    throw error;
-  });
+  const list = await readList(ask, KINDS[section]);
   const contents = contentsOf(KINDS[section], list, (item) =>
     section === 'rules' ? (item['rule'] as RuleJson) : item,
   );

@@ -22,7 +22,7 @@ import { createFigureDeriver, type FigureDeriverPorts } from './hosts/derive-fig
 import { createRecordDropper, type RecordDropperPorts } from './hosts/drop-records.ts';
 import { createHostStates, type ShardHeartbeats } from './hosts/host-states.ts';
 import { createHostTable } from './hosts/host-table.ts';
-import { createJobWatcher, type JobWatcherPorts } from './hosts/watch-jobs.ts';
+import { createJobWatcher } from './hosts/watch-jobs.ts';
 import { createHotWindow } from './window/hot-window.ts';
 import type { WindowBudget } from './window/window-budget.ts';
 import { createProposer, type ProposerPorts } from './proposer.ts';
@@ -41,7 +41,6 @@ import { createStampIndex } from './window/stamp-index.ts';
 export interface ShardPorts
   extends Pick<RecordDropperPorts, 'filedHosts'>,
     Pick<FigureDeriverPorts, 'filedCounters'>,
-    Pick<JobWatcherPorts, 'mayLogIntervals'>,
     Pick<ProposerPorts, 'hasLongParts'> {
   readonly id: ShardId;
   readonly self: BrokerId;

@@ -28,12 +28,7 @@ const withCheck =
 
 const setPaused = (action: 'pause' | 'resume') =>
   withCheck(async (ask, { name }) => {
-    const params = { name };
-    const check = await ask(`POST /api/v1/checks/{name}/${action}`, { params }).catch((error: unknown) => {
-      if (!(error instanceof VedetteError && error.code === 'NOT_FOUND')) throw error;
-      // Brokers of release 0.3.0 lack the route.
-      return ask('PUT /api/v1/checks/{name}', { params, body: { paused: action === 'pause' } });
-    });
+    const check = await ask(`POST /api/v1/checks/{name}/${action}`, { params: { name } });
     return [check, `${name} is ${action}d`];
   });
 

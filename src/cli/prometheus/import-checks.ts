@@ -81,10 +81,6 @@ export async function checkCluster(values: Values, status: vedette.v1.ClusterSta
     const held = status.shards.filter(({ replicas }) => found.length === 0 || replicas?.includes(broker.id));
     checkSize(broker, Math.round((estimate * held.length) / status.shards.length), spanMs);
   }
-  if (limited.length > 0 && !status.formats?.enabled?.includes('release-0.4'))
-    hint(
-      'warning: the format "release-0.4" is off. A broker of release 0.3.0 does not stop an import at its --retention-bytes, and may remove older samples. Upgrade all brokers first.',
-    );
   return Math.min(...limited.map(({ retention }) => retention.bytesMax ?? 0));
 }
 

@@ -49,7 +49,7 @@ export interface Alert {
   readonly firedMs: Millis;
   readonly value: number;
   readonly text: string;
-  /** The text with the current reason, if `text` has an earlier one. Needs the format `release-0.4`. */
+  /** The text with the current reason, if `text` has an earlier one. */
   readonly textNow?: string;
   /** The reason why its rule cannot tell whether the problem lasts, such as `web-1 is offline`. Needs the format `release-0.5`. */
   readonly unknown?: string;
@@ -65,7 +65,7 @@ export interface Alert {
   readonly seriesLabels?: Readonly<Record<string, string>>;
   /** A built-in alert waits after the end of one that stood in for it (stand-ins.ts). */
   readonly waitsUntilMs?: Millis;
-  /** Missing if it has none, and without the format `release-0.4`. */
+  /** Missing if it has none. */
   readonly ties?: Ties;
   /** The time at which the alert could first be sent; 0 until then. The `after` of a receiver counts from it. */
   readonly raisedMs: Millis;
@@ -91,7 +91,7 @@ export interface Delivery {
   readonly refusedVersion: number;
   /** Where it went (former-keys.ts). Release 0.2.0 did not record it. */
   readonly target?: number;
-  /** What it has named as held back (inhibitions/naming.ts). Missing without the format `release-0.4`. */
+  /** What it has named as held back (inhibitions/naming.ts). Missing if it was recorded before the format `release-0.4`. */
   readonly named?: readonly number[];
 }
 
@@ -104,7 +104,7 @@ export interface Explanation {
   /** The range that was compared, by the host's clock. */
   readonly startMs: Millis;
   readonly endMs: Millis;
-  /** The last entry is the likely cause. Missing if nothing waits, and without the format `release-0.4`. */
+  /** The last entry is the likely cause. Missing if nothing waits. */
   readonly waitsFor?: readonly Waited[];
   /** Present if `text` names a likely cause (cause.ts). Needs the format `release-0.5`. */
   readonly cause?: 'wait' | 'change' | 'use';

@@ -115,13 +115,8 @@ export function withCauses({ receiver, dispatch }: Addressee, linesOf: Excerpts[
 
 type Notified = { fired: string[]; ended: string[]; named: { marks: number[] }[] };
 
-/** @param log the alerts as they are now. @param hasMarks true if the format lets deliveries say what they have named. */
-export function recordsOf(
-  to: Addressee,
-  receipts: readonly Receipt[],
-  log: Pick<AlertLog, 'active'>,
-  hasMarks: boolean,
-): ControlChange[] {
+/** @param log the alerts as they are now. */
+export function recordsOf(to: Addressee, receipts: readonly Receipt[], log: Pick<AlertLog, 'active'>): ControlChange[] {
   const records = new Map<string, Notified>();
   const target = targetOf(to.receiver);
   for (const [at, { alert, occasion, lane = to.name, atMs: sentMs, refusedVersion, marks }] of receipts.entries()) {
@@ -133,7 +128,7 @@ export function recordsOf(
     const delivery = { receiver: lane, atMs, refusedVersion, target };
     const record = cached(records, key, (): Notified => ({ fired: [], ended: [], named: [], ...delivery }));
     record[occasion === 'ended' ? 'ended' : 'fired'].push(alertId(alert));
-    if (occasion !== 'ended' && hasMarks) record.named.push({ marks: [...marks] });
+    if (occasion !== 'ended') record.named.push({ marks: [...marks] });
   }
   return [...records.values()].map((alertsNotified) => ({ alertsNotified }));
 }

@@ -54,7 +54,6 @@ export const BROKER_RULES: Entries = {
     ...isTrue('vedette.rule.blind'),
     // After a restart, a program may report some metrics only once it has had work.
     for: '10m',
-    since: 'release-0.4',
     words: 'A metric that a rule needs has lost all its series',
     message: 'Rule {host} is blind: {reason} has no series any more',
     why: 'The rule cannot fire, although the hosts that had the metric still report. An upgrade may have renamed it. Change the rule, or switch it off. If node_exporter or cAdvisor is gone, start the agents with --node-metrics.',
@@ -173,7 +172,6 @@ export const BROKER_RULES: Entries = {
     threshold: 0.5,
     // After an election, a request may be refused once, because it repeats rows.
     for: '5m',
-    since: 'release-0.4',
     rests: true,
     words: 'The system of --remote-write fails, or keeps refusing samples',
     message: 'The system of --remote-write does not accept samples',
@@ -212,7 +210,6 @@ export const BROKER_RULES: Entries = {
     ...ofEachBroker('vedette_history_removed_early'),
     fn: 'max',
     threshold: 0.5,
-    since: 'release-0.4',
     words: 'The size limit of a broker removes samples before their time',
     message: 'Broker {host} removes samples before their time, because its history has reached --retention-bytes',
     why: 'The oldest samples are lost, and queries of their time give estimates or nothing. Raise --retention-bytes, or shorten --retention or --retention-rollups to what fits.',

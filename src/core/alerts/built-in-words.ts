@@ -3,7 +3,6 @@ import { exact, sizeText } from '../rounding.ts';
 import { durationText } from '../units.ts';
 import { builtInRules } from './built-in.ts';
 import type { Rule } from './rule.ts';
-import { withQueryOfRelease } from './stored-rule.ts';
 
 const measureOf = ({ promql, metric, fn, windowMs, when, aheadMs, together, hosts, labels }: Rule): string =>
   JSON.stringify([promql, metric, fn, windowMs, when, aheadMs, together, hosts, labels]);
@@ -12,7 +11,7 @@ const measureOf = ({ promql, metric, fn, windowMs, when, aheadMs, together, host
 export function builtInWords(rule: Rule): string {
   const { threshold, forMs, words } = rule;
   const usual = (rule.declared.words === undefined && builtInRules.get(rule.name)) || rule;
-  if (words === '' || measureOf(usual) !== measureOf(withQueryOfRelease(rule, true))) return '';
+  if (words === '' || measureOf(usual) !== measureOf(rule)) return '';
   if (threshold !== usual.threshold && !(words.includes('{') && Number.isFinite(threshold))) return '';
   const condition = words
     .replace('{n}', String(threshold))

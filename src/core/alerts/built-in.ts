@@ -56,13 +56,11 @@ export const JOB_SILENT_METRIC: BuiltInMetric = 'vedette.job.silent';
 
 export const OVERLOAD_METRIC: BuiltInMetric = 'vedette.cluster.overloaded_brokers';
 export const RULE_FAILING_METRIC: BuiltInMetric = 'vedette.rule.failing';
-export const RULE_BLIND_METRIC: BuiltInMetric = 'vedette.rule.blind';
 
 /** For the things that an agent watches itself. */
 const OF_THING: Entry = {
   each: 'series',
   fn: 'last',
-  since: 'release-0.4',
   rests: true,
   isSparse: true,
   needsWatching: true,

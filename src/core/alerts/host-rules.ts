@@ -250,7 +250,6 @@ export const HOST_RULES: Entries = {
     ...STAYS_SET,
     metric: 'vedette.agent.dropping',
     for: '30s',
-    since: 'release-0.4',
     words: 'An agent leaves out samples, or its queue has lost some',
     message: 'The agent of {host} drops samples: {labels.reason}',
     why: 'These samples are missing or have a wrong time, so their alerts may not fire. The log of the agent has the details.',

@@ -5,7 +5,6 @@ import { invalidArgument } from '../errors.ts';
 import { limits } from '../limits.ts';
 import { tooLarge } from '../promql/regex.ts';
 import { checkLogin } from '../url-login.ts';
-import { RULE_BLIND_METRIC } from './built-in.ts';
 import { parseStoredReceiver, withFormerKeys } from './former-keys.ts';
 import { parseMatchers, regexSizeOf } from './matchers.ts';
 import { receiverSecrets, shownReceiver } from './receiver-secrets.ts';
@@ -24,10 +23,7 @@ export const ruleKind = documentKind({
   read: readRule,
   parse: writtenRule,
   stored: storedRule,
-  formats: ({ metric, declared }): Format[] => [
-    ...(metric === RULE_BLIND_METRIC ? [{ feature: 'release-0.4', field: 'metric', what: metric } as const] : []),
-    ...Object.keys(declared).map((field): Format => ({ feature: 'release-0.5', field })),
-  ],
+  formats: ({ declared }) => Object.keys(declared).map((field): Format => ({ feature: 'release-0.5', field })),
   shown: ruleJson,
 });
 
@@ -70,14 +66,10 @@ export const receiverKind = documentKind({
     refuseUnclearZone(receiver.rotation?.zone, undefined, 'rotation.zone');
     return withFormerKeys(receiver, before);
   },
-  formats: (receiver) => [
-    ...(['during', 'rotation', 'groupBy', 'alertmanager'] as const).flatMap((field): Format[] =>
-      receiver[field] === undefined ? [] : [{ feature: 'release-0.4', field }],
-    ),
-    ...Object.values(receiver.alertmanager?.['details'] ?? {}).flatMap((detail): Format[] =>
+  formats: (receiver) =>
+    Object.values(receiver.alertmanager?.['details'] ?? {}).flatMap((detail): Format[] =>
       typeof detail === 'string' ? [] : [{ feature: 'release-0.5', field: 'alertmanager', what: 'a nested detail' }],
     ),
-  ],
   shown: shownReceiver,
   secrets: receiverSecrets,
 });

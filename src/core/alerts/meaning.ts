@@ -29,7 +29,7 @@ export const NO_MEANING = {
   isBuiltIn: false,
   /** False if a user has written the message. */
   hasUsualMessage: false,
-  /** Takes the place of the usual message if the agent knows a reason. Brokers of 0.3.0 know none, so that has no `{reason}`. */
+  /** Takes the place of the usual message if the agent knows a reason. The usual one has no `{reason}`, like its stored copies. */
   messageWithReason: '',
   /** The headline of its end. It must hold for every way in which the problem can end. */
   resolved: '',

@@ -17,7 +17,7 @@ export interface Receiver extends Routing {
   readonly kind: ReceiverKind;
   /** '' for a rotation. */
   readonly url: string;
-  /** Present if `kind` is `rotation`. Needs the format `release-0.4`. */
+  /** Present if `kind` is `rotation`. */
   readonly rotation?: Rotation;
   /** The key with which DingTalk and Feishu sign, the integration key of PagerDuty, or a bearer token. '' for none. */
   readonly secret: string;

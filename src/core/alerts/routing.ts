@@ -34,9 +34,9 @@ export interface Routing {
   readonly after?: string;
   /** The receiver gets an alert again at this interval, until somebody acknowledges it. */
   readonly repeat?: string;
-  /** The receiver gets alerts only at these times. Needs the format `release-0.4`. */
+  /** The receiver gets alerts only at these times. */
   readonly during?: readonly Weekly[];
-  /** Only alerts with the same values in these labels share a message. Needs the format `release-0.4`, like the next. */
+  /** Only alerts with the same values in these labels share a message. */
   readonly groupBy?: readonly string[];
   /** The receiver gets only the alerts that the routes of alertmanager.yml give it. */
   readonly alertmanager?: Integration;

@@ -18,14 +18,12 @@ export function withBuiltIn(name: string, written: unknown): unknown {
   return { ...json, ...('threshold' in written ? { recover: undefined } : {}), ...written };
 }
 
-/** Gives a built-in rule the query of this release, or that of 0.3.0. */
-export function withQueryOfRelease(rule: Rule, isNewest: boolean): Rule {
-  const { former, rule: newest } = BUILT_IN.get(rule.name) ?? {};
-  if (former?.['promql'] === undefined || newest === undefined) return rule;
-  const from = isNewest ? { ...newest, ...former } : newest;
-  const to = isNewest ? newest : { ...newest, ...former };
-  if (rule.promql !== from.promql) return rule;
-  return { ...rule, promql: to.promql, message: rule.message === from.message ? to.message : rule.message };
+/** Replaces the query that a built-in rule had in release 0.3.0, which stored copies may still have. */
+function withCurrentQuery(rule: Rule): Rule {
+  const { former, rule: current } = BUILT_IN.get(rule.name) ?? {};
+  if (former?.['promql'] === undefined || current === undefined || rule.promql !== former['promql']) return rule;
+  const hasUsualMessage = rule.message === (former['message'] ?? current.message);
+  return { ...rule, promql: current.promql, message: hasUsualMessage ? current.message : rule.message };
 }
 
 function isChangeOf(rule: Rule, usual: Rule): boolean {
@@ -36,7 +34,7 @@ function isChangeOf(rule: Rule, usual: Rule): boolean {
 }
 
 function withMeaning(given: Rule): Rule {
-  const rule = withQueryOfRelease(given, true);
+  const rule = withCurrentQuery(given);
   const { rule: usual, meaning } = BUILT_IN.get(rule.name) ?? {};
   if (usual === undefined || !isChangeOf(rule, usual)) return rule;
   // A user who has changed `for` gets what they asked for.
@@ -86,6 +84,6 @@ function changesOf(own: RuleJson, usual: RuleJson): RuleJson {
 export function storedRule(rule: Rule, has: (feature: Feature) => boolean): RuleJson {
   const usual = BUILT_IN.get(rule.name)?.rule;
   if (usual && rule.isBuiltIn && has('release-0.5')) return { changes: changesOf(ruleJson(rule), ruleJson(usual)) };
-  const { severity, ...json } = ruleJson(withQueryOfRelease(rule, has('release-0.4')));
+  const { severity, ...json } = ruleJson(rule);
   return severity === DEFAULT_SEVERITY ? json : { ...json, severity };
 }

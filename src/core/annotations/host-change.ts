@@ -60,7 +60,6 @@ export const hostChangeKind: StoredKind<StoredChange> = {
   name: 'host change',
   key: 'id',
   read: (_, body) => body as StoredChange,
-  formats: () => [{ feature: 'release-0.4', field: 'kind', what: 'a change of a host' }],
   quota: { size: stored, evicts: true, since: 'release-0.4' },
 };
 

@@ -23,7 +23,7 @@ export const isJobRuns = (json: unknown): json is JobRuns =>
   Array.isArray(json['runs']) &&
   json['runs'].every((run) => isObject(run) && typeof run['atMs'] === 'number');
 
-/** Without the format `release-0.4`, only the last call is stored. */
+/** A call that was stored before the format `release-0.4` has no history. */
 export function runsOf(last: LastCall | undefined): JobRuns {
   if (last === undefined) return { runs: [], moreRuns: false };
   const { atMs, failure, history } = last;

@@ -1,6 +1,6 @@
 // The documents of checks. The last call of a job is a document of its own, so that a call does not change the version of its check.
 import { checkName } from '../alerts/rule.ts';
-import { documentKind, type Format, type StoredKind } from '../control/document-kind.ts';
+import { documentKind, type StoredKind } from '../control/document-kind.ts';
 import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { isObject } from '../is-object.ts';
@@ -9,7 +9,6 @@ import { checkLogin } from '../url-login.ts';
 import { type Check, checkJson, parseCheck } from './check.ts';
 import type { FailedCall, JobCall } from './job.ts';
 import { isJobRuns, type JobRuns } from './job-runs.ts';
-import { relationsOf } from './owner.ts';
 import { shownCheck, withSecrets, withStandIns } from './secrets.ts';
 
 export interface StoredCheck {
@@ -48,23 +47,6 @@ function sinceOf(check: Check, before: StoredCheck | undefined, now: Millis): Mi
   const isMoved = JSON.stringify(check.schedule) !== JSON.stringify(before.check.schedule);
   return isResumed || isMoved ? Math.floor(now) : before.sinceMs;
 }
-
-function newestFormats(check: Check): Format[] {
-  if (check.kind !== 'service') return [];
-  const [scheme = ''] = /^(?:smtps|imaps|pop3s?):\/\//i.exec(check.url) ?? [];
-  const uses: [isUsed: boolean, field: string, what?: string][] = [
-    [scheme !== '', 'url', scheme],
-    [/^smtp:[^#]*\?[^#]/i.test(check.url), 'url', '?hello='],
-    [check.retries !== limits.checks.retriesDefault, 'retries'],
-  ];
-  return uses.flatMap(([isUsed, field, what = field]) => (isUsed ? { feature: 'release-0.4', field, what } : []));
-}
-
-const relationFormats = (check: Check): Format[] =>
-  Object.keys(relationsOf(check)).map((field) => ({ feature: 'release-0.4', field }));
-
-const titleFormats = ({ title }: Check): Format[] =>
-  title === undefined ? [] : [{ feature: 'release-0.4', field: 'title' }];
 
 const isFailedCall = (json: unknown): json is FailedCall =>
   isObject(json) && typeof json['atMs'] === 'number' && typeof json['failure'] === 'string';
@@ -114,7 +96,6 @@ export const checkKind = documentKind({
     return parseStoredCheck(storedJson({ check, createdMs, sinceMs: sinceOf(check, before, now) }), 0);
   },
   stored: (stored: StoredCheck) => storedJson(stored),
-  formats: ({ check }) => [...newestFormats(check), ...relationFormats(check), ...titleFormats(check)],
   quota: limits.checks,
   // A new version would void the votes, and files are applied again and again.
   keepsVersion: true,
@@ -125,8 +106,4 @@ export const checkKind = documentKind({
 export const pingKind: StoredKind<Ping> = {
   name: 'ping',
   read: (_, stored) => parsePing(stored),
-  stored: ({ startMs, untold, history, ...ping }, has) => ({
-    ...ping,
-    ...(has('release-0.4') && { startMs, untold, history }),
-  }),
 };

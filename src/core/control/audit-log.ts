@@ -25,9 +25,9 @@ const TEXT_MAX = 500;
 
 /** How the text of an acknowledgement begins. Replicas count stored records by it, so it must never change. */
 export const ACKNOWLEDGED = 'acknowledged the alert ';
-/** Likewise for its undo, which needs the format `release-0.4`. */
+/** Likewise for its undo. */
 export const UNACKNOWLEDGED = 'undid the acknowledgement of the alert ';
-/** Likewise for a search in logs. A broker of 0.3.0 counts it as a change, so all do until the format `release-0.4` is on. */
+/** Likewise for a search in logs. Entries from before the format `release-0.4` count it as a change. */
 export const SEARCHED = 'searched the logs ';
 
 function kindOf({ isLogin, what }: AuditRecord, features: ReadonlySet<string>): keyof typeof limits.access.audit {

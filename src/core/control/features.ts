@@ -2,7 +2,7 @@
 import { VedetteError } from '../errors.ts';
 
 /**
- * The formats of releases 0.2.0 and 0.3.0. A broker turns them on when it starts, so --hold-formats cannot hold them, and a broker that
+ * The formats of releases 0.2.0 to 0.4.0. A broker turns them on when it starts, so --hold-formats cannot hold them, and a broker that
  * cannot read them cannot be a peer. Only the replay of old logs asks for them (control-state.ts).
  */
 export const REQUIRED_FEATURES = [
@@ -23,14 +23,12 @@ export const REQUIRED_FEATURES = [
   'probes',
   'cron',
   'status-pages',
+  'release-0.4',
+  'blocks',
 ] as const;
 
-/**
- * `release-0.4`: all that release 0.4.0 adds to the control group, such as built-in rules. Release 0.3.0 would end their alerts.
- * `blocks`: history files that are blocks, and not Parquet. Release 0.3.0 would take their rows for lost.
- * `release-0.5`: all that release 0.5.0 adds to the control group, such as the fields of rules that release 0.4.0 would refuse.
- */
-export const FEATURES = [...REQUIRED_FEATURES, 'release-0.4', 'blocks', 'release-0.5'] as const;
+/** `release-0.5`: all that release 0.5.0 adds to the control group, such as the fields of rules that release 0.4.0 would refuse. */
+export const FEATURES = [...REQUIRED_FEATURES, 'release-0.5'] as const;
 export type Feature = (typeof FEATURES)[number];
 
 export const isFeature = (name: unknown): name is Feature => FEATURES.some((feature) => feature === name);

@@ -10,7 +10,6 @@ import { countText } from '../units.ts';
 import type { Work } from '../work.ts';
 import { checkPanel, queryCheck, regexCheck } from './check-panel.ts';
 import type { Dashboard, Panel } from './model.ts';
-import { forOlderBrokers, panelFormats } from './older-brokers.ts';
 import { parseDashboard } from './parse.ts';
 import { mistakeAt, wrong } from './readers.ts';
 import { promqlIn } from './variable-syntax.ts';
@@ -23,9 +22,7 @@ export const dashboardKind = documentKind({
   path: '/api/v1/dashboards',
   read: (_, stored) => parseDashboard(stored),
   parse: checkDashboard,
-  formats: panelFormats,
   onlyAnswered: ['warnings'],
-  stored: (dashboard, has) => (has('release-0.4') ? dashboard : forOlderBrokers(dashboard)),
   quota: { size: limits.dashboards.stored, evicts: false },
   shown: (dashboard: Dashboard) => dashboard,
   audit: {

@@ -15,7 +15,7 @@ export const alerts = {
    */
   beforeUpgrade: { gapMs: 3 * 60_000, steps: 360, recentMs: 60 * 60_000, retryMs: 60_000 },
   silences: {
-    /** Silences in a cluster, and the characters of all together. More are refused. With the format `release-0.4`, they do not count as `control.documents`. */
+    /** Silences in a cluster, and the characters of all together. More are refused. They do not count as `control.documents`. */
     stored: { max: 20_000, lengthMax: 16 * MIB },
     /** The characters of `why`. More are refused. */
     whyLengthMax: 4_000,

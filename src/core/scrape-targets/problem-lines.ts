@@ -1,5 +1,5 @@
 // The field `problem` of an agent's call. Its first line is about the file of --scrape-config, and each further one about an object of
-// Kubernetes. Brokers of release 0.3.0 show the start of it as one text.
+// Kubernetes.
 import { cutText } from '../alerts/text.ts';
 import { limits } from '../limits.ts';
 import { secretsHider } from './shown-target.ts';

@@ -52,7 +52,6 @@ const { reportersMax, silentMs, backupDueMs } = limits.upkeep;
 const kindOf = <Value>(name: string): StoredKind<Value> => ({
   name,
   read: (_, stored) => stored as Value,
-  formats: () => [{ feature: 'release-0.4', field: 'name', what: `a report of the kind ${name}` }],
   quota: { max: reportersMax },
 });
 

@@ -8,7 +8,6 @@ export const UPKEEP_RULES: Entries = {
     threshold: 0.5,
     // A dashboard counts as silent after a minute.
     for: '1m',
-    since: 'release-0.4',
     words: 'No installed dashboard has reported within a minute',
     message: 'No dashboard answers; the last one ran on {host}',
     why: 'The pages, the status pages and the URLs of scheduled jobs are down. Alerts still work. `journalctl -u vedette-dashboard` shows the reason.',
@@ -16,7 +15,6 @@ export const UPKEEP_RULES: Entries = {
   'dashboard-certificate': {
     metric: 'vedette.dashboard.certificate_failing',
     threshold: 0.5,
-    since: 'release-0.4',
     words: 'The certificate of a dashboard cannot be renewed, or expires within two weeks',
     message: 'The certificate of the dashboard on {host} {reason}',
     why: 'Browsers and scheduled jobs refuse a certificate that has expired. `journalctl -u vedette-dashboard` shows each attempt to renew it.',
@@ -26,7 +24,6 @@ export const UPKEEP_RULES: Entries = {
     threshold: 0.5,
     // A server that was switched off begins its missed backup when it starts.
     for: '1m',
-    since: 'release-0.4',
     words: 'A nightly backup has failed, or is late',
     message: 'The backup of broker {host} {reason}',
     why: '`journalctl -u vedette-backup` shows the last runs, and `systemctl start vedette-backup` makes another.',
@@ -34,7 +31,6 @@ export const UPKEEP_RULES: Entries = {
   'nothing-watched': {
     metric: 'vedette.cluster.unwatched',
     threshold: 0.5,
-    since: 'release-0.4',
     isPast: true,
     words: 'The brokers are back after all were down for more than five minutes',
     message: 'Nothing was watched for {reason}',

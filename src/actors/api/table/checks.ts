@@ -12,7 +12,6 @@ const pause = {
   ...ofCheck,
   bodyKind: 'ignored',
   answer: 'Check',
-  isNew: true,
 } as const;
 
 const ping = {
@@ -53,7 +52,6 @@ export const checks = {
     ...ofCheck,
     answer: 'CheckHistory',
     waitMs: limits.checks.historyWaitMs,
-    isNew: true,
   },
   'GET /api/v1/checks/{name}/ping': ping,
   'POST /api/v1/checks/{name}/ping': ping,

@@ -169,7 +169,7 @@ export const dashboardSchemas = {
   Dashboard: Dashboard.extend(mayBeOld),
   SavedDashboard: Dashboard.extend({
     ...mayBeOld,
-    warnings: texts.exactOptional().describe('Tells what was left out, because older brokers could not read it.'),
+    warnings: texts.exactOptional().describe('Only from 0.4.0 and 0.5.0: what was left out for brokers of 0.3.0.'),
   }),
   NewDashboard: z
     .strictObject({

@@ -23,6 +23,5 @@ export const logs = {
     },
     answer: 'LogLines',
     waitMs: 2 * findMs + answerMs,
-    isNew: true,
   },
 } as const satisfies Entries;

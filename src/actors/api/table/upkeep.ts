@@ -2,7 +2,7 @@
 import type { Entries } from './entry.ts';
 
 const ONLY_DASHBOARDS = 'only dashboards may call it, and it changes no setting';
-const ofBackup = { at: 'broker', access: 'admin', params: { id: 'The id of the broker.' }, isNew: true } as const;
+const ofBackup = { at: 'broker', access: 'admin', params: { id: 'The id of the broker.' } } as const;
 
 export const upkeep = {
   'GET /api/v1/upkeep': {
@@ -10,7 +10,6 @@ export const upkeep = {
     at: 'forwarded',
     access: 'viewer',
     answer: 'Upkeep',
-    isNew: true,
   },
   'PUT /api/v1/upkeep/dashboards/{name}': {
     summary: 'An installed dashboard says that it runs. From then on, `dashboard-down` fires if none does.',
@@ -20,7 +19,6 @@ export const upkeep = {
     params: { name: 'The name of its host.' },
     body: 'DashboardReport',
     answer: 'Noted',
-    isNew: true,
   },
   'DELETE /api/v1/upkeep/dashboards': {
     summary: 'Forgets all dashboards, until one reports again. `vedette uninstall` calls it.',
@@ -28,7 +26,6 @@ export const upkeep = {
     access: 'dashboard',
     whyOpen: ONLY_DASHBOARDS,
     answer: 'Noted',
-    isNew: true,
   },
   'PUT /api/v1/upkeep/backups/{id}': {
     ...ofBackup,

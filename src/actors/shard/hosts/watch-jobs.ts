@@ -32,8 +32,6 @@ export interface JobWatcher {
 export interface JobWatcherPorts {
   readonly series: () => SeriesStore;
   readonly hosts: ReadonlyMap<HostId, HostRecord>;
-  /** False until the cluster has the format `release-0.4`. */
-  readonly mayLogIntervals: () => boolean;
   readonly announce: (update: HostUpdate) => void;
   readonly clock: Clock;
 }
@@ -82,11 +80,11 @@ function isFailingAgain(times: ArrayLike<Millis>, values: Float64Array | readonl
   return distanceMs <= quietMs && (times[values.length - 1] ?? 0) - (times[last] ?? 0) < distanceMs;
 }
 
-function look(store: SeriesStore, job: JobSeries, learnsRhythm: boolean): Seen[] {
+function look(store: SeriesStore, job: JobSeries): Seen[] {
   const last = newestOf(job.series, ({ isActive }) => isActive) ?? newestOf(job.series);
   if (last === undefined || !Number.isFinite(last.newest)) return [];
   const { newest } = last;
-  const distances = learnsRhythm ? lastDistances(store, last) : null;
+  const distances = lastDistances(store, last);
   const { times, values } = store.samples(last, job.hasUp ? newest - silentMs : newest, newest);
   let downMs: Millis | null = null;
   for (let at = values.length - 1; job.hasUp && values[at] === 0; at--) downMs = times[at] ?? newest;
@@ -233,7 +231,7 @@ export function createJobWatcher(ports: JobWatcherPorts): JobWatcher {
       watched.plan?.shape === shape ? replanMs : (1_000 * (host?.series.size ?? 0)) / replanSeriesPerSecond;
     const kept = watched.plan !== null && at - watched.plan.at < keptMs ? watched.plan : null;
     const plan = kept ?? { shape, at, jobs: host === undefined ? [] : jobSeriesOf(host) };
-    const seen = plan.jobs.flatMap((job) => look(store, job, ports.mayLogIntervals()));
+    const seen = plan.jobs.flatMap((job) => look(store, job));
     const jobs = nextJobs(watched, seen, record, clock);
     const isLogged = sameJobs(jobs, record.jobs);
     const isOpen = seen.some(({ downMs }) => downMs !== null) && !jobs.some(({ isDown }) => isDown);

@@ -206,7 +206,6 @@ export const routeTreeKind = documentKind({
     );
   },
   stored: ({ written }: RouteTree) => written,
-  formats: () => [{ feature: 'release-0.4', field: 'route', what: 'a tree of routes' }],
   shown: ({ written }) =>
     withTemplates(written, (texts) => hideSettings(texts, 'templates')) as Json & { readonly route: Json },
   secrets: {

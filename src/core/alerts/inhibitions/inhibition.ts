@@ -1,7 +1,7 @@
 // The inhibitions that users write, as a kind of document. They mean what `inhibit_rules` mean in Alertmanager:
 //
 //   { "source": ["alertname=\"uplink-down\""], "target": ["severity!=\"critical\""], "equal": ["site"] }
-import { documentKind, type Format } from '../../control/document-kind.ts';
+import { documentKind } from '../../control/document-kind.ts';
 import { invalidArgument, VedetteError } from '../../errors.ts';
 import { limits } from '../../limits.ts';
 import { checkFields, listOf } from '../fields.ts';
@@ -61,7 +61,6 @@ export const inhibitionKind = documentKind({
     checkName(name);
     return parseInhibition(written);
   },
-  formats: (): Format[] => [{ feature: 'release-0.4', field: 'name', what: 'an inhibition' }],
   quota: { max },
   shown: (inhibition) => inhibition,
 });

@@ -71,7 +71,7 @@ export function outagesIn(past: AlertLog['past'], rules: Rules, now: Millis): Ou
     outageOf,
     isRelapse,
     isNamed(alert, cause, { named, atMs }) {
-      // Without the format `release-0.4`, no marks are recorded.
+      // A delivery from before the format `release-0.4` has no marks.
       const has = (key: string) =>
         named === undefined || cached(markSets, named, () => new Set(named)).has(hash32(key));
       // An alert seems to begin in the future if the clock was set back.

@@ -2,7 +2,7 @@
 import type { Meaning } from '../meaning.ts';
 import type { RuleJson } from '../rule.ts';
 
-/** A built-in rule, as plain data. `former` has the fields that it has while a broker of release 0.3.0 may lead. */
+/** A built-in rule, as plain data. `former` has the fields that it had in release 0.3.0, by which a stored copy is recognized. */
 export type Entry = RuleJson & Partial<Meaning> & { readonly former?: RuleJson };
 export type Entries = Readonly<Record<string, Entry>>;
 

@@ -38,18 +38,20 @@ export function createAlertsData() {
   // Separate, because a load follows every change, and must not clear the error of that change.
   const [changeProblem, setChangeProblem] = createSignal<string | null>(null);
 
-  const { load: loadLists, error } = createLoader(
+  const { load, error } = createLoader(
     () =>
       Promise.all([
         request('GET /api/v1/alerts/rules'),
         request('GET /api/v1/silences'),
         request('GET /api/v1/alerts/receivers'),
+        request('GET /api/v1/alerts/inhibitions'),
       ]),
     (lists) => {
-      const [{ rules }, { silences }, { receivers }] = lists;
+      const [{ rules }, { silences }, { receivers }, { inhibitions }] = lists;
       setStore('rules', reconcile(rules, { key: 'name' }));
       setStore('silences', reconcile(silences, { key: 'id' }));
       setStore('receivers', reconcile(receivers, { key: 'name' }));
+      setStore('inhibitions', reconcile(inhibitions, { key: 'name' }));
       setIncomplete(lists.find(({ complete }) => complete === false)?.incompleteReason);
     },
   );
@@ -79,13 +81,6 @@ export function createAlertsData() {
       await Promise.all([load(), reloadAlerts()]);
     }
   }
-
-  // Brokers of release 0.3.0 lack the route, which must not empty the other lists.
-  const ofInhibitions = createLoader(
-    () => request('GET /api/v1/alerts/inhibitions'),
-    ({ inhibitions }) => setStore('inhibitions', reconcile(inhibitions, { key: 'name' })),
-  );
-  const load = () => Promise.all([loadLists(), ofInhibitions.load()]).then(() => {});
 
   poll(() => EVERY_MS + store.rules.length * PER_RULE_MS, load);
   return {

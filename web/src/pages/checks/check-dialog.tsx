@@ -27,7 +27,6 @@ const statusIn = (text: string): string[] => namesIn(text.replace(/\s*(?:-|–|t
 /** An empty field leaves the host to the URL. */
 const NO_HOST = '-';
 
-/** Empty fields are left out, because a broker of release 0.3.0 refuses them. */
 function relationsIn(form: { readonly host: string; readonly dependsOn: string }): Json<'NewCheck'> {
   const host = form.host.trim();
   const dependsOn = namesIn(form.dependsOn);
@@ -56,9 +55,8 @@ const textsOf = ({ from = {}, expect = {}, headers = {}, ...start }: Draft) => (
     .join('\n'),
 });
 
-/** The default is left out, because a broker of release 0.3.0 refuses the field. */
 function retriesIn(text: string): { retries?: number } {
-  if (text === '' || text === '1') return {};
+  if (text === '') return {};
   if (!/^\d+$/.test(text)) throw new Error(`Retries is “${text}”. Write a whole number, or 0 for none.`);
   return { retries: Number(text) };
 }

@@ -18,7 +18,6 @@ export function createHoursForm(before: readonly Window[] = []) {
   function body(): Pick<Json<'NewReceiver'>, 'during'> {
     if (windows.some(({ days }) => days.length === 0)) throw new Error('Choose at least one day for the hours.');
     const during = windows.map((window) => ({ ...window, to: window.to.replace('00:00', '24:00') }));
-    // Brokers of release 0.3.0 refuse the field, even if it is empty.
     return during.length === 0 ? {} : { during };
   }
   return { windows, setWindows, body };
