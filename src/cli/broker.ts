@@ -180,7 +180,6 @@ async function runBroker(values: Values): Promise<number> {
       tools: blockTools,
       clock,
       retention: settings.retention,
-      usesBlocks: () => identity.identity.features.includes('blocks'),
       keepsParquet: settings.keepsParquet(),
       warn,
     }),

@@ -11,6 +11,7 @@ import { limits } from '../../src/core/limits.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createRealClock } from '../../src/streams/real-clock.ts';
+import { openBlockWriter, writingParquet } from '../support/old-parquet.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { historyContract, type HistoryUnderTest } from './history-contract.ts';
 
@@ -27,9 +28,10 @@ const engine = createEngineClient({
   warn: () => {},
 });
 
-/** @param usesBlocks is asked with the number of parts that were stored. */
-function onDisk(usesBlocks: (parts: number) => boolean): HistoryUnderTest {
+/** @param oldParts the number of parts that an earlier release has stored, in Parquet. */
+function onDisk(oldParts: number): HistoryUnderTest {
   const directory = tempDirectory('history');
+  const writer = openBlockWriter();
   let parts = 0;
   function open(): HistoryStore {
     const store = createHistoryStore({
@@ -40,11 +42,11 @@ function onDisk(usesBlocks: (parts: number) => boolean): HistoryUnderTest {
       tools: blockTools,
       clock,
       retention: FOR_EVER,
-      usesBlocks: () => usesBlocks(parts),
       keepsParquet: false,
       warn: () => {},
     });
-    return { ...store, store: (...part) => store.store(...part).then(() => void parts++) };
+    const old = writingParquet(store, writer);
+    return { ...store, store: (...part) => (parts < oldParts ? old : store).store(...part).then(() => void parts++) };
   }
   return { store: open(), reopen: async () => open(), close: async () => {} };
 }
@@ -55,9 +57,9 @@ historyContract('blocks in memory', async () => {
   return { store: open(), reopen: async () => open(), close: async () => {} };
 }).run();
 
-historyContract('Parquet files', async () => onDisk(() => false)).run();
-historyContract('Parquet files, and blocks after the first part', async () => onDisk((parts) => parts > 0)).run();
+historyContract('Parquet files', async () => onDisk(Number.POSITIVE_INFINITY)).run();
+historyContract('Parquet files, and blocks after the first part', async () => onDisk(1)).run();
 
-const blocks = historyContract('blocks', async () => onDisk(() => true));
+const blocks = historyContract('blocks', async () => onDisk(0));
 blocks.after(() => engine.stop());
 blocks.run();

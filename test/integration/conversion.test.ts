@@ -3,7 +3,7 @@
 // retry: never
 // The conversion of Parquet files to blocks loses nothing: not by a kill, a full disk, damage, retention, or a copy between brokers.
 import { strict as assert } from 'node:assert';
-import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { suite } from 'uvu';
 import { HISTORY_LEVELS, type HistoryStore } from '../../src/actors/history/history-store.ts';
@@ -23,6 +23,7 @@ import { finish } from '../../src/core/work.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { storeEntries } from '../support/filled-history.ts';
 import { damage, damagedIn, mortalDisk, pair } from '../support/history-faults.ts';
+import { addSidecars, mergeParquet, writingParquet } from '../support/old-parquet.ts';
 import { engineHere, FOREVER, noPause, openStore, samplesIn, type StoreOptions } from '../support/open-store.ts';
 import { hostRows, sampleRecord } from '../support/rows.ts';
 import { tempDirectory } from '../support/temp.ts';
@@ -33,7 +34,6 @@ const START = Date.UTC(2026, 11, 10, 6);
 const hour = (hours: number) => START + hours * HOUR_MS;
 const HOSTS = ['agent', 'exporter'].map((host) => ({ host: host as HostId, labels: {}, sinceMs: 0 }));
 const gauge = (metric: string) => ({ metric, labels: {}, unit: '', kind: 'gauge' }) as const;
-const HELD = { usesBlocks: () => false };
 // The machine may be slow.
 test.before.each(() => void Object.assign(limits.history, { conversionWaitMs: 120_000 }));
 
@@ -55,7 +55,6 @@ const engine: typeof real = {
   ...real,
   convert: (level, source, path) => once('convert', [source], path, () => real.convert(level, source, path)),
   copy: (level, blocks, path) => once(level, blocks.map(pathOf), path, () => real.copy(level, blocks, path)),
-  merge: (files, format, path) => once('merge', files.map(pathOf), path, () => real.merge(files, format, path)),
 };
 
 const open = (data: string, options: Partial<StoreOptions> = {}): HistoryStore => {
@@ -117,13 +116,12 @@ const formatsOf = (store: HistoryStore): string =>
 
 const templates = new Map<number, Promise<string>>();
 
-/** The data directory of an earlier release, which has no sidecars. */
+/** The data directory of release 0.3.0. */
 async function oldData(parts: number): Promise<string> {
   async function write(): Promise<string> {
     const data = tempDirectory('conversion');
-    const store = open(data, HELD);
+    const store = writingParquet(open(data));
     for (let part = 1; part <= parts; part++) await storePart(store, part);
-    rmSync(`${data}/history/blocks`, { recursive: true, force: true });
     return data;
   }
   if (!templates.has(parts)) templates.set(parts, write());
@@ -164,7 +162,6 @@ async function killAtEachStep(
 for (const [name, options] of Object.entries({
   'without a copy': {},
   'with a copy': { keepsParquet: true },
-  'with held formats': HELD,
 }))
   test(`${name}, a kill at any step of the conversion and of the next part loses nothing`, async () => {
     const whole = await expected(2);
@@ -180,18 +177,13 @@ for (const [name, options] of Object.entries({
     });
   });
 
-test('a kill at any step of a merge of Parquet files, followed by the switch, loses nothing', async () => {
-  const whole = await expected(8);
-  const template = await oldData(8);
-  await killAtEachStep(
-    template,
-    HELD,
-    (store) => store.tidy(hour(9)),
-    async (data) => {
-      const store = open(data);
-      assert.deepEqual([await answersOf(store), damagedIn(store)], [whole, 0]);
-    },
-  );
+test('an earlier release that was killed in a merge of Parquet files has lost nothing', async () => {
+  const data = await oldData(8);
+  await mergeParquet(`${data}/history`, 'raw', true);
+  writeFileSync(`${data}/history/minute/shard-0/1-8.part`, 'a draft');
+  const store = open(data);
+  assert.deepEqual([await answersOf(store), damagedIn(store)], [await expected(8), 0]);
+  assert.deepEqual(pathsIn(data, /shard-0\/\d.*\.part$/), []);
 });
 
 test('a query converts the files that it needs, or says that it is incomplete', async () => {
@@ -270,24 +262,6 @@ test('the size limit removes only a small share of the lasting samples at a time
   assert.ok(store.usage().removedEarlyAtMs > 0);
 });
 
-test('sidecars leave room for new files, and give way on a disk that fills', async () => {
-  const data = await oldData(8);
-  // Files are removed in the background, so one that was listed may be gone.
-  const sizeOf = (path: string) => statSync(`${data}/${path}`, { throwIfNoEntry: false })?.size ?? 0;
-  const used = () => pathsIn(data, /\.(parquet|block)$/).reduce((sum, path) => sum + sizeOf(path), 0);
-  const parquetBytes = used();
-  let size = 100 * parquetBytes;
-  const disk = { ...createNodeDisk(), free: () => limits.log.reserveBytes + size - used() };
-  const store = await catchUp(open(data, { ...HELD, disk }));
-  assert.equal(store.unconverted(), 0);
-  size = used();
-  await catchUp(store);
-  assert.ok(store.unconverted() > 0);
-  assert.equal(damagedIn(store), 0);
-  size = 100 * parquetBytes;
-  assert.deepEqual(await answersOf(store), await expected(8));
-});
-
 test('a damaged Parquet file is not converted; answers say so until a replica that has converted it sends its block', async () => {
   const data = await oldData(3);
   damage(`${data}/history/raw/shard-0`, '2-');
@@ -299,12 +273,12 @@ test('a damaged Parquet file is not converted; answers say so until a replica th
     assert.deepEqual([await answersOf(one), damagedIn(one)], [await expected(3), 0]);
 });
 
-test('a damaged sidecar is made again, and is no loss', async () => {
+test('the sidecars of a broker that has held its formats are removed, and a damaged one is no loss', async () => {
   const data = await oldData(2);
-  await catchUp(open(data, HELD));
+  await addSidecars(`${data}/history`);
   damage(`${data}/history/blocks/raw/shard-0`, '2-');
-  const store = open(data, HELD);
-  assert.ok((await answersOf(store)).missing.some((time) => time !== null));
+  const store = open(data);
+  assert.deepEqual(pathsIn(data, /\.block$/), []);
   assert.deepEqual([await answersOf(store), damagedIn(store)], [await expected(2), 0]);
 });
 
@@ -323,7 +297,7 @@ test('a damaged block is replaced by the Parquet file of a replica, or at the ne
 
 test('at the size limit, the conversion removes no sample', async () => {
   const data = tempDirectory('conversion');
-  const before = open(data, HELD);
+  const before = writingParquet(open(data));
   const random = createRandom(1);
   // Parquet keeps each of these values once, so it is smaller than a block.
   const known = Array.from({ length: 16 }, () => random.next());
@@ -335,8 +309,8 @@ test('at the size limit, the conversion removes no sample', async () => {
     await before.store(0, { first: part, last: part }, async () => chunks.shift() ?? null);
   }
   const retention = { ...FOREVER, bytesMax: before.usage().bytes };
-  const whole = await answersOf(before);
-  for (const options of [HELD, { keepsParquet: true }, {}]) {
+  const whole = await answersOf(open(copyOf(data)));
+  for (const options of [{ keepsParquet: true }, {}]) {
     const store = open(data, { ...options, retention });
     do await store.tidy(hour(2));
     while (await store.catchUp());
@@ -348,9 +322,8 @@ test('at the size limit, the conversion removes no sample', async () => {
 test('rollups whose samples have expired keep their answers, and the later marks stay', async () => {
   const data = await oldData(4);
   const retention = { ...FOREVER, rawMs: 2 * HOUR_MS };
-  const held = open(data, { ...HELD, retention });
-  await held.tidy(hour(4));
-  const before = await answersOf(held);
+  await open(data, { retention }).tidy(hour(4));
+  const before = await answersOf(open(copyOf(data), { retention }));
   const store = await catchUp(open(data, { retention }));
   assert.deepEqual([store.files(0, 'raw').length, formatsOf(store)], [2, 'converted.block']);
   assert.deepEqual(await answersOf(store), before);
@@ -390,8 +363,9 @@ test('replicas that convert at different speeds can still repair each other', as
 test('a merged Parquet file of a replica replaces the copies of its parts', async () => {
   const data = await oldData(8);
   const store = await catchUp(open(data, { keepsParquet: true }));
-  const other = open(await oldData(8), HELD);
-  await other.tidy(hour(8));
+  const merged = await oldData(8);
+  for (const level of HISTORY_LEVELS) await mergeParquet(`${merged}/history`, level);
+  const other = open(merged);
   damage(`${data}/history/blocks/raw/shard-0`, '4-');
   await store.tidy(hour(8));
   await pair(store, other).first.copyMissing(0, 0);
@@ -399,28 +373,14 @@ test('a merged Parquet file of a replica replaces the copies of its parts', asyn
   await until('the copy has each sample once', () => pathsIn(`${data}/history/raw`, /\.parquet$/).length === 1, 5_000);
 });
 
-test('an earlier release may merge and remove the files beside the sidecars', async () => {
-  const data = await oldData(10);
-  await catchUp(open(data, HELD));
-  const older = await oldData(10);
-  const retention = { ...FOREVER, rawMs: 3 * HOUR_MS };
-  await open(older, { ...HELD, retention }).tidy(hour(10));
-  const before = await answersOf(open(copyOf(older), HELD));
-  cpSync(`${data}/history/blocks`, `${older}/history/blocks`, { recursive: true });
-  const store = await catchUp(open(older, HELD));
-  assert.deepEqual([await answersOf(store), damagedIn(store)], [before, 0]);
-  assert.equal(pathsIn(older, /\.block$/).length, pathsIn(older, /\.parquet$/).length);
-});
-
 test('a backup holds each sample once, and a damaged copy or sidecar does not fail it', async () => {
   const data = await oldData(2);
-  await catchUp(open(data, HELD));
   const store = open(data, { keepsParquet: true });
   await storePart(store, 3);
   await catchUp(store);
   // The first file of samples is not converted yet, and has a sidecar.
   const held = await oldData(2);
-  await catchUp(open(held, HELD));
+  await addSidecars(`${held}/history`);
   rmSync(`${data}/${pathsIn(data, /blocks\/raw\/shard-0\/1-/)[0]}`);
   for (const path of pathsIn(held, /raw\/shard-0\/1-/)) cpSync(`${held}/${path}`, `${data}/${path}`);
   damage(`${data}/history/blocks/raw/shard-0`, '1-');

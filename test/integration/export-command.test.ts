@@ -5,6 +5,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { HOUR_MS } from '../../src/core/units.ts';
 import { catchUp, countParquet, filesBelow, openHistory, PART, START, storeParts } from '../support/filled-history.ts';
+import { writingParquet } from '../support/old-parquet.ts';
 import { FOREVER } from '../support/open-store.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { startVedette } from '../support/vedette-process.ts';
@@ -27,7 +28,7 @@ const both = (samples: number) => [samples, samples];
 test('exports Parquet, converted files and blocks once each, and changes nothing in the data directory', async () => {
   const data = tempDirectory('export-data');
   const target = `${tempDirectory('export')}/new`;
-  await storeParts(openHistory(data, { usesBlocks: () => false }), 1, 2);
+  await storeParts(writingParquet(openHistory(data)), 1, 2);
   const store = openHistory(data, { keepsParquet: true });
   await store.catchUp();
   await storeParts(store, 3);

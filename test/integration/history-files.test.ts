@@ -5,10 +5,8 @@ import { cpSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { constants, getPriority } from 'node:os';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ask, openDatabase } from '../../src/actors/history/parquet/database.ts';
-import { mergeFiles } from '../../src/actors/history/parquet/merge.ts';
+import { openDatabase } from '../../src/actors/history/parquet/database.ts';
 import { exactRows } from '../../src/actors/history/parquet/short-values.ts';
-import { copyTo } from '../../src/actors/history/parquet/write-files.ts';
 import type { EngineProcess, EngineProcesses } from '../../src/actors/history/engine-client.ts';
 import {
   type CopiedFile,
@@ -30,6 +28,7 @@ import { STALE } from '../../src/core/series/sample-record.ts';
 import { finish } from '../../src/core/work.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { damage, damagedIn, mortalDisk, pair } from '../support/history-faults.ts';
+import { writingParquet } from '../support/old-parquet.ts';
 import {
   engineHere,
   FOREVER,
@@ -102,8 +101,9 @@ async function count(store: HistoryStore, stepMs: number | null = null): Promise
 const ODD_STEP = HOUR + 1_000;
 
 test('all threads that write files give way to the broker, also those of DuckDB', async () => {
-  const store = open(tempDirectory('history-priority'), { engine: startEngine(), usesBlocks: () => false });
+  const store = open(tempDirectory('history-priority'), { engine: startEngine(), keepsParquet: true });
   await storePart(store, 1);
+  assert.ok(await store.catchUp());
   const children = readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8').trim().split(' ');
   const child = children.find((pid) => !readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('esbuild'));
   const priorities = readdirSync(`/proc/${child}/task`).map((thread) => getPriority(Number(thread)));
@@ -364,35 +364,9 @@ test('stale markers go with their file to another broker and into a backup, and 
   assert.equal(await valuesIn(fromBackup), [[Number.NaN, 3], [2 * HOUR + 2], START + HOUR + 59_999]);
 });
 
-test('files with many series and few samples each are merged, although the sort needs all memory', async () => {
-  const directory = tempDirectory('history-wide');
-  const { writeMemoryBytes } = limits.history;
-  const connection = await (await openDatabase(1, writeMemoryBytes, `${directory}/temporary`)).connect();
-  const ROWS_EACH = 400_000;
-  const paths = [0, 1].map((file) => `${directory}/${file}.parquet`);
-  for (const [file, path] of paths.entries()) {
-    const rows = `select 'm' as metric, lpad((range // 40)::varchar, 100, '0') as labels, '' as unit, 'gauge' as kind, 'a' as host,
-      make_timestamp_ms(${START + file * HOUR} + range % 40) as time, 1::double as value from range(${ROWS_EACH})`;
-    await copyTo(connection, rows, path, { isQuick: true, marks: [] });
-  }
-  Object.assign(limits.history, { writeMemoryBytes: writeMemoryBytes / 2 });
-  try {
-    await mergeFiles(connection, paths, `${directory}/merged.parquet`);
-  } finally {
-    Object.assign(limits.history, { writeMemoryBytes });
-  }
-  const merged = await ask(
-    connection,
-    `select count(*)::double from read_parquet('${directory}/merged.parquet', file_row_number = true)
-    where labels::integer = file_row_number // 80`,
-  );
-  assert.is(merged.numbers(0)[0], 2 * ROWS_EACH, 'all rows, in order');
-  connection.closeSync();
-});
-
-test('files of earlier versions are read and merged together with new ones', async () => {
+test('files of earlier versions are read together with later ones', async () => {
   const directory = tempDirectory('history-earlier');
-  const store = open(directory, { usesBlocks: () => false });
+  const store = writingParquet(open(directory));
   const parts = 8;
   for (let part = 1; part <= parts; part++) await storePart(store, part);
   store.stop();
@@ -411,30 +385,24 @@ test('files of earlier versions are read and merged together with new ones', asy
       rmSync(`${folder}/${name}`);
     }
   }
-  const mixed = open(directory, { usesBlocks: () => false });
-  const check = async () => {
-    const read = {
-      shard: 0,
-      host: 'a' as HostId,
-      startMs: START,
-      endMs: START + parts * HOUR,
-      metrics: [],
-      recent: [],
-    };
-    const { columns } = await mixed.read({ ...read, maxRows: parts * ROWS }, noPause);
-    const expected = Array.from({ length: parts * ROWS }, (_, row) => (row % ROWS) / 10);
-    assert.equal([...(columns[0]?.values ?? [])], expected);
-    const query = queryFor('max', HOUR);
-    const [group] = finish(merge(query.request, [await mixed.reduce(query, noPause)])).groups;
-    assert.equal(
-      [...(group?.values ?? [])].slice(0, parts),
-      Array.from({ length: parts }, () => (ROWS - 1) / 10),
-    );
+  const mixed = open(directory);
+  const read = {
+    shard: 0,
+    host: 'a' as HostId,
+    startMs: START,
+    endMs: START + parts * HOUR,
+    metrics: [],
+    recent: [],
   };
-  await check();
-  await mixed.tidy(START + 100 * HOUR);
-  assert.is(mixed.files(0, 'raw').length, 1);
-  await check();
+  const { columns } = await mixed.read({ ...read, maxRows: parts * ROWS }, noPause);
+  const expected = Array.from({ length: parts * ROWS }, (_, row) => (row % ROWS) / 10);
+  assert.equal([...(columns[0]?.values ?? [])], expected);
+  const query = queryFor('max', HOUR);
+  const [group] = finish(merge(query.request, [await mixed.reduce(query, noPause)])).groups;
+  assert.equal(
+    [...(group?.values ?? [])].slice(0, parts),
+    Array.from({ length: parts }, () => (ROWS - 1) / 10),
+  );
   mixed.stop();
 });
 

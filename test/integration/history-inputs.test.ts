@@ -10,6 +10,7 @@ import type { HostRows, SeriesDefinition } from '../../src/core/frame.ts';
 import type { HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
 import { finish } from '../../src/core/work.ts';
+import { writingParquet } from '../support/old-parquet.ts';
 import { hostRows } from '../support/rows.ts';
 import { engineHere, noPause, openStore } from '../support/open-store.ts';
 import { tempDirectory } from '../support/temp.ts';
@@ -31,13 +32,12 @@ const gauge = (labels: Record<string, string> = {}, unit = '', metric = 'm'): Se
   kind: 'gauge',
 });
 
-/** Each test runs on blocks, and on the Parquet files of a cluster that holds its formats. */
+/** Each test runs on blocks, and on the Parquet files of an earlier release. */
 function testBoth(name: string, run: (open: (data: string) => HistoryStore) => Promise<void>): void {
-  for (const isOn of [true, false])
-    test(`${isOn ? 'blocks' : 'Parquet'}: ${name}`, () =>
-      run((data) =>
-        openStore({ directory: `${data}/history`, engine, usesBlocks: () => isOn, warn: assert.unreachable }),
-      ));
+  const open = (data: string, keepsParquet: boolean) =>
+    openStore({ directory: `${data}/history`, engine, keepsParquet, warn: assert.unreachable });
+  test(`blocks: ${name}`, () => run((data) => open(data, false)));
+  test(`Parquet: ${name}`, () => run((data) => writingParquet(open(data, true))));
 }
 
 function write(store: HistoryStore, part: number, rows: HostRows): Promise<void> {

@@ -27,6 +27,7 @@ import {
   storeEntries,
   storeParts,
 } from '../support/filled-history.ts';
+import { mergeParquet, writingParquet } from '../support/old-parquet.ts';
 import { FOREVER } from '../support/open-store.ts';
 import { hostRows, sampleRecord } from '../support/rows.ts';
 import { tempDirectory } from '../support/temp.ts';
@@ -48,7 +49,7 @@ const AWKWARD = [
 /** A merged file of each level, as release 0.3.0 writes them. */
 async function awkwardHistory(): Promise<string> {
   const data = tempDirectory('awkward');
-  const store = openHistory(data, { usesBlocks: () => false });
+  const store = writingParquet(openHistory(data));
   const series = AWKWARD.map((_, at) => ({ ...LOAD, labels: { case: `${at} '"\n\u{1f600}` } }));
   for (let entry = 1; entry <= 8; entry++) {
     const times = [0, 1000, 2001].map((ms) => START + 25_000 * entry + ms);
@@ -61,8 +62,7 @@ async function awkwardHistory(): Promise<string> {
       sampleRecord('a', [series[0] ?? LOAD, { ...LOAD, metric: 'only.marks' }], marks),
     ]);
   }
-  await store.tidy(START + HOUR_MS);
-  await until('the merged files are gone', () => filesBelow(data, '.parquet').length === 2);
+  for (const level of HISTORY_LEVELS) await mergeParquet(`${data}/history`, level);
   return data;
 }
 
@@ -81,6 +81,10 @@ test('awkward values and marks come back from a block as they were', async () =>
   const data = await awkwardHistory();
   const before = await contentsOf(`${data}/history`);
   assert.equal([before.raw.length, before.marks.length], [8 * 2 * 18, 2]);
+  const firstValues = `select value from rows where host = 'b' and epoch_ms(time) < ${START + 50_000} order by labels, time`;
+  const texts = await askParquet(`${data}/history`, 'raw', firstValues);
+  const values = texts.map((text) => Number(text.slice("{'value': ".length, -1).replace('inf', 'Infinity')));
+  assert.equal(values, AWKWARD.flat());
   await catchUp(openHistory(data));
   await until('the Parquet files are gone', () => filesBelow(data, '.parquet').length === 0);
   await catchUp(openHistory(data, { keepsParquet: true }));

@@ -24,6 +24,7 @@ import {
   storeParts,
 } from '../support/filled-history.ts';
 import { damagedIn, mortalDisk, pair } from '../support/history-faults.ts';
+import { writingParquet } from '../support/old-parquet.ts';
 import { FOREVER, noPause, samplesIn } from '../support/open-store.ts';
 import { hostRows, sampleRecord } from '../support/rows.ts';
 import { tempDirectory } from '../support/temp.ts';
@@ -209,7 +210,8 @@ for (const isConverted of [true, false])
   test(`a ${isConverted ? 'converted' : 'written'} block is rebuilt from Parquet, unless that is damaged, too`, async () => {
     const data = tempDirectory('rebuilt');
     const times = [1, 2, 3, 4, 5, 6].map((second) => START + 1000 * second);
-    await storeEntries(openHistory(data, { usesBlocks: () => !isConverted }), 1, [
+    const first = openHistory(data);
+    await storeEntries(isConverted ? writingParquet(first) : first, 1, [
       hostRows('agent', [LOAD], times, [0.1, 0.9126, 3, 4, 5, 6]),
       sampleRecord(
         'exporter',

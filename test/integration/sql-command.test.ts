@@ -15,6 +15,7 @@ import {
   storeEntries,
   storeParts,
 } from '../support/filled-history.ts';
+import { writingParquet } from '../support/old-parquet.ts';
 import { FOREVER } from '../support/open-store.ts';
 import { hostRows, sampleRecord } from '../support/rows.ts';
 import { tempDirectory } from '../support/temp.ts';
@@ -55,9 +56,7 @@ test('gives the same rows and types from Parquet, from a half converted history 
   const query = `select (select list(samples order by host, time) from samples) as samples, (select typeof(samples) from samples limit 1) as a,
     (select list(minutes order by host, first_time) from minutes) as minutes, (select typeof(minutes) from minutes limit 1) as b`;
   const old = tempDirectory('sql-old');
-  const parquet = openHistory(old, { usesBlocks: () => false });
-  await storeParts(parquet, 1, 3);
-  await catchUp(parquet);
+  await storeParts(writingParquet(openHistory(old)), 1, 3);
   const expected = await sql(old, query);
   assert.is((JSON.parse(expected) as { samples: unknown[] }).samples.length, 3 * PART.samples);
 

@@ -59,7 +59,6 @@ export const openStore = (options: StoreOptions): HistoryStore =>
     tools: blockTools,
     clock: createRealClock(),
     retention: FOREVER,
-    usesBlocks: () => true,
     keepsParquet: false,
     warn: () => {},
     ...options,

@@ -1,5 +1,5 @@
 // A broker knows which history files it has lost, and when its files will fill the disk. The files are empty blocks on a real disk.
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { blockTools } from '../../src/actors/history/blocks/node-tools.ts';
@@ -13,6 +13,7 @@ import { missingHistory } from '../../src/cli/backup/missing-history.ts';
 import type { OpenCopy } from '../../src/cli/backup/open-copy.ts';
 import { BlockWriter } from '../../src/core/blocks/block-writer.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
+import { historyFile } from '../../src/core/history/files.ts';
 import { timeUntilFull } from '../../src/core/history/growth.ts';
 import type { Retention } from '../../src/core/history/retention.ts';
 import type { BrokerId, HostId } from '../../src/core/ids.ts';
@@ -46,7 +47,7 @@ function createBroker(retention: Retention = FOREVER, options: Partial<StoreOpti
       writeFileSync(draft, ROWS);
       return WRITTEN;
     },
-    async merge(_files, _format, draft) {
+    async merge(_files, draft) {
       writeFileSync(draft, ROWS);
       return WRITTEN;
     },
@@ -125,22 +126,17 @@ for (const [paths, hour, missing, withoutList = missing] of LOSSES)
   });
 
 test('the newest samples in Parquet are missed even if their rollups were merged', async () => {
-  const broker = await createBroker({ ...FOREVER, rawMs: 24 * HOUR_MS }, { usesBlocks: () => false }).write(
-    1,
-    2,
-    3,
-    4,
-    5,
-    6,
-    7,
-    8,
-  );
-  await broker.store.tidy(START);
-  assert.equal(
-    HISTORY_LEVELS.map((level) => broker.store.files(0, level).length),
-    [8, 1],
-  );
-  broker.remove('history/raw/shard-0/71-', 'history-lists');
+  const broker = createBroker({ ...FOREVER, rawMs: 24 * HOUR_MS });
+  function writeParquet(level: string, fromHour: number, toHour: number): void {
+    const entries = { first: 10 * fromHour + 1, last: 10 * toHour };
+    const times = { fromMs: START + fromHour * HOUR_MS, toMs: START + toHour * HOUR_MS - 1_000 };
+    const { name } = historyFile({ ...entries, ...times, checksum: WRITTEN.checksum, format: 'parquet' });
+    const folder = `${broker.data}/history/${level}/shard-0`;
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(`${folder}/${name}`, ROWS);
+  }
+  for (let hour = 0; hour < 7; hour++) writeParquet('raw', hour, hour + 1);
+  writeParquet('minute', 0, 8);
   assert.is(markedIn(broker.restart()), 'raw 71-80');
   assert.equal([await isComplete(broker.store, 7), await isComplete(broker.store, 8)], [true, false]);
 });

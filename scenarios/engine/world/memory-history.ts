@@ -44,7 +44,6 @@ export function createMemoryHistory(clock: Clock, options: MemoryHistoryOptions 
     tools,
     clock,
     retention,
-    usesBlocks: () => true,
     keepsParquet: false,
     warn,
   });

@@ -42,9 +42,9 @@ export function withPaddedBlocks(engine: HistoryEngine, disk: Disk): HistoryEngi
         minute: pad(disk, target.minute, minute, factor * minute.bytes),
       };
     },
-    async merge(files, format, path) {
+    async merge(files, path) {
       const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
-      return pad(disk, path, await engine.merge(files, format, path), bytes);
+      return pad(disk, path, await engine.merge(files, path), bytes);
     },
   };
 }

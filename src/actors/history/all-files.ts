@@ -45,9 +45,9 @@ export class AllFiles {
       .filter((shard) => Number.isInteger(shard) && this.of(shard).storedThrough > 0);
   }
 
-  bytes(of: 'files' | 'copies' | 'sidecars' = 'files'): number {
+  bytes(of: 'files' | 'copies' = 'files'): number {
     let sum = 0;
-    for (const folder of this.folders()) for (const { bytes } of folder[of].values()) sum += bytes;
+    for (const folder of this.folders()) for (const { bytes } of folder[of]) sum += bytes;
     return sum;
   }
 
@@ -69,7 +69,6 @@ export class AllFiles {
         if (named.has(error.field)) return;
         named.add(error.field);
         for (const { folder, files } of listed) {
-          for (const [name, { path }] of folder.sidecars) if (path === error.field) folder.dropSidecar(name);
           const file = files.find(({ path }) => path === error.field);
           // An intact copy with the same name may have arrived since the read began.
           if (file === undefined || !folder.files.includes(file)) continue;

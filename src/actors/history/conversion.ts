@@ -1,11 +1,10 @@
 // Converts Parquet files to blocks, the newest first, and one at a time. A query or a write that needs a file comes before the others.
 //
-//   the format `blocks` is off   NAME.parquet stays the file of its entries, and gets a sidecar for queries
-//   it is on                     NAME.converted.block becomes that file, and NAME.parquet a copy (parquet-copy.ts)
+//   NAME.parquet ─▶ NAME.converted.block, which is the file of its entries from then on. NAME.parquet is a copy (parquet-copy.ts)
 //
 // Invariants
 //   1. A block gets its name only after it was synced, read again, and compared with its Parquet file. So a kill loses nothing.
-//   2. The work in the background leaves the log its reserve on the disk. Sidecars leave room for new files, too, and the oldest give way.
+//   2. The work in the background leaves the log its reserve on the disk.
 //   3. Toward the size limit, a block counts for no more than its Parquet file did. So retention removes nothing for the conversion.
 import { VedetteError } from '../../core/errors.ts';
 import { mayHave } from '../../core/history/files.ts';
@@ -17,7 +16,7 @@ import type { AllFiles } from './all-files.ts';
 import type { HistoryStorePorts } from './create-history-store.ts';
 import type { HistoryFolder, StoredFile } from './history-folder.ts';
 import { HISTORY_LEVELS as LEVELS } from './history-store.ts';
-import { type ParquetCopy, SPARE_SHARE } from './parquet-copy.ts';
+import type { ParquetCopy } from './parquet-copy.ts';
 import type { ShardFiles } from './shard-files.ts';
 
 /** Both inclusive. */
@@ -39,11 +38,13 @@ const ATTEMPTS_FOR_WRITE = 5;
 
 const newestFirst = (a: Waiting, b: Waiting): number => b.file.toMs - a.file.toMs;
 
+export const isUnconverted = ({ format }: StoredFile): boolean => format === 'parquet';
+
 /** The files without a block that a read of the range needs. It needs the rollups of Parquet only where its samples have expired. */
 export function neededFor(files: ShardFiles, { startMs, endMs }: Range): Waiting[] {
   return LEVELS.flatMap((level) => {
     const folder = files[level];
-    const unconverted = folder.files.filter((file) => folder.blockOf(file) === undefined);
+    const unconverted = folder.files.filter(isUnconverted);
     if (unconverted.length === 0) return [];
     const beforeMs = level === 'raw' ? endMs + 1 : Math.min(endMs + 1, files.keptFrom('raw'));
     return unconverted.flatMap((file) =>
@@ -71,20 +72,18 @@ export class Conversion {
   waiting(): Waiting[] {
     return this.#all
       .folders()
-      .flatMap((folder) => folder.files.flatMap((file) => (this.#isWaiting({ folder, file }) ? { folder, file } : [])));
+      .flatMap((folder) => folder.files.filter(isUnconverted).map((file) => ({ folder, file })));
   }
 
   /** Converts one file. Returns false if none waits, or the disk has no room for it. */
   async next(): Promise<boolean> {
-    const spareBytes = SPARE_SHARE * this.#all.bytes();
-    this.#dropSidecars(spareBytes / 2 - this.#all.freeBytes());
     const failuresOf = ({ file }: Waiting) => this.#failed.get(file) ?? 0;
     const all = this.waiting().sort((a, b) => failuresOf(a) - failuresOf(b) || newestFirst(a, b));
     const [first] = all;
     if (first === undefined) return false;
     this.#copy.trim(ROOM_FACTOR * first.file.bytes);
-    // With the format on, a small file makes room for a larger one.
-    const chosen = all.find((one) => this.#hasRoomFor(one, this.#ports.usesBlocks() ? 0 : spareBytes));
+    // A small file makes room for a larger one.
+    const chosen = all.find((one) => this.#hasRoomFor(one));
     if (chosen === undefined && !this.#isShortOfRoom)
       this.#ports.warn(
         `the disk is too full to convert ${all.length} history files to blocks. Until it has room, queries of their time may be incomplete`,
@@ -128,25 +127,8 @@ export class Conversion {
     });
   }
 
-  #hasRoomFor({ file }: Waiting, spareBytes = 0): boolean {
-    return this.#all.freeBytes() > ROOM_FACTOR * file.bytes + spareBytes;
-  }
-
-  #dropSidecars(bytes: number): void {
-    if (bytes <= 0) return;
-    const sidecars = this.#all
-      .folders()
-      .flatMap((folder) => Array.from(folder.sidecars.values(), (file) => ({ folder, file })));
-    let left = bytes;
-    for (const { folder, file } of sidecars.sort(newestFirst).reverse()) {
-      if (left <= 0) return;
-      folder.dropSidecar(file.name);
-      left -= file.bytes;
-    }
-  }
-
-  #isWaiting({ folder, file }: Waiting): boolean {
-    return file.format === 'parquet' && (this.#ports.usesBlocks() || !folder.sidecars.has(file.name));
+  #hasRoomFor({ file }: Waiting): boolean {
+    return this.#all.freeBytes() > ROOM_FACTOR * file.bytes;
   }
 
   #convert(waiting: Waiting): Promise<void> {
@@ -158,17 +140,16 @@ export class Conversion {
   }
 
   async #convertNow({ folder, file }: Waiting): Promise<void> {
-    const { disk, engine, usesBlocks } = this.#ports;
-    if (!folder.files.includes(file) || !this.#isWaiting({ folder, file })) return;
+    const { disk, engine } = this.#ports;
+    if (!folder.files.includes(file)) return;
     const format = 'converted.block';
     const draft = folder.draftOf(file, format, '.conversion');
     try {
       const written = await this.#all.reading(() => engine.convert(folder.directories.level, file.path, draft));
-      // Meanwhile, the file may have been merged, or may have expired.
+      // Meanwhile, the file may have been replaced, or may have expired.
       if (!folder.files.includes(file)) return;
       const countedBytes = written.bytes > file.bytes ? file.bytes : undefined;
-      if (usesBlocks()) await folder.publish(draft, sizedFile({ ...file, format, countedBytes }, written));
-      else await folder.publishSidecar(draft, file, written.bytes);
+      await folder.publish(draft, sizedFile({ ...file, format, countedBytes }, written));
     } catch (error) {
       // A damaged file was set aside.
       if (error instanceof VedetteError && error.code === 'DATA_LOSS' && !folder.files.includes(file)) return;

@@ -10,7 +10,7 @@
 // Invariants
 //   1. A part is stored when its minute file has its final name. Until then its raw file is not used, and a restart removes that file.
 //   2. Each file begins at the entry after the previous one, and retention removes them in this order. So a gap means that a file was lost.
-//   3. Until the cluster uses the format `blocks`, the files are Parquet, as older releases need them. Queries read their sidecars.
+//   3. New files are blocks. Parquet files of earlier releases, also those from other brokers, are converted before a query reads them.
 import type { BlockTools } from '../../core/blocks/format.ts';
 import { VedetteError } from '../../core/errors.ts';
 import { type FileTimes, mayHave } from '../../core/history/files.ts';
@@ -45,8 +45,6 @@ export interface HistoryStorePorts {
   readonly tools: BlockTools;
   readonly clock: Clock;
   readonly retention: Retention;
-  /** True once the cluster has turned on the format `blocks`. */
-  readonly usesBlocks: () => boolean;
   /** `--parquet on`. */
   readonly keepsParquet: boolean;
   readonly warn: (message: string) => void;
@@ -121,7 +119,7 @@ export function createHistoryStore(ports: HistoryStorePorts): HistoryStore {
     },
     timeUntilFull(now) {
       const filesOf = (level: HistoryLevel) => all.shards().flatMap((files) => files[level].files);
-      const roomBytes = all.freeBytes() + all.bytes('copies') + all.bytes('sidecars');
+      const roomBytes = all.freeBytes() + all.bytes('copies');
       return timeUntilFull({ raw: filesOf('raw'), minute: filesOf('minute') }, retention, roomBytes, now);
     },
     lacks: (shard, level, file) => all.of(shard)[level].lacks(file),
@@ -144,7 +142,7 @@ function ignoreDamage(error: unknown): false {
 async function storePart(
   all: AllFiles,
   conversion: Conversion,
-  { engine, tools, usesBlocks }: HistoryStorePorts,
+  { engine, tools }: HistoryStorePorts,
   ...[shard, part, rows, copy]: Parameters<HistoryStore['store']>
 ): Promise<void> {
   const files = all.of(shard);
@@ -170,10 +168,10 @@ async function storePart(
     engine.forget(name).catch(() => {});
     throw error;
   }
-  const format = usesBlocks() ? 'block' : 'parquet';
+  const format = 'block';
   const drafts = { raw: files.raw.draftOf(entries, format), minute: files.minute.draftOf(entries, format) };
   const written = await all.reading(() =>
-    engine.write({ name, chunks }, { ...drafts, format }, blocksFor(files, range).filter(isNear)),
+    engine.write({ name, chunks }, drafts, blocksFor(files, range).filter(isNear)),
   );
   if (written === null) return;
   const stored = { ...entries, fromMs: written.fromMs, toMs: written.toMs, gap: part.gap, format } as const;

@@ -3,7 +3,6 @@
 // synced to disk, but its directory is not.
 import type { WrittenFile } from '../../core/blocks/block-writer.ts';
 import type { BlockFile } from '../../core/blocks/format.ts';
-import type { FileFormat } from '../../core/history/files.ts';
 import type { Millis } from '../../core/ids.ts';
 import type { TimedBlock } from './blocks/shard-blocks.ts';
 import type { HistoryLevel } from './history-store.ts';
@@ -16,10 +15,6 @@ export interface WrittenPart {
   readonly toMs: Millis;
 }
 
-export interface PartTarget extends Readonly<Record<HistoryLevel, string>> {
-  readonly format: Exclude<FileFormat, 'converted.block'>;
-}
-
 export interface HistoryEngine {
   /** Keeps rows for `write`. @param part a name for the rows that go into one file. @param chunk counts the calls for this part, from 0. */
   add(part: string, chunk: number, rows: PartChunk): Promise<void>;
@@ -30,12 +25,12 @@ export interface HistoryEngine {
    */
   write(
     part: { readonly name: string; readonly chunks: number },
-    target: PartTarget,
+    target: Readonly<Record<HistoryLevel, string>>,
     stored: readonly TimedBlock[],
   ): Promise<WrittenPart | null>;
   forget(part: string): Promise<void>;
-  /** Merges several files of one level and format, which are in the order of the log. */
-  merge(files: readonly BlockFile[], format: FileFormat, path: string): Promise<WrittenFile>;
+  /** Merges several blocks of one level, which are in the order of the log. */
+  merge(files: readonly BlockFile[], path: string): Promise<WrittenFile>;
   /** Writes a block with exactly the contents of a Parquet file, and compares the two. */
   convert(level: HistoryLevel, source: string, path: string): Promise<WrittenFile>;
   /** Writes one block of a part again, from the Parquet file with the part's samples, and its other block. */

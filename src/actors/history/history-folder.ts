@@ -1,8 +1,6 @@
 // The history files of one level of one shard. Each range of entries is in a block, or in a Parquet file that is not converted yet.
 //
-// Two kinds of files are derived from these, and may be removed at any time:
-//   a copy     a Parquet file beside the blocks that have its entries (parquet-copy.ts)
-//   a sidecar  the block of a Parquet file, for queries, while the cluster does not use the format `blocks` (conversion.ts)
+// A copy is a Parquet file beside the blocks that have its entries (parquet-copy.ts). It may be removed at any time.
 //
 // Invariants
 //   1. No log entry is in two files that queries read. These are the files of the list, and the remains of damaged blocks.
@@ -24,7 +22,7 @@ import { gapBetween, gapsIn } from '../../core/history/gaps.ts';
 import type { SizedFile } from '../../core/history/merge-plan.ts';
 import type { LogIndex, Millis } from '../../core/ids.ts';
 import type { Disk } from '../stores/disk.ts';
-import { draftName, type LevelDirectories, sidecarName } from './level-directories.ts';
+import { draftName, isSidecar, type LevelDirectories } from './level-directories.ts';
 import { markedIn, MissingFileMarkers } from './missing-files.ts';
 
 export interface StoredFile extends SizedFile, BlockFile {}
@@ -35,14 +33,12 @@ export class HistoryFolder {
   /** In the order of their entries. These two arrays are replaced, never changed. */
   files: readonly StoredFile[];
   copies: readonly StoredFile[];
-  /** By the names of their Parquet files. */
-  readonly sidecars = new Map<string, StoredFile>();
   readonly #remains = new WeakMap<HistoryFile, StoredFile | null>();
   readonly #disk: Disk;
   readonly #afterReads: (act: () => void) => void;
 
   /**
-   * Removes the files that a merge has left behind.
+   * Removes the files that a merge has left behind, and sidecars.
    * @param afterReads calls a function once the running queries have ended. @param split the shard's files of the format `block`, also lost ones.
    */
   constructor(
@@ -59,12 +55,7 @@ export class HistoryFolder {
     const copies = copiesAmong(all, split);
     this.files = this.#open(all.filter((file) => !copies.has(file)));
     this.copies = this.#open([...copies]);
-    const sidecars = new Set(names.filter((name) => name.endsWith(sidecarName('.parquet'))));
-    for (const file of this.files)
-      if (sidecars.delete(sidecarName(file.name)))
-        this.sidecars.set(file.name, this.#stored(file, sidecarName(file.name)));
-    // An older release has merged or removed their files.
-    for (const name of sidecars) disk.remove(directories.pathOf(name));
+    for (const name of names.filter(isSidecar)) disk.remove(directories.pathOf(name));
     this.missing = new MissingFileMarkers(disk, directories);
     // Somebody may have added a block of a broker that has merged other neighbours.
     let last = 0;
@@ -89,11 +80,6 @@ export class HistoryFolder {
     const size = opened.size();
     opened.close();
     return { ...file, bytes: size, path, isLasting };
-  }
-
-  /** The block in which queries find the contents of a file; undefined until it is converted. */
-  blockOf(file: StoredFile): StoredFile | undefined {
-    return file.format === 'parquet' ? this.sidecars.get(file.name) : file;
   }
 
   /** Marks the files that were here before, and are lost. @param names the earlier contents of this folder. */
@@ -147,7 +133,6 @@ export class HistoryFolder {
   setAsideGone(): void {
     const present = new Set(this.directories.list());
     for (const file of this.files) if (!present.has(file.name)) this.setAside(file);
-    for (const name of this.sidecars.keys()) if (!present.has(sidecarName(name))) this.sidecars.delete(name);
     this.copies = this.copies.filter(({ name }) => present.has(name));
   }
 
@@ -225,30 +210,24 @@ export class HistoryFolder {
     // This comes first, so that a crash leaves no entry in two files. The markers go when the next files have the other entries.
     for (const old of this.files)
       if (overlaps(old, file) && !covers([file], old) && !covers([old], file)) this.setAside(old);
-    const stored = await this.#rename(draft, file, file.name);
+    const stored = await this.#rename(draft, file);
     const { current, leftovers } = sortFiles([stored, ...this.files.filter((old) => old.path !== stored.path)]);
     this.files = current;
     this.missing.forgetReplaced(current);
     const copies = file.format === 'parquet' ? [] : leftovers.filter(({ format }) => format === 'parquet');
     this.copies = [...this.copies.filter(({ path }) => path !== stored.path), ...copies];
-    for (const copy of copies) this.dropSidecar(copy.name);
     this.#discard(leftovers.filter((old) => !copies.includes(old)));
-  }
-
-  async publishSidecar(draft: string, file: StoredFile, bytes: number): Promise<void> {
-    this.sidecars.set(file.name, await this.#rename(draft, { ...file, bytes }, sidecarName(file.name)));
-    if (!this.files.includes(file)) this.dropSidecar(file.name);
   }
 
   /** The copy replaces those with any of its entries. */
   async publishCopy(draft: string, file: SizedFile): Promise<void> {
-    const stored = await this.#rename(draft, file, file.name);
+    const stored = await this.#rename(draft, file);
     this.removeCopies(this.copies.filter((old) => overlaps(old, file) && old.path !== stored.path));
     this.copies = [...this.copies.filter(({ path }) => path !== stored.path), stored];
   }
 
-  #rename(draft: string, file: SizedFile, name: string): Promise<StoredFile> {
-    const stored = this.#stored(file, name, file.bytes);
+  #rename(draft: string, file: SizedFile): Promise<StoredFile> {
+    const stored = this.#stored(file, file.name, file.bytes);
     return new Promise((resolve, reject) => {
       this.#disk.publish(draft, stored.path, (error) => (error === null ? resolve(stored) : reject(error)));
     });
@@ -284,7 +263,6 @@ export class HistoryFolder {
   setAside(file: StoredFile): void {
     this.files = this.files.filter((other) => other !== file);
     this.missing.addDamaged(file);
-    this.dropSidecar(file.name);
   }
 
   remove(files: readonly StoredFile[]): void {
@@ -299,17 +277,8 @@ export class HistoryFolder {
     for (const { path } of copies) this.#disk.discard(path, () => {});
   }
 
-  dropSidecar(name: string): void {
-    const sidecar = this.sidecars.get(name);
-    if (sidecar === undefined) return;
-    this.sidecars.delete(name);
-    // A new one may have taken its name by then.
-    this.#afterReads(() => this.sidecars.has(name) || this.#disk.discard(sidecar.path, () => {}));
-  }
-
   #discard(files: readonly StoredFile[]): void {
     if (files.length === 0) return;
-    for (const { name } of files) this.dropSidecar(name);
     this.#afterReads(() => {
       // If this fails, the file is found again at the next start.
       for (const { path } of files) this.#disk.discard(path, () => {});

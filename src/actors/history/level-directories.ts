@@ -10,7 +10,8 @@ import type { ShardId } from '../../core/ids.ts';
 import type { Disk } from '../stores/disk.ts';
 import type { HistoryLevel } from './history-store.ts';
 
-export const sidecarName = (parquetName: string): string => `${parquetName}.block`;
+/** While the format `blocks` was off, releases 0.4.0 and 0.5.0 kept a block beside each Parquet file. It has nothing that the file lacks. */
+export const isSidecar = (name: string): boolean => name.endsWith('.parquet.block');
 
 /** @param kind tells the drafts of one part apart. */
 export const draftName = ({ first, last }: Part, format: FileFormat, kind = ''): string =>

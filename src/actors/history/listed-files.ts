@@ -22,7 +22,7 @@ export interface ListedFile extends HistoryFile {
 }
 
 interface ListedLevel {
-  /** In the order of their entries, without copies, sidecars and leftovers. */
+  /** In the order of their entries, without copies and leftovers. */
   readonly files: readonly ListedFile[];
   /** The files that are damaged or lost. */
   readonly missing: readonly ListedFile[];

@@ -1,11 +1,11 @@
 // Merges the small files of a shard (core/history/merge-plan.ts).
 //
 // The two blocks of a part are merged with the same neighbours, so that they go on having the same entries, and one Parquet file can stand
-// for both. The levels of Parquet files are independent.
+// for both.
 //
-// Converted blocks are not merged. Their Parquet files were merged already, and replicas convert at different speeds. If they merged different
-// neighbours, brokers of older releases could not repair their files from them.
-import { entriesOf, type FileFormat, overlaps } from '../../core/history/files.ts';
+// Parquet files and converted blocks are not merged. An earlier release has merged them already, and replicas convert at different
+// speeds. If they merged different neighbours, brokers of older releases could not repair their files from them.
+import { entriesOf, overlaps } from '../../core/history/files.ts';
 import { mergedTimes, planMerge, sizedFile } from '../../core/history/merge-plan.ts';
 import type { Millis } from '../../core/ids.ts';
 import { DAY_MS } from '../../core/units.ts';
@@ -23,33 +23,28 @@ const LIMIT_SHARE = 1 / 16;
 export async function mergeSmallFiles(all: AllFiles, files: ShardFiles, ports: HistoryStorePorts): Promise<void> {
   const spanOf = (level: HistoryLevel): Millis => Math.min(SPANS[level], ports.retention[`${level}Ms`] / 4);
   const bytesMax = (LIMIT_SHARE * ports.retention.bytesMax) / all.shards().length;
-  const candidates = (level: HistoryLevel, format: FileFormat, damagedIn: readonly HistoryLevel[] = [level]) =>
+  const candidates = (level: HistoryLevel, damagedIn: readonly HistoryLevel[] = [level]) =>
     files
       .filesOf(level)
       .filter(
         (file) =>
-          file.format === format &&
+          file.format === 'block' &&
           !damagedIn.some((one) => files[one].missing.damaged.some((lost) => overlaps(lost, file))),
       );
 
-  async function mergeLevel(level: HistoryLevel, spanMs: Millis, choose: () => readonly StoredFile[]): Promise<void> {
-    const plan = () => planMerge(choose(), spanMs, ports.usesBlocks() ? bytesMax : undefined);
-    for (let some = plan(); some !== null; some = plan()) if (!(await merge(all, files[level], some, ports))) return;
-  }
-
-  for (const level of LEVELS)
-    await mergeLevel(level, spanOf(level), () => (ports.usesBlocks() ? [] : candidates(level, 'parquet')));
   const rawFrom = () =>
     Math.min(...[...files.raw.files.slice(0, 1), ...files.raw.missing.damaged].map(({ first }) => first));
-  await mergeLevel('minute', spanOf('minute'), () => {
-    const first = rawFrom();
-    return candidates('minute', 'block').filter(({ last }) => last < first);
-  });
   for (;;) {
-    const raw = candidates('raw', 'block', LEVELS);
+    const first = rawFrom();
+    const alone = candidates('minute').filter(({ last }) => last < first);
+    const planned = planMerge(alone, spanOf('minute'), bytesMax);
+    if (planned === null || !(await merge(all, files.minute, planned, ports))) break;
+  }
+  for (;;) {
+    const raw = candidates('raw', LEVELS);
     const rawBytes = new Map(raw.map(({ last, bytes }) => [last, bytes]));
     const first = rawFrom();
-    const pairs = candidates('minute', 'block', LEVELS).flatMap((file) =>
+    const pairs = candidates('minute', LEVELS).flatMap((file) =>
       file.last < first ? [] : { ...file, file, bytes: file.bytes + (rawBytes.get(file.last) ?? 0) },
     );
     const planned = planMerge(pairs, spanOf('raw'), bytesMax);
@@ -70,13 +65,13 @@ async function merge(
   files: readonly StoredFile[],
   { disk, engine }: HistoryStorePorts,
 ): Promise<boolean> {
-  const { format } = files[0] as StoredFile;
-  const merged = { ...entriesOf(files), ...mergedTimes(files), format };
+  const format = 'block';
+  const merged = { ...entriesOf(files), ...mergedTimes(files), format } as const;
   // A file that was merged across a gap would seem to have the rows of the gap.
   if (files.some((file, at) => at > 0 && file.first !== (files[at - 1]?.last ?? 0) + 1)) return false;
   const draft = folder.draftOf(merged, format);
-  const written = await all.reading(() => engine.merge(files, format, draft));
-  // A file with some of these entries may have been copied from another broker, or converted, or the shard may have been dropped.
+  const written = await all.reading(() => engine.merge(files, draft));
+  // A file with some of these entries may have been copied from another broker, or the shard may have been dropped.
   const present = [...folder.files, ...folder.missing.damaged].filter((file) => overlaps(file, merged));
   const isSame = present.length === files.length && files.every((file) => present.includes(file));
   if (isSame) await folder.publish(draft, sizedFile(merged, written));

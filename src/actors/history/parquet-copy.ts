@@ -14,7 +14,7 @@ import type { HistoryFolder, StoredFile } from './history-folder.ts';
 import { HISTORY_LEVELS as LEVELS } from './history-store.ts';
 
 /** The copy leaves this share of the blocks' size free on the disk, for merges and for the next files. */
-export const SPARE_SHARE = 1 / 4;
+const SPARE_SHARE = 1 / 4;
 
 const keyOf = ({ first, last }: Part): string => `${first}-${last}`;
 

@@ -12,7 +12,7 @@ import { readRows } from './blocks/read-rows.ts';
 import { minutesOf, reduceBlocks } from './blocks/reduce-blocks.ts';
 import { selectSamples } from './blocks/select-samples.ts';
 import { latest, type ShardBlocks } from './blocks/shard-blocks.ts';
-import { type Conversion, neededFor, type Range } from './conversion.ts';
+import { type Conversion, isUnconverted, neededFor, type Range } from './conversion.ts';
 import type { HistoryStorePorts } from './create-history-store.ts';
 import type { StoredFile } from './history-folder.ts';
 import { HISTORY_LEVELS as LEVELS, type HistoryStore } from './history-store.ts';
@@ -25,7 +25,7 @@ export const blocksFor = (files: ShardFiles, { startMs, endMs }: Range): StoredF
   LEVELS.flatMap((level) =>
     [...files.filesOf(level), ...files[level].remains().filter(({ last }) => last <= files.storedThrough)]
       .sort((a, b) => a.first - b.first)
-      .flatMap((file) => (mayHave(file, startMs, endMs + 1) ? (files[level].blockOf(file) ?? []) : [])),
+      .filter((file) => !isUnconverted(file) && mayHave(file, startMs, endMs + 1)),
   );
 
 /** The last time of the range that one of these files may have; null if there is none. */
@@ -49,7 +49,7 @@ function shardBlocks(files: ShardFiles, range: Range, read: BlockRead): ShardBlo
   const blocks = blocksFor(files, range);
   const samplesFromMs = files.keptFrom('raw');
   const rollupsFromMs = files.keptFrom('minute');
-  const unconverted = files.filesOf('minute').filter((file) => files.minute.blockOf(file) === undefined);
+  const unconverted = files.filesOf('minute').filter(isUnconverted);
   // A copy may replace a damaged file during the read, but too late for it.
   const atStart = latest(
     removedThrough(files, range),

@@ -20,7 +20,7 @@ import {
 import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { HISTORY_LEVELS } from '../../actors/history/history-store.ts';
-import { sidecarName } from '../../actors/history/level-directories.ts';
+import { isSidecar } from '../../actors/history/level-directories.ts';
 import { VedetteError } from '../../core/errors.ts';
 import { copiesAmong, parseHistoryFile } from '../../core/history/files.ts';
 import { LOST_AND_FOUND } from '../common/names-in.ts';
@@ -62,9 +62,9 @@ export function openDataFiles(source: string): OpenFile[] {
   throw new VedetteError('UNAVAILABLE', `the files in ${source} keep changing; try again`);
 }
 
-/** Leaves out what a broker makes again from its other files: sidecars, and the copy in Parquet. */
+/** Leaves out what only repeats other files: the sidecars of earlier releases, and the copy in Parquet. */
 function wanted(source: string): string[] {
-  const paths = list(source).filter((path) => !path.endsWith(sidecarName('.parquet')));
+  const paths = list(source).filter((path) => !isSidecar(path));
   const files = paths.flatMap((path) => {
     const [, level, shard, name = ''] = HISTORY_FILE.exec(path) ?? [];
     const file = parseHistoryFile(name);

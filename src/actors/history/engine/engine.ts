@@ -1,24 +1,17 @@
 // The history engine: writes and merges blocks, and leaves Parquet to parquet/, which it loads on demand.
-import type { WrittenFile } from '../../../core/blocks/block-writer.ts';
 import type { BlockTools } from '../../../core/blocks/format.ts';
 import { unavailable } from '../../../core/errors.ts';
 import type { Disk } from '../../stores/disk.ts';
 import { BlockCache } from '../blocks/block-cache.ts';
 import type { HistoryEngine } from '../history-engine.ts';
-import type { HistoryLevel } from '../history-store.ts';
 import { entriesOf, type PartChunk } from '../part-chunks.ts';
-import { type FreshRun, freshRuns } from './fresh-runs.ts';
+import { freshRuns } from './fresh-runs.ts';
 import { mergeBlocks } from './merge-blocks.ts';
 import { rebuildBlock } from './rebuild-block.ts';
 import { writePart } from './write-part.ts';
 
 /** See `HistoryEngine`. */
 export interface ParquetEngine {
-  write(
-    batches: AsyncIterable<readonly FreshRun[]>,
-    paths: Readonly<Record<HistoryLevel, string>>,
-  ): Promise<Record<HistoryLevel, WrittenFile>>;
-  merge(paths: readonly string[], path: string): Promise<WrittenFile>;
   readonly convert: HistoryEngine['convert'];
   readonly copy: HistoryEngine['copy'];
 }
@@ -57,10 +50,7 @@ export function createEngine(ports: EnginePorts): HistoryEngine {
       const roomFor = (length: number) =>
         (room = room.length < length ? new Float64Array(Math.ceil(ROOM_FACTOR * length)) : room);
       const { batches, times } = await freshRuns(stored, entriesOf(added.splice(0)), blocks, roomFor);
-      const written =
-        target.format === 'block'
-          ? await writePart(ports, batches, target)
-          : await (await parquet()).write(batches, target);
+      const written = await writePart(ports, batches, target);
       spare = room;
       if (times.fromMs <= times.toMs) return { ...written, ...times };
       // The draft of rollups marks the other file as unfinished, so it goes last.
@@ -70,13 +60,7 @@ export function createEngine(ports: EnginePorts): HistoryEngine {
     async forget(part) {
       parts.delete(part);
     },
-    merge: async (files, format, path) =>
-      format === 'parquet'
-        ? (await parquet()).merge(
-            files.map((file) => file.path),
-            path,
-          )
-        : mergeBlocks(ports, files, path),
+    merge: (files, path) => mergeBlocks(ports, files, path),
     convert: async (...args) => (await parquet()).convert(...args),
     async rebuild(source, other, path) {
       const whole = `${path}.part`;

@@ -1,10 +1,9 @@
-// Writes a Parquet file with the contents of blocks. It has the columns, the order and the marks of the files that write-files.ts makes.
+// Writes a Parquet file with the contents of blocks. It has the columns, the order and the marks of the files of release 0.3.0.
 import type { DuckDBConnection } from '@duckdb/node-api';
 import type { WrittenFile } from '../../../core/blocks/block-writer.ts';
 import type { BlockFile } from '../../../core/blocks/format.ts';
 import { compareTexts } from '../../../core/history/definitions.ts';
 import type { SeriesRun } from '../../../core/history/series-runs.ts';
-import { MINUTE_MS } from '../../../core/units.ts';
 import { allSeries, type SeriesOrder } from '../blocks/all-series.ts';
 import { BlockCache } from '../blocks/block-cache.ts';
 import type { BlockPorts } from '../engine/write-block.ts';
@@ -62,8 +61,7 @@ export async function copyBlocks(
     }
     yield end();
   }
-  await loadRuns(connection, { [level]: level === 'raw' ? null : MINUTE_MS }, batches());
+  await loadRuns(connection, level, batches());
   await makeRoomForLabels(connection, `${level}_runs`);
-  // A copy is written again after each merge, so time counts for more than size.
-  return copyTo(connection, shortened(level), path, { isQuick: true, marks });
+  return copyTo(connection, shortened(level), path, marks);
 }

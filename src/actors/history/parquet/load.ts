@@ -4,9 +4,9 @@
 //   NAME_rows   | time, value |, or | time, count, sum, … | ─────────────────────────────────────┴─▶ side by side: the view NAME
 import { BIGINT, type DuckDBAppender, type DuckDBConnection, DOUBLE, TIMESTAMP_MS } from '@duckdb/node-api';
 import { decimalsOf } from '../../../core/decimals.ts';
-import { type Rollup, rollUp } from '../../../core/history/rollup.ts';
+import type { Rollup } from '../../../core/history/rollup.ts';
 import type { SeriesRun } from '../../../core/history/series-runs.ts';
-import type { Millis } from '../../../core/ids.ts';
+import type { HistoryLevel } from '../history-store.ts';
 import { storable, TableWriter } from './database.ts';
 import { decimalsOfRollups } from './short-values.ts';
 
@@ -19,50 +19,38 @@ const ROLLUP_COLUMNS = {
   ...{ first: DOUBLE, last: DOUBLE, first_time: TIMESTAMP_MS, last_time: TIMESTAMP_MS, increase: DOUBLE },
 };
 
-/** The name of a view, and the interval of its rollups; null for a row for each sample. */
-type Views = Readonly<Record<string, Millis | null>>;
-
-/** A run may come as rollups if there is only a view of those. */
+/** Samples for the level `raw`, and rollups for `minute`. */
 export type LoadedRun = SeriesRun | (Omit<SeriesRun, 'values'> & Rollup);
 
-/** Creates views of the runs, which keep their order. The column `decimals` is explained in short-values.ts. */
+/** Creates a view of the runs, which has the name of the level, and keeps their order. The column `decimals` is explained in short-values.ts. */
 export async function loadRuns(
   connection: DuckDBConnection,
-  views: Views,
+  level: HistoryLevel,
   batches: AsyncIterable<readonly LoadedRun[]> | Iterable<readonly LoadedRun[]>,
 ): Promise<void> {
-  const names = Object.keys(views);
-  const runsTable = `${names[0]}_runs`;
-  const runColumns = [
-    ...KEYS.map((key) => `${key} varchar`),
-    'decimals utinyint',
-    ...names.map((name) => `${name} integer`),
-  ];
+  const runsTable = `${level}_runs`;
+  const runColumns = [...KEYS.map((key) => `${key} varchar`), 'decimals utinyint', `${level} integer`];
   await connection.run(`create or replace temp table ${runsTable} (${runColumns.join(', ')})`);
-  const writers: { readonly writer: TableWriter; readonly every: Millis | null }[] = [];
-  for (const [name, every] of Object.entries(views)) {
-    const writer = await TableWriter.create(
-      connection,
-      `${name}_rows`,
-      every === null ? SAMPLE_COLUMNS : ROLLUP_COLUMNS,
-    );
-    writers.push({ writer, every });
-    await connection.run(
-      `create or replace temp view ${name} as select * exclude (repeat) from
-       (select ${KEYS.join(', ')}, decimals, unnest(range(${name})) as repeat from ${runsTable}) positional join ${name}_rows`,
-    );
-  }
+  const writer = await TableWriter.create(
+    connection,
+    `${level}_rows`,
+    level === 'raw' ? SAMPLE_COLUMNS : ROLLUP_COLUMNS,
+  );
+  await connection.run(
+    `create or replace temp view ${level} as select * exclude (repeat) from
+     (select ${KEYS.join(', ')}, decimals, unnest(range(${level})) as repeat from ${runsTable}) positional join ${level}_rows`,
+  );
   const appender = await connection.createAppender(runsTable, null, 'temp');
   for await (const runs of batches) {
     for (const run of runs) {
       appendKeys(appender, run);
-      for (const { writer, every } of writers) appender.appendInteger(writer.append(columnsOf(run, every)));
+      appender.appendInteger(writer.append(columnsOf(run)));
       appender.endRow();
     }
     appender.flushSync();
   }
   appender.closeSync();
-  for (const { writer } of writers) writer.close();
+  writer.close();
 }
 
 function appendKeys(appender: DuckDBAppender, run: LoadedRun): void {
@@ -77,9 +65,8 @@ function appendKeys(appender: DuckDBAppender, run: LoadedRun): void {
   else appender.appendUTinyInt(decimals);
 }
 
-function columnsOf(run: LoadedRun, every: Millis | null): readonly Float64Array[] {
-  if (every === null && 'values' in run) return [run.times, run.values];
-  const { times, counts, sums, squares, mins, maxs, firsts, lasts, firstTimes, lastTimes, increases } =
-    'values' in run ? rollUp(run, every ?? 1) : run;
+function columnsOf(run: LoadedRun): readonly Float64Array[] {
+  if ('values' in run) return [run.times, run.values];
+  const { times, counts, sums, squares, mins, maxs, firsts, lasts, firstTimes, lastTimes, increases } = run;
   return [times, counts, sums, squares, mins, maxs, firsts, lasts, firstTimes, lastTimes, increases];
 }

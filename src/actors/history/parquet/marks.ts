@@ -51,19 +51,11 @@ export const marksMetadata = (marks: readonly PackedMarks[]): Record<string, str
   marks.length === 0 ? {} : { [KEY]: JSON.stringify(marks) };
 
 /** The marks of files of samples, in the order of the log. */
-export const marksIn = async (connection: DuckDBConnection, paths: readonly string[]): Promise<PackedMarks[]> =>
-  (await metadataIn(connection, paths, KEY)).flatMap((text) => JSON.parse(text) as PackedMarks[]);
-
-/** The values that files have for a key of their metadata, in the order of the log. */
-export async function metadataIn(
-  connection: DuckDBConnection,
-  paths: readonly string[],
-  key: string,
-): Promise<string[]> {
+export async function marksIn(connection: DuckDBConnection, paths: readonly string[]): Promise<PackedMarks[]> {
   // Entries of different shards cannot be compared, but a host is in one shard.
-  return (await valuesByName(connection, paths, key))
+  return (await valuesByName(connection, paths, KEY))
     .sort(([a], [b]) => Number.parseInt(a, 10) - Number.parseInt(b, 10))
-    .map(([, text]) => text);
+    .flatMap(([, text]) => JSON.parse(text) as PackedMarks[]);
 }
 
 async function valuesByName(connection: DuckDBConnection, paths: readonly string[], key: string) {

@@ -1,6 +1,6 @@
 // All that the history does with Parquet. It needs DuckDB.
 import { mkdirSync, rmSync } from 'node:fs';
-import type { DuckDBConnection, DuckDBInstance } from '@duckdb/node-api';
+import type { DuckDBConnection } from '@duckdb/node-api';
 import type { WrittenFile } from '../../../core/blocks/block-writer.ts';
 import { limits } from '../../../core/limits.ts';
 import { createNodeDisk } from '../../stores/node-disk.ts';
@@ -10,8 +10,7 @@ import { checkFile } from './check-files.ts';
 import { convertFile } from './convert.ts';
 import { copyBlocks } from './copy.ts';
 import { openDatabase } from './database.ts';
-import { joinFiles, mergeFiles } from './merge.ts';
-import { writeFiles } from './write-files.ts';
+import { joinFiles } from './join-files.ts';
 
 export interface ExportEngine extends ParquetEngine {
   /** See `joinFiles`. */
@@ -21,21 +20,14 @@ export interface ExportEngine extends ParquetEngine {
 /** @param temporary see `openDatabase`. */
 export function createParquetEngine(temporary: string): ExportEngine {
   const ports = { disk: createNodeDisk(), tools: blockTools };
-  // With several threads, the order of rows in a file could differ between brokers.
-  const open = (directory: string) => openDatabase(1, limits.history.writeMemoryBytes, directory);
-  let shared: Promise<DuckDBInstance> | undefined;
   let calls = 0;
 
-  async function connected<T>(act: (connection: DuckDBConnection) => Promise<T>): Promise<T> {
-    const connection = await (await (shared ??= open(temporary))).connect();
-    return act(connection).finally(() => connection.closeSync());
-  }
-
-  /** A database has one limit of memory. These calls run beside writes and merges, and must not make those fail. */
+  /** A database has one limit of memory. Calls run side by side, and must not make each other fail. */
   async function apart<T>(act: (one: DuckDBConnection, other: DuckDBConnection) => Promise<T>): Promise<T> {
     const directory = `${temporary}/${calls++}`;
     mkdirSync(temporary, { recursive: true });
-    const database = await open(directory);
+    // With several threads, the order of rows in a file could differ between brokers.
+    const database = await openDatabase(1, limits.history.writeMemoryBytes, directory);
     const one = await database.connect();
     const other = await database.connect();
     return act(one, other).finally(() => {
@@ -45,12 +37,6 @@ export function createParquetEngine(temporary: string): ExportEngine {
   }
 
   return {
-    write: (batches, paths) => connected((connection) => writeFiles(connection, batches, paths)),
-    async merge(paths, path) {
-      // Otherwise the merged file would give damaged rows a valid checksum.
-      for (const source of paths) await checkFile(source);
-      return connected((connection) => mergeFiles(connection, paths, path));
-    },
     async convert(level, source, path) {
       await checkFile(source);
       return apart((...connections) => convertFile(ports, connections, level, source, path));
