@@ -52,6 +52,7 @@ export const SHARED_WITH_PAGES = [
   'src/core/services/shell.ts',
   'src/core/services/tables.ts',
   'src/core/sign-on/roles.ts',
+  'src/core/unicode.ts',
   'src/core/units.ts',
   'src/core/url.ts',
   'src/core/waits/series.ts',

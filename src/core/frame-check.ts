@@ -4,12 +4,13 @@ import { invalidArgument, VedetteError } from './errors.ts';
 import type { HostRows, Schema, SchemaChange, SeriesDefinition } from './frame.ts';
 import { type HostId, type Millis, parseReportedHostId } from './ids.ts';
 import { limits } from './limits.ts';
-import { isLabelName, isLongerThan, isMetricName, isUnicode, isVerbatim, seriesKey } from './names.ts';
+import { isLabelName, isMetricName, isVerbatim, seriesKey } from './names.ts';
 import { vedette } from './proto.ts';
 import { fixed } from './rounding.ts';
 import { applyRuns, lengthOfRuns } from './schema-change.ts';
 import { pack, selectRows, seriesBytes, seriesFromProto, unpack } from './series-codec.ts';
 import { sizeText } from './units.ts';
+import { isLongerThan, isUnicode } from './unicode.ts';
 
 export type RejectionCode =
   | 'bad_host_id'

@@ -20,13 +20,6 @@ export const isLabelName = (name: string): boolean => LABEL_NAME.test(name) && n
 export const VERBATIM = '__utf8__';
 export const isVerbatim = (labels: Readonly<Record<string, string>>): boolean => labels[VERBATIM] === 'true';
 
-/** False if the text has half of a surrogate pair, which UTF-8 cannot hold. */
-export const isUnicode = (text: string): boolean => !/\p{Surrogate}/u.test(text);
-
-/** Counts a surrogate pair as one character. */
-export const isLongerThan = (text: string, max: number): boolean =>
-  text.length > max && (text.length > 2 * max || Array.from(text).length > max);
-
 /** The value of a label; undefined if it is missing. Labels may be called `constructor`, which every object inherits. */
 export const labelOf = (labels: Readonly<Record<string, string>>, name: string): string | undefined =>
   Object.hasOwn(labels, name) ? labels[name] : undefined;

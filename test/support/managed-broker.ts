@@ -3,10 +3,9 @@ import type { Json } from '../../src/actors/api/table/json.ts';
 import { NotSent } from '../../src/actors/alerts/send-message.ts';
 import { planReceivers } from '../../src/actors/provisioning/receiver-names.ts';
 import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
-import type { Fault } from '../../src/core/alerts/messages/answers.ts';
-import type { Payload } from '../../src/core/alerts/messages/payloads.ts';
 import { answerOf } from './scenes.ts';
 import { scrapedBroker } from './scraped-broker.ts';
+import type { Fault, Payload } from '../../src/core/alerts/receivers/kind.ts';
 
 export async function managedBroker() {
   const sent: Payload[] = [];

@@ -11,12 +11,13 @@ import { parseRouteTree, routeTreeKind } from '../../src/core/alerts/alertmanage
 import { createRouted } from '../../src/core/alerts/alertmanager/routed.ts';
 import { contains, parseTimeInterval } from '../../src/core/alerts/alertmanager/time-intervals.ts';
 import { receiverKind } from '../../src/core/alerts/kinds.ts';
-import { type Payload, payloadOf } from '../../src/core/alerts/messages/payloads.ts';
+import { payloadOf } from '../../src/core/alerts/messages/payloads.ts';
 import { ABOUT_CLUSTER, type NotifiedAlert } from '../../src/core/alerts/notification.ts';
 import { parseReceiver } from '../../src/core/alerts/receiver.ts';
 import type { DocumentKind, Fields } from '../../src/core/control/document-kind.ts';
 import { CASE_LABELS, MESSAGE_CASES } from '../support/message-cases.ts';
 import { tempDirectory } from '../support/temp.ts';
+import type { Payload } from '../../src/core/alerts/receivers/kind.ts';
 
 const test = suite('alertmanager.yml');
 const directory = tempDirectory('alertmanager-file');

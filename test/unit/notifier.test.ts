@@ -10,11 +10,12 @@ import { createRouted } from '../../src/core/alerts/alertmanager/routed.ts';
 import { builtInRules } from '../../src/core/alerts/built-in.ts';
 import { createDispatch } from '../../src/core/alerts/dispatch.ts';
 import type { NotifiedAlert } from '../../src/core/alerts/notification.ts';
-import { parseReceiver, type Receiver } from '../../src/core/alerts/receiver.ts';
+import { parseReceiver } from '../../src/core/alerts/receiver.ts';
 import { type ControlChange, createControlState, encodeControlEntry } from '../../src/core/control/control-state.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import type { Receiver } from '../../src/core/alerts/receivers/receiver.ts';
 
 const test = suite('the notifier');
 const OTHER_URL = 'https://example.com/other';

@@ -2,7 +2,6 @@
 // arrive even if the scrapes are refused, and every agent has them.
 //
 // Invariant: a series keeps its first reason while the loss lasts. Another label would be another alert, and its `for` would begin again.
-import { cutText } from '../../core/alerts/text.ts';
 import type { SeriesDefinition } from '../../core/frame.ts';
 import { hostMetrics } from '../../core/host-metrics.ts';
 import type { Millis } from '../../core/ids.ts';
@@ -12,6 +11,7 @@ import { definitionBytes } from '../../core/series-codec.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { QueueLoss } from '../stores/queue-losses.ts';
 import type { Collector, Sample } from './collector.ts';
+import { cutText } from '../../core/cut-text.ts';
 
 export interface Loss {
   /** The same while the loss lasts. */

@@ -1,6 +1,5 @@
 // The interface behind the HTTP routes for alerts (docs/alerts.md).
 import type { Inhibition } from '../../core/alerts/inhibitions/inhibition.ts';
-import type { Receiver } from '../../core/alerts/receiver.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import type { Silence } from '../../core/alerts/silence.ts';
 import type { Millis } from '../../core/ids.ts';
@@ -9,6 +8,7 @@ import type { HealthOf } from '../promql/rule-errors.ts';
 import type { RuleRuns } from '../promql/rule-runs.ts';
 import type { Json } from '../api/table/json.ts';
 import type { AlertStores } from './documents.ts';
+import type { Receiver } from '../../core/alerts/receivers/receiver.ts';
 
 /** Only JSON turns an infinite value into null. */
 export type AlertJson = Json<'Alert'> & { readonly value: number };

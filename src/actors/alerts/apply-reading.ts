@@ -11,8 +11,9 @@ import type { Clock } from '../../streams/clock.ts';
 import { runWork } from '../../streams/run-work.ts';
 import { type Claim, type Evidence, newSearch } from './evidence.ts';
 import type { Excuses } from './excuses.ts';
-import type { Reading, Readings } from './readings.ts';
+import type { Readings } from './readings.ts';
 import { sendVerdict, standingOf, updateAlert, type WatchedAlert } from './watched-alert.ts';
+import type { Reading } from './reading.ts';
 
 export interface ApplyPorts {
   readonly readings: Pick<Readings, 'read'>;

@@ -12,8 +12,8 @@ import { unlessBusy } from '../../streams/poll.ts';
 import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
 import type { AlertContext } from './context.ts';
 import { followMetric, type Presence, seriesOfNeed } from './lost-metric.ts';
-import type { Reading } from './readings.ts';
 import { type SourcePorts, sourcesOf, type TrackPorts } from './source-tracks.ts';
+import type { Reading } from './reading.ts';
 
 export interface BlindPorts extends TrackPorts, Pick<AlertContext, 'rules' | 'warn'> {
   readonly recordingRules: Pick<AlertContext['recordingRules'], 'all'>;

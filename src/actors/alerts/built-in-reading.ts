@@ -13,14 +13,13 @@ import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
 import { createBlindReading } from './blind-rules.ts';
 import { certificateReading, downReading, notRunReading, slowReading } from './check-readings.ts';
-import type { AlertContext } from './context.ts';
-import type { ClusterTrouble } from './excuses.ts';
+import type { AlertContext, ClusterTrouble } from './context.ts';
 import { followerErrors, type FollowerPorts } from './follower-errors.ts';
 import type { HostList } from './host-list.ts';
 import { problemReading } from './problem-reading.ts';
-import type { Reading } from './readings.ts';
 import { createTargetReadings, selectorOf, type TargetReadingsPorts } from './target-readings.ts';
 import { backupReading, dashboardCertificateReading, dashboardReading, outageReading } from './upkeep-readings.ts';
+import type { Reading } from './reading.ts';
 
 export interface BuiltInPorts
   extends TargetReadingsPorts,

@@ -8,7 +8,7 @@ import { matchLabels } from '../../core/labels.ts';
 import { matchNames } from '../../core/names.ts';
 import { DAY_MS } from '../../core/units.ts';
 import { problemReading } from './problem-reading.ts';
-import type { Reading } from './readings.ts';
+import type { Reading } from './reading.ts';
 
 type Verdicts = ReadonlyMap<string, Verdict>;
 

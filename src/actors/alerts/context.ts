@@ -20,7 +20,6 @@ import type { RuleRuns } from '../promql/rule-runs.ts';
 import type { UpkeepState } from '../upkeep/upkeep.ts';
 import type { AlarmTwin } from './alarm-twin.ts';
 import type { AlertDocuments, AlertStores } from './documents.ts';
-import type { ClusterTrouble } from './excuses.ts';
 import type { ExternalLabels } from './external-labels.ts';
 import type { HostList } from './host-list.ts';
 import type { createKnownNames } from './known-names.ts';
@@ -78,4 +77,22 @@ export interface AlertContext extends AlertsPorts, AlertDocuments {
   readonly record: (change: ControlChange) => Promise<boolean>;
   readonly dispatch: () => Dispatch;
   readonly send: SendAlerts;
+}
+
+/** The trouble of the brokers, as one of them sees it. Times are monotonic. */
+export interface ClusterTrouble {
+  /** The brokers that were heard lately, including this one. All lists are sorted. */
+  readonly heard: readonly BrokerId[];
+  readonly hearsMajority: boolean;
+  readonly overloaded: readonly BrokerId[];
+  /** The brokers that warn that their clock may be wrong. */
+  readonly doubtedClocks: readonly BrokerId[];
+  /** True if the work of some broker waits. That may be the start of an overload. */
+  readonly isLagging: boolean;
+  /** The last time at which a broker was telling the receivers of an overload by itself (overload-alarm.ts). */
+  readonly announcedAt: Millis;
+  /** The last times at which a broker was overloaded, and at which time was lost (machines/host-session.ts). */
+  readonly overloadedAt: Millis;
+  readonly delayedAt: Millis;
+  readonly deafAt: Millis;
 }

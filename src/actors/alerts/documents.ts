@@ -5,7 +5,6 @@ import { builtInRules } from '../../core/alerts/built-in.ts';
 import { inhibitionKind } from '../../core/alerts/inhibitions/inhibition.ts';
 import { receiverKind, ruleKind, silenceKind } from '../../core/alerts/kinds.ts';
 import type { Receivers } from '../../core/alerts/on-call/roster.ts';
-import type { Receiver } from '../../core/alerts/receiver.ts';
 import { kindOf } from '../../core/alerts/receivers/all.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import type { Labels } from '../../core/alerts/selection.ts';
@@ -13,6 +12,7 @@ import type { Silence } from '../../core/alerts/silence.ts';
 import { cached, remembered } from '../../core/cached.ts';
 import { type Feature, FEATURES } from '../../core/control/features.ts';
 import { type DocumentPorts, openDocuments } from '../control/document-store.ts';
+import type { Receiver } from '../../core/alerts/receivers/receiver.ts';
 
 export const openAlertStores = (ports: DocumentPorts) => ({
   rules: openDocuments(ruleKind, ports),

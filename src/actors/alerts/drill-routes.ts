@@ -2,9 +2,9 @@
 // and not their integrations. A receiver without integrations is named, too.
 import { isMuted } from '../../core/alerts/alertmanager/route-tree.ts';
 import { type Routed, routesTo } from '../../core/alerts/alertmanager/routed.ts';
-import type { Receiver } from '../../core/alerts/receiver.ts';
 import type { Selectable } from '../../core/alerts/selection.ts';
 import type { Json } from '../api/table/json.ts';
+import type { Receiver } from '../../core/alerts/receivers/receiver.ts';
 
 type Drill = Omit<Json<'Drill'>, 'warnings'>;
 type Told = Drill['receivers'][number];

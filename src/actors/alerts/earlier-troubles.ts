@@ -14,7 +14,7 @@ import { limits } from '../../core/limits.ts';
 import { isMissingData } from '../../core/promql/warnings.ts';
 import type { AlertContext } from './context.ts';
 import { placeOf, resultSeries } from './promql-values.ts';
-import type { Reading } from './readings.ts';
+import type { Reading } from './reading.ts';
 
 export type EarlierPorts = Pick<AlertContext, 'promql' | 'state' | 'clock' | 'warn'>;
 

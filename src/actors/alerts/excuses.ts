@@ -8,27 +8,9 @@ import { OVERLOAD_METRIC } from '../../core/alerts/built-in.ts';
 import { firesOnMissingRows } from '../../core/alerts/parsed-query.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { remembered } from '../../core/cached.ts';
-import type { BrokerId, Millis } from '../../core/ids.ts';
+import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { AlertContext } from './context.ts';
-
-/** The trouble of the brokers, as one of them sees it. Times are monotonic. */
-export interface ClusterTrouble {
-  /** The brokers that were heard lately, including this one. All lists are sorted. */
-  readonly heard: readonly BrokerId[];
-  readonly hearsMajority: boolean;
-  readonly overloaded: readonly BrokerId[];
-  /** The brokers that warn that their clock may be wrong. */
-  readonly doubtedClocks: readonly BrokerId[];
-  /** True if the work of some broker waits. That may be the start of an overload. */
-  readonly isLagging: boolean;
-  /** The last time at which a broker was telling the receivers of an overload by itself (overload-alarm.ts). */
-  readonly announcedAt: Millis;
-  /** The last times at which a broker was overloaded, and at which time was lost (machines/host-session.ts). */
-  readonly overloadedAt: Millis;
-  readonly delayedAt: Millis;
-  readonly deafAt: Millis;
-}
 
 export interface Excuses {
   /** Call this whenever a round is due, also while the last one still runs. A slow round would otherwise look like a time without a leader. */

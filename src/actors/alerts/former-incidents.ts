@@ -5,11 +5,12 @@
 //   2. A former key that fails keeps no message waiting. Only this process remembers to try it again.
 import { targetOf } from '../../core/alerts/former-keys.ts';
 import type { NotifiedAlert } from '../../core/alerts/notification.ts';
-import { maskedUrl, type Receiver } from '../../core/alerts/receiver.ts';
+import { maskedUrl } from '../../core/alerts/receiver.ts';
 import { cached } from '../../core/cached.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { AlertContext } from './context.ts';
+import type { Receiver } from '../../core/alerts/receivers/receiver.ts';
 
 export interface FormerIncidents {
   /** @param alerts those that the receiver has got. Resolves after the first attempt. */

@@ -5,7 +5,8 @@ import { isLeaving, LEAVING_LABEL } from '../../core/kubernetes/leaving.ts';
 import { limits } from '../../core/limits.ts';
 import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
 import { createFetchHosts, type HostAnswer } from '../queries/fetch-hosts.ts';
-import type { AlertContext } from './context.ts';
+import type { QueryPool } from '../api/query-client.ts';
+import type { Clock } from '../../streams/clock.ts';
 
 type Hosts = ReadonlyMap<string, HostAnswer>;
 
@@ -20,6 +21,12 @@ export interface HostList {
   readonly deletedOf: (ids: readonly string[]) => Promise<ReadonlySet<string>>;
   readonly isComplete: () => boolean;
   readonly refresh: () => Promise<void>;
+}
+
+export interface ListPorts {
+  readonly pool: QueryPool;
+  readonly clock: Clock;
+  readonly warn: (message: string) => void;
 }
 
 const { patternsMax } = limits.queries;
@@ -40,7 +47,7 @@ function withLeavingNodes(hosts: readonly HostAnswer[]): readonly HostAnswer[] {
   }));
 }
 
-export function createHostList(ports: Pick<AlertContext, 'pool' | 'clock' | 'warn'>): HostList {
+export function createHostList(ports: ListPorts): HostList {
   const fetchHosts = createFetchHosts(ports.pool);
   const report = createProblemLog('listing the hosts for alerts', ports, LASTING_MS);
   let hosts: Hosts = new Map();

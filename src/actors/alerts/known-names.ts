@@ -16,9 +16,12 @@ import { withTimeout } from '../../streams/with-timeout.ts';
 import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
 import { createFetchHosts } from '../queries/fetch-hosts.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
-import type { AlertContext } from './context.ts';
+import type { ListPorts } from './host-list.ts';
+import type { ControlState } from '../../core/control/control-state.ts';
 
-type NamesPorts = Pick<AlertContext, 'pool' | 'state' | 'clock' | 'warn'>;
+interface NamesPorts extends ListPorts {
+  readonly state: ControlState;
+}
 
 const RECENT_MS: Millis = 60_000;
 /** Longer than a query waits for a missing shard, and short enough for a person at a form. */

@@ -21,7 +21,7 @@ import {
 import { deliveryOf, type Dispatch, type Due } from '../../core/alerts/dispatch.ts';
 import { gather, type Gathering, isGathered, isRaising } from '../../core/alerts/gathering.ts';
 import type { NotifiedAlert } from '../../core/alerts/notification.ts';
-import { maskedUrl, type Receiver } from '../../core/alerts/receiver.ts';
+import { maskedUrl } from '../../core/alerts/receiver.ts';
 import { kindOf } from '../../core/alerts/receivers/all.ts';
 import { cached } from '../../core/cached.ts';
 import type { Millis } from '../../core/ids.ts';
@@ -37,6 +37,7 @@ import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import type { AlertContext } from './context.ts';
 import { createFormerIncidents, type FormerIncidents, type FormerIncidentsPorts } from './former-incidents.ts';
 import type { Outcome } from './sender.ts';
+import type { Receiver } from '../../core/alerts/receivers/receiver.ts';
 
 export interface NotifierPorts
   extends FormerIncidentsPorts,

@@ -1,5 +1,5 @@
 // The readings of the metrics that are either 0 or 1.
-import type { Reading } from './readings.ts';
+import type { Reading } from './reading.ts';
 
 /** True or a reason for a problem, false or '' for none, and null if that is not known. */
 type Problem = boolean | string | null;

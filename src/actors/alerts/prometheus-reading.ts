@@ -17,7 +17,7 @@ import { mapped, type Work } from '../../core/work.ts';
 import { runWork } from '../../streams/run-work.ts';
 import type { AlertContext } from './context.ts';
 import { placeOf, seriesAt } from './promql-values.ts';
-import type { Reading } from './readings.ts';
+import type { Reading } from './reading.ts';
 
 interface Sample {
   readonly labels: Labels;

@@ -1,14 +1,11 @@
 // The input of alert rules: samples of the hosts, results of queries, and metrics that the brokers compute (built-in-reading.ts). A reading
 // also says whether a missing value means that a problem is over, or only that rows are late.
 import { isBuiltInMetric } from '../../core/alerts/built-in.ts';
-import type { SeriesValue } from '../../core/alerts/findings.ts';
 import { levelOf, worseOf } from '../../core/alerts/level.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { TREND_STEPS, valueAhead } from '../../core/alerts/trend.ts';
-import { type Observation, SHARD_MISSING } from '../../core/alerts/verdict.ts';
-import type { Check } from '../../core/checks/check.ts';
+import { SHARD_MISSING } from '../../core/alerts/verdict.ts';
 import type { Millis } from '../../core/ids.ts';
-import type { Labels } from '../../core/labels.ts';
 import { limits } from '../../core/limits.ts';
 import { isOwnHost, matchHosts, ownHostOf, shownName } from '../../core/own-hosts.ts';
 import type { vedette } from '../../core/proto.ts';
@@ -23,27 +20,7 @@ import { promqlValues } from './promql-values.ts';
 import { isReadBySeries, lastRange, ownerOf, screenedSamples, screenOf } from './rule-samples.ts';
 import { createSeriesDetails, lastPoint, seriesByHost } from './series-values.ts';
 import { createMetricPresence, type MetricPresence } from './metric-presence.ts';
-
-export interface Reading {
-  /** The value of each subject. A subject is what an alert is about: a host, a broker, a receiver, a set of labels, or `cluster`. */
-  readonly values: ReadonlyMap<string, number>;
-  /** Known reasons, for the placeholder {reason} of messages. */
-  readonly reasons?: ReadonlyMap<string, string>;
-  /** Only for subjects that are checks. */
-  readonly checkOf?: (subject: string) => Check | undefined;
-  /** The series behind the value of a subject. They may be missing if the value is normal. */
-  readonly series?: ReadonlyMap<string, readonly SeriesValue[]>;
-  /** Further labels of the alerts of a subject, for silences and receivers. */
-  readonly labels?: ReadonlyMap<string, Labels>;
-  /** True if the rows of some shards are missing from the values. */
-  readonly isPartial?: boolean;
-  /** The rule fails for this reason, but the values count. */
-  readonly problem?: string;
-  /** True if the alert of a subject without a value is over: the host or the series no longer exists. */
-  isGone(subject: string): boolean;
-  /** Readings that do not depend on rows leave this out. */
-  readonly arrivedUntil?: (subject: string) => Observation['arrivedUntil'];
-}
+import type { Reading } from './reading.ts';
 
 export interface Readings extends Pick<MetricPresence, 'neededRules'> {
   /** Rejects with a VedetteError if nothing can be read now. @param alerted the hosts for which the rule has alerts. */

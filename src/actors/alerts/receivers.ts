@@ -4,7 +4,7 @@ import { audienceWarnings, shiftWarnings } from '../../core/alerts/on-call/chang
 import { type Receivers, rostersOf } from '../../core/alerts/on-call/roster.ts';
 import { standingOf } from '../../core/alerts/on-call/standing.ts';
 import { deletionWarnings, onCallWarnings, refuseCycle } from '../../core/alerts/on-call/warnings.ts';
-import { isRotation, parseReceiver, type Receiver } from '../../core/alerts/receiver.ts';
+import { isRotation, parseReceiver } from '../../core/alerts/receiver.ts';
 import { isRoutedTo } from '../../core/alerts/routing.ts';
 import { selectorWarnings } from '../../core/alerts/selection-warnings.ts';
 import { foreignNameWarnings, hostWarnings, NOT_CHECKED, USE_MATCHERS } from '../../core/alerts/warnings.ts';
@@ -20,6 +20,7 @@ import type { Alerts, ReceiverAnswer } from './alerts.ts';
 import type { AlertContext } from './context.ts';
 import { getsAlerts } from './documents.ts';
 import { matching } from './matching.ts';
+import type { Receiver } from '../../core/alerts/receivers/receiver.ts';
 
 const NO_ROUTES = 'it gets no alerts, because the cluster has no routes: apply alertmanager.yml again';
 

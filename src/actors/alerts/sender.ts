@@ -10,7 +10,6 @@ import { takesTemplates } from '../../core/alerts/alertmanager/integration.ts';
 import type { Failure } from '../../core/alerts/messages/answers.ts';
 import { payloadOf } from '../../core/alerts/messages/payloads.ts';
 import { type NotifiedAlert, oldestFirst } from '../../core/alerts/notification.ts';
-import type { Receiver } from '../../core/alerts/receiver.ts';
 import { kindOf } from '../../core/alerts/receivers/all.ts';
 import { cached } from '../../core/cached.ts';
 import { describeError } from '../../core/errors.ts';
@@ -18,6 +17,7 @@ import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { NotSent, type SendMessage } from './send-message.ts';
+import type { Receiver } from '../../core/alerts/receivers/receiver.ts';
 
 /** A reason never contains a secret of the receiver. */
 export type Outcome =

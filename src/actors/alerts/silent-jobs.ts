@@ -11,7 +11,7 @@ import { type Labels, labelsOfHost, SEPARATOR, splitValues } from '../../core/la
 import { limits } from '../../core/limits.ts';
 import { shortList } from '../../core/units.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
-import type { Reading } from './readings.ts';
+import type { Reading } from './reading.ts';
 
 interface Member extends HostJob {
   readonly host: HostAnswer;

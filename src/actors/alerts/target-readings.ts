@@ -17,8 +17,8 @@ import { errorPrefixOf } from '../../core/services/scrape-error.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import type { AlertContext } from './context.ts';
 import type { HostList } from './host-list.ts';
-import type { Reading } from './readings.ts';
 import { goingOn, hasAgent, isReporting, type Jobs, jobsOf, silentReading } from './silent-jobs.ts';
+import type { Reading } from './reading.ts';
 
 export interface TargetReadingsPorts extends Pick<AlertContext, 'clock' | 'rules'> {
   readonly alerts: () => Pick<AlertLog, 'active' | 'past'>;

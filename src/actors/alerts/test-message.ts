@@ -4,7 +4,7 @@ import { ABOUT_CLUSTER, type NotifiedAlert } from '../../core/alerts/notificatio
 import { rostersOf } from '../../core/alerts/on-call/roster.ts';
 import { refuseCycle } from '../../core/alerts/on-call/warnings.ts';
 import { receiverSecrets } from '../../core/alerts/receiver-secrets.ts';
-import { maskedUrl, type Receiver } from '../../core/alerts/receiver.ts';
+import { maskedUrl } from '../../core/alerts/receiver.ts';
 import { DEFAULT_SEVERITY } from '../../core/alerts/rule.ts';
 import { parseDocument } from '../../core/control/document-kind.ts';
 import { unavailable, VedetteError } from '../../core/errors.ts';
@@ -13,6 +13,7 @@ import { missingDocument } from '../control/document-store.ts';
 import type { ReceiverDraft } from './alerts.ts';
 import type { AlertContext } from './context.ts';
 import { getsAlerts } from './documents.ts';
+import type { Receiver } from '../../core/alerts/receivers/receiver.ts';
 
 /** The same rules as in saving decide which stored secrets a draft gets. With the version 0, it is new, and gets none. */
 function parseDraft(

@@ -4,7 +4,6 @@
 import { ABOUT_CLUSTER, lateText, type NotifiedAlert } from '../../core/alerts/notification.ts';
 import { createDuty } from '../../core/alerts/on-call/duty.ts';
 import { membersOf } from '../../core/alerts/on-call/rotation.ts';
-import type { Receiver } from '../../core/alerts/receiver.ts';
 import { kindOf } from '../../core/alerts/receivers/all.ts';
 import { routeOf } from '../../core/alerts/routing.ts';
 import { isSentTo, type Rule } from '../../core/alerts/rule.ts';
@@ -15,6 +14,7 @@ import { limits } from '../../core/limits.ts';
 import { poll } from '../../streams/poll.ts';
 import type { AlarmTwin } from './alarm-twin.ts';
 import type { AlertContext } from './context.ts';
+import type { Receiver } from '../../core/alerts/receivers/receiver.ts';
 
 export interface UnrecordedProblem {
   /** The name of the alert, as if it had a rule. */

@@ -4,7 +4,7 @@ import { limits } from '../../core/limits.ts';
 import { backupProblem, isAnswering, outageText } from '../../core/upkeep/reports.ts';
 import type { UpkeepState } from '../upkeep/upkeep.ts';
 import { problemReading } from './problem-reading.ts';
-import type { Reading } from './readings.ts';
+import type { Reading } from './reading.ts';
 
 /** The alert is about the host of the last dashboard that answered, so that the death of this host is told once. */
 export function dashboardReading(upkeep: UpkeepState, now: Millis): Reading {

@@ -13,11 +13,11 @@ import { limits } from '../../core/limits.ts';
 import { sameLabels, VERBATIM } from '../../core/names.ts';
 import type { AlertContext } from './context.ts';
 import { newSearch, type SourceSearch } from './evidence.ts';
-import type { Reading } from './readings.ts';
 import { type AlertEvent, alertMachine, type AlertPhase, type AlertSnapshot, phaseOf } from '../../machines/alert.ts';
 import { type EvidenceEvent, evidenceMachine, type EvidenceSnapshot } from '../../machines/alert-evidence.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { runMachine, type Running } from '../../streams/run-machine.ts';
+import type { Reading } from './reading.ts';
 
 type Facts = Description &
   Pick<Alert, 'rule' | 'subject' | 'beganMs' | 'sinceMs' | 'firedMs' | 'value' | 'seriesLabels' | 'textNow'>;

@@ -7,7 +7,6 @@ import type { Stops } from '../../streams/stops.ts';
 import type { BrokerPorts } from './broker.ts';
 import { createClusterAccess } from '../access/cluster-access.ts';
 import { createAlerts } from '../alerts/create-alerts.ts';
-import type { ClusterTrouble } from '../alerts/excuses.ts';
 import { createLogLineIntake } from '../alerts/log-line-intake.ts';
 import { spreadAggregates } from '../alerts/spread-queries.ts';
 import { createHostChangeIntake } from '../annotations/host-change-intake.ts';
@@ -27,6 +26,7 @@ import { createUpkeep } from '../upkeep/upkeep.ts';
 import type { BrokerService, ControlHandlers } from './broker-service.ts';
 import type { Directory } from '../shard/directory.ts';
 import { joinTwins } from '../targets/join-twins.ts';
+import type { ClusterTrouble } from '../alerts/context.ts';
 
 export interface ControlClientPorts {
   readonly broker: BrokerPorts;

@@ -18,13 +18,13 @@ import type { LoadReport } from '../../streams/envelope.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import { alignedDelay, repeat } from '../../streams/repeat.ts';
 import { runMachine } from '../../streams/run-machine.ts';
-import type { ClusterTrouble } from '../alerts/excuses.ts';
 import type { HistoryStatus } from '../control/cluster-view.ts';
 import type { Ingest } from '../ingest/ingest.ts';
 import type { Pacing } from '../ingest/pacing.ts';
 import type { RowQueue } from '../ingest/row-queue.ts';
 import type { Peers } from '../peers/peers.ts';
 import { type HistoryReport, historyStatus } from './history-reports.ts';
+import type { ClusterTrouble } from '../alerts/context.ts';
 
 export interface OverloadWatch {
   lostTime(): LostTime;

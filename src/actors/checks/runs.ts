@@ -2,7 +2,6 @@
 //
 // The name of a check decides its place in the interval. So the checks of an agent spread over it, and the agents of a check look at the
 // service at the same moment. A check never has two runs at a time.
-import { cutText } from '../../core/alerts/text.ts';
 import { parseCheck, type ServiceCheck } from '../../core/checks/check.ts';
 import type { Probe, ProbeResult } from '../../core/checks/probe.ts';
 import { SeenCertificates } from '../../core/checks/renewal.ts';
@@ -17,6 +16,7 @@ import type { Clock, Timer } from '../../streams/clock.ts';
 import { createQueryQueue } from '../../streams/concurrency.ts';
 import type { CounterFile } from '../agent/host/counter-file.ts';
 import { createSlowness } from './slowness.ts';
+import { cutText } from '../../core/cut-text.ts';
 
 export interface Runs {
   /** Begins the checks that are new or have changed, and ends those that are missing. */

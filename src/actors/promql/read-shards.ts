@@ -1,5 +1,4 @@
 // Evaluates a selector over the samples of this broker's shards.
-import { cutText } from '../../core/alerts/text.ts';
 import { invalidArgument, type VedetteError } from '../../core/errors.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -21,6 +20,7 @@ import { isLabelList, readLabelList } from './label-lists.ts';
 import { createPartialAggregates, type PartialAggregates } from './partial-aggregates.ts';
 import { createPartialRanks } from './partial-ranks.ts';
 import { GUESS_LEAD_MS, rangeOf, samplesFor, selectSummarized } from './thinning.ts';
+import { cutText } from '../../core/cut-text.ts';
 
 export interface ReadShardsPorts {
   readonly clock: Clock;

@@ -1,5 +1,4 @@
 // The routes by which dashboards and backups report, and by which people read their state.
-import { cutText } from '../../core/alerts/text.ts';
 import { parseHostName } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { backupProblem, isAnswering } from '../../core/upkeep/reports.ts';
@@ -7,6 +6,7 @@ import type { Clock } from '../../streams/clock.ts';
 import { changed, type Route } from '../api/http-route.ts';
 import { route } from '../api/route.ts';
 import type { Upkeep } from './upkeep.ts';
+import { cutText } from '../../core/cut-text.ts';
 
 const cut = (problem: string): string => cutText(problem, limits.upkeep.problemLengthMax);
 

@@ -21,8 +21,8 @@ import { groupOf, isRaising } from './gathering.ts';
 import { isPlace, meansDown, thingKeysOf } from './inhibitions/ties.ts';
 import { isServiceDown } from './meaning.ts';
 import { type NotifiedAlert, toNotification } from './notification.ts';
-import type { Receiver } from './receiver.ts';
 import { kindOf } from './receivers/all.ts';
+import type { Receiver } from './receivers/receiver.ts';
 
 /** A receiver, and the state in which its messages are made. */
 export interface Addressee {

@@ -10,7 +10,8 @@ import { type Finding, hostOf, type SeriesValue } from './findings.ts';
 import { nameAt } from './notification.ts';
 import { isSetByRule, TEMPLATE_ERROR } from './prometheus-templates.ts';
 import type { Rule } from './rule.ts';
-import { alertText, cutText, inParentheses } from './text.ts';
+import { alertText, inParentheses } from './text.ts';
+import { cutText } from '../cut-text.ts';
 
 export type Description = Pick<Alert, 'host' | 'text' | 'labels' | 'annotations' | 'severity'>;
 

@@ -11,22 +11,17 @@ import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { type AgreedAlert, alertKey, awaitingEnd, type Delivery } from './alert-log.ts';
 import { formerTargetOf } from './former-keys.ts';
-import { Audience, type AudienceState } from './inhibitions/audience.ts';
-import { createInhibitor, type InhibitorState } from './inhibitions/inhibitor.ts';
+import { Audience, type Routable, type RoutingState } from './inhibitions/audience.ts';
+import { createInhibitor } from './inhibitions/inhibitor.ts';
 import type { Naming } from './inhibitions/naming.ts';
 import { createDuty } from './on-call/duty.ts';
-import type { Receiver } from './receiver.ts';
 import { kindOf } from './receivers/all.ts';
-import type { Selectable } from './selection.ts';
-import { isInEffect, selectionOf, type Silence, silencer } from './silence.ts';
-import { escalation, type Routable, type Stage, STAGES } from './stages.ts';
+import { isInEffect, selectionOf, silencer } from './silence.ts';
+import { escalation, type Stage, STAGES, type StageState } from './stages.ts';
 import { type Timed, watchesOffline } from './stand-ins.ts';
+import type { Receiver } from './receivers/receiver.ts';
 
-export interface DispatchState extends InhibitorState {
-  readonly receivers: ReadonlyMap<string, Receiver>;
-  readonly silences: ReadonlyMap<string, Silence>;
-  /** The version of a stored receiver. */
-  readonly versionOf: (receiver: string) => number;
+export interface DispatchState extends RoutingState {
   /** Returns the alerts that these would hold back if they fired. Only the leader knows them (inhibitions/prospects.ts). */
   readonly foresee?: (dispatch: Dispatch, causes: readonly Timed[]) => Timed[];
 }
@@ -37,14 +32,11 @@ export interface Due {
   readonly occasion: 'fired' | 'escalation' | 'ended' | 'reminder' | 'update' | 'acknowledged' | 'reopened' | 'again';
 }
 
-export interface Dispatch extends AudienceState {
-  readonly audience: Audience;
+export interface Dispatch extends StageState {
   /** True if the rule of the alert watches whether hosts are offline. */
   isAboutOffline(alert: Pick<AgreedAlert, 'rule'>): boolean;
   /** The alert that says that this host is offline. */
   offlineAlertOf(host: string): AgreedAlert | undefined;
-  /** The silences that cover the alert now, by id. */
-  silencesOf(alert: Selectable): Map<string, Silence>;
   /** The first stage that stops the alert; undefined if the receiver must get it. */
   stageOf(alert: Routable, name: string): Stage | undefined;
   /** What a message about the alert tells this receiver of those that it holds back. */

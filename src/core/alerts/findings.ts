@@ -11,7 +11,7 @@ import type { Labels } from '../labels.ts';
 import { seriesKey } from '../names.ts';
 import { levelOf } from './level.ts';
 import type { Rule } from './rule.ts';
-import { cutText } from './text.ts';
+import { cutText } from '../cut-text.ts';
 
 export interface SeriesValue {
   /** Tells the series of a subject apart (`keyOf`). */

@@ -4,8 +4,9 @@ import { hash32 } from '../hash.ts';
 import { isObject } from '../is-object.ts';
 import { limits } from '../limits.ts';
 import type { Delivery } from './alert-log.ts';
-import { parseReceiver, type Receiver } from './receiver.ts';
+import { parseReceiver } from './receiver.ts';
 import { kindOf } from './receivers/all.ts';
+import type { Receiver } from './receivers/receiver.ts';
 
 const NO_KEY = 1;
 

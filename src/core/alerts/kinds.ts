@@ -8,11 +8,12 @@ import { checkLogin } from '../url-login.ts';
 import { parseStoredReceiver, withFormerKeys } from './former-keys.ts';
 import { parseMatchers, regexSizeOf } from './matchers.ts';
 import { receiverSecrets, shownReceiver } from './receiver-secrets.ts';
-import { parseReceiver, type Receiver } from './receiver.ts';
+import { parseReceiver } from './receiver.ts';
 import { checkName, ruleJson } from './rule.ts';
 import { parseSilence, type Silence } from './silence.ts';
 import { refuseUnclearZone } from './unclear-zones.ts';
 import { readRule, storedRule, writtenRule } from './stored-rule.ts';
+import type { Receiver } from './receivers/receiver.ts';
 
 export const ruleKind = documentKind({
   name: 'rule',

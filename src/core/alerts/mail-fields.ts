@@ -4,9 +4,10 @@ import { invalidArgument } from '../errors.ts';
 import { decoded } from '../http-url.ts';
 import { isObject } from '../is-object.ts';
 import { isUrl, toUrl } from '../url.ts';
-import { maskedUrl, type Receiver } from './receiver.ts';
+import { maskedUrl } from './receiver.ts';
 import { kindOf } from './receivers/all.ts';
 import { mailAddresses } from './receivers/email.ts';
+import type { Receiver } from './receivers/receiver.ts';
 
 export interface MailFields {
   readonly server: string;

@@ -10,7 +10,7 @@ import { limits } from '../limits.ts';
 import { choicesOf } from '../promql/matchers.ts';
 import { regexSize } from '../regex-size.ts';
 import type { Matcher } from '../promql/syntax.ts';
-import { cutText } from './text.ts';
+import { cutText } from '../cut-text.ts';
 
 export interface LabelMatcher extends Matcher {
   /** @param value '' if the label is missing. */

@@ -1,7 +1,5 @@
 // An alert as a receiver is told of it. messages/ makes the messages.
-import { SENDER_LABELS } from '../host-jobs.ts';
 import type { Millis } from '../ids.ts';
-import { splitValues } from '../labels.ts';
 import type { LogLine } from '../log-lines/lines.ts';
 import { shownName } from '../own-hosts.ts';
 import { ageText } from '../units.ts';
@@ -11,8 +9,8 @@ import { builtInRules } from './built-in.ts';
 import type { Cause } from './cause.ts';
 import type { Naming } from './inhibitions/naming.ts';
 import type { Rule } from './rule.ts';
-import { FIRST_JOBS } from './stand-ins.ts';
 import { adviceOf, endText, resolvedText } from './text.ts';
+import { sentLabels } from './sent-labels.ts';
 
 type Recorded =
   | 'rule'
@@ -95,17 +93,6 @@ export function nameAt(text: string, name: string): number {
 function withHost(text: string, host: string): string {
   const name = shownName(host);
   return host === '' || nameAt(text, name) >= 0 ? text : `${name}: ${text}`;
-}
-
-/** Alertmanager knows an alert by its labels. So those of `job-silent` name the jobs with which it began, also when some are back. */
-export function sentLabels({
-  labels,
-  seriesLabels = {},
-}: Pick<AgreedAlert, 'labels' | 'seriesLabels'>): AgreedAlert['labels'] {
-  const jobs = splitValues(seriesLabels[FIRST_JOBS]);
-  if (jobs.length === 0) return labels;
-  const sender = Object.entries(seriesLabels).filter(([name]) => SENDER_LABELS.includes(name));
-  return { ...Object.fromEntries(sender), job: jobs.join() };
 }
 
 /** @param rule undefined if it was deleted. */

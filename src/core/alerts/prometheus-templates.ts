@@ -9,7 +9,7 @@ import { alertData, renderTemplate } from '../templates/render.ts';
 import { orError } from './fields.ts';
 import type { PrometheusFields } from './prometheus-fields.ts';
 import type { Rule } from './rule.ts';
-import { cutText } from './text.ts';
+import { cutText } from '../cut-text.ts';
 
 type Texts = Readonly<Record<string, string>>;
 type Parsed = readonly (readonly [name: string, template: Template | VedetteError])[];

@@ -3,9 +3,10 @@ import { type Fields, HIDDEN, refuseChangedHidden, type Secrets } from '../contr
 import { invalidArgument } from '../errors.ts';
 import { hideSettings, restoreSettings } from './alertmanager/hidden-settings.ts';
 import { hasMailFields, shownMail, withMailUrl } from './mail-fields.ts';
-import { isRotation, maskedUrl, type Receiver } from './receiver.ts';
+import { isRotation, maskedUrl } from './receiver.ts';
 import { kindAt, kindOf } from './receivers/all.ts';
 import { isUrl, toUrl } from '../url.ts';
+import type { Receiver } from './receivers/receiver.ts';
 
 export const shownReceiver = ({ kind, url, secret, ca, former: _, routed: __, proxy, ...open }: Receiver) => ({
   ...{ kind, url: maskedUrl(url), ...open },

@@ -7,31 +7,12 @@ import { isObject } from '../is-object.ts';
 import { decoded, isHttp, isProxyUrl } from '../http-url.ts';
 import { checkLogin } from '../url-login.ts';
 import { parseIntegration } from './alertmanager/integration.ts';
-import { parseRotation, type Rotation } from './on-call/rotation.ts';
-import { kindAt, kindOf, RECEIVER_KINDS, type ReceiverKind } from './receivers/all.ts';
-import { parseRouting, type Routing, ROUTING_FIELDS } from './routing.ts';
+import { parseRotation } from './on-call/rotation.ts';
+import { kindAt, kindOf, RECEIVER_KINDS } from './receivers/all.ts';
+import { parseRouting, ROUTING_FIELDS } from './routing.ts';
 import { checkFields, switchOf, textOf } from './fields.ts';
 import { isUrl, toUrl } from '../url.ts';
-
-export interface Receiver extends Routing {
-  readonly kind: ReceiverKind;
-  /** '' for a rotation. */
-  readonly url: string;
-  /** Present if `kind` is `rotation`. */
-  readonly rotation?: Rotation;
-  /** The key with which DingTalk and Feishu sign, the integration key of PagerDuty, or a bearer token. '' for none. */
-  readonly secret: string;
-  /** The address of the dashboard for browsers. Without it, messages have no links. */
-  readonly dashboard: string;
-  /** The URL of an HTTP proxy, or `NO_PROXY`. Without it, the environment decides. */
-  readonly proxy?: string;
-  /** The certificates to trust instead of the usual ones, as PEM. */
-  readonly ca?: string;
-  /** Messages have the journal's lines. */
-  readonly logLines?: true;
-  /** The receiver as it was with its earlier keys of PagerDuty, oldest first (former-keys.ts). Users neither write nor see it. */
-  readonly former?: readonly Receiver[];
-}
+import type { Receiver } from './receivers/receiver.ts';
 
 export const NO_PROXY = 'none';
 

@@ -17,7 +17,7 @@ import { durationText, sizeOf } from '../units.ts';
 import { checkFields, labelsOf, listOf, spanOf, switchOf, textOf, wrongValue } from './fields.ts';
 import { type Declared, MEANS, type Meaning, NO_MEANING } from './meaning.ts';
 import { type PrometheusFields, parsePrometheusFields, prometheusJson } from './prometheus-fields.ts';
-import { checkTemplate } from './text.ts';
+import { checkTemplate } from './placeholders.ts';
 
 export const DEFAULT_WINDOW_MS: Millis = 60_000;
 

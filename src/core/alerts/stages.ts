@@ -11,20 +11,22 @@ import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { durationText } from '../units.ts';
 import { type AgreedAlert, hostOrSubject } from './alert-log.ts';
-import type { Dispatch } from './dispatch.ts';
-import type { Told } from './inhibitions/audience.ts';
-import type { Handled } from './on-call/duty.ts';
+import type { Audience, AudienceState, Routable } from './inhibitions/audience.ts';
 import { rostersOf } from './on-call/roster.ts';
 import { routeOf } from './routing.ts';
 import { isSentTo } from './rule.ts';
 import { isCritical } from './severity.ts';
-import { windowOf } from './silence.ts';
+import { type Silence, windowOf } from './silence.ts';
 import { awaitedRule } from './stand-ins.ts';
+import type { Selectable } from './selection.ts';
 
-/** An alert need not be recorded yet. */
-export type Routable = Told & Handled & Pick<AgreedAlert, 'state' | 'sinceMs' | 'raisedMs'>;
+export interface StageState extends AudienceState {
+  readonly audience: Audience;
+  /** The silences that cover the alert now, by id. */
+  silencesOf(alert: Selectable): Map<string, Silence>;
+}
 
-type Ask<Answer> = (alert: Routable, receiver: string, dispatch: Dispatch) => Answer;
+type Ask<Answer> = (alert: Routable, receiver: string, state: StageState) => Answer;
 
 export interface Stage {
   readonly name: string;

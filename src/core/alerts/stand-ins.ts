@@ -9,7 +9,6 @@ import type { AgreedAlert, Alert } from './alert-log.ts';
 import { HOST_OFFLINE_METRIC, isBuiltInMetric, MACHINE_OFFLINE_METRIC } from './built-in.ts';
 import { conditionsOf } from './conditions.ts';
 import { orError } from './fields.ts';
-import type { AudienceState } from './inhibitions/audience.ts';
 import { replacementOf } from './replacement.ts';
 import type { Rule } from './rule.ts';
 import { defaultIntervalMs } from './schedule.ts';
@@ -102,8 +101,14 @@ export function waitsUntil(before: Millis | undefined, replacing: readonly Agree
 export const awaitsOwnEnd = ({ waitsUntilMs = 0 }: Timed, now: Millis): boolean =>
   waitsUntilMs === WHILE_COVERED || (now < waitsUntilMs && waitsUntilMs - now <= standInMs);
 
+interface Rules {
+  readonly rules: ReadonlyMap<string, Rule>;
+  readonly duty: { chooses(alert: Selectable, receiver: string): boolean };
+  readonly now: Millis;
+}
+
 /** A rule whose alert may be about to replace this one at the receiver. */
-export function awaitedRule(alert: Timed, receiver: string, { rules, duty, now }: AudienceState): Awaited | undefined {
+export function awaitedRule(alert: Timed, receiver: string, { rules, duty, now }: Rules): Awaited | undefined {
   const mayBegin = ({ rule, watches, waitMs }: Awaited): boolean =>
     Math.abs(now - alert.beganMs) < waitMs && watches(alert) && duty.chooses(asAlertOf(rule, alert), receiver);
   return cached(awaitedRules, rules, awaitedOf).get(alert.rule)?.find(mayBegin);

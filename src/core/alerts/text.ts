@@ -1,8 +1,6 @@
 // The text of an alert. A rule may have its own text, with placeholders: `The queue of {host} has {value} jobs`. If that names no label, the
 // text says which series of the host it is about: `DiskFull of web-1: 0.03 (device=sda1)`.
-import { nearest } from '../did-you-mean.ts';
 import { hostMetrics } from '../host-metrics.ts';
-import { invalidArgument } from '../errors.ts';
 import { labelOf, parseSelector, sortedLabels, splitSelectors, VERBATIM } from '../names.ts';
 import { shownName } from '../own-hosts.ts';
 import { fromPromqlLabels } from '../prometheus/series.ts';
@@ -14,6 +12,8 @@ import type { SeriesValue } from './findings.ts';
 import { levelOf } from './level.ts';
 import { isServiceDown } from './meaning.ts';
 import type { Rule } from './rule.ts';
+import { cutText } from '../cut-text.ts';
+import { PLACEHOLDER, LABEL } from './placeholders.ts';
 
 /** The Collector has some of the agent's metrics with these labels. */
 const IN_COLLECTOR: ReadonlyMap<string, string> = new Map([
@@ -22,28 +22,7 @@ const IN_COLLECTOR: ReadonlyMap<string, string> = new Map([
   ['network.io.direction', 'direction'],
 ]);
 
-const PLACEHOLDERS = ['host', 'value', 'threshold', 'metric', 'rule', 'for', 'reason'];
-const PLACEHOLDER = /\{([^{}]*)\}/g;
-/** The placeholder for a label of the series. */
-const LABEL = /^labels\.([A-Za-z_][\w.:/-]*)$/;
-const RELATED = /^related\.(\w+)$/;
 const LABELS_LENGTH_MAX = 200;
-
-/** @throws VedetteError INVALID_ARGUMENT naming the placeholder that does not exist. */
-export function checkTemplate(template: string, field: string, related: readonly string[] = []): void {
-  for (const [, name = ''] of template.matchAll(PLACEHOLDER)) {
-    if (PLACEHOLDERS.includes(name) || LABEL.test(name)) continue;
-    const value = RELATED.exec(name)?.[1];
-    if (value !== undefined && related.includes(value)) continue;
-    if (value !== undefined) throw invalidArgument(field, `${field} has {${name}}, but related has no ${value}`);
-    const near = nearest(name, PLACEHOLDERS);
-    const hint =
-      near === undefined ? `there are {${PLACEHOLDERS.join('}, {')}} and {labels.NAME}` : `did you mean {${near}}?`;
-    throw invalidArgument(field, `${field} has the unknown placeholder {${name}}; ${hint}`);
-  }
-  if (/[{}]/.test(template.replace(PLACEHOLDER, '')))
-    throw invalidArgument(field, `${field} has a brace without its partner: placeholders are written {host}`);
-}
 
 const TITLES: Readonly<Record<string, string>> = {
   'system.cpu.utilization': 'CPU',
@@ -151,9 +130,6 @@ export function adviceOf(rule: Rule | undefined, { ties }: AgreedAlert): string 
     return name === undefined || name.includes('`') ? whole : `\`${command} ${shellWord(name)}\``;
   });
 }
-
-export const cutText = (text: string, lengthMax: number): string =>
-  text.length <= lengthMax ? text : `${text.slice(0, lengthMax).replace(/\p{Surrogate}$/u, '')}…`;
 
 /** ` (text)`, cut to a readable length; '' for ''. */
 export const inParentheses = (text: string): string => (text === '' ? '' : ` (${cutText(text, LABELS_LENGTH_MAX)})`);

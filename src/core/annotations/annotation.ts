@@ -5,9 +5,10 @@ import { invalidArgument } from '../errors.ts';
 import { hash32 } from '../hash.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
-import { isGlob, isLongerThan, matchNames, splitSelectors } from '../names.ts';
+import { isGlob, matchNames, splitSelectors } from '../names.ts';
 import { matchHostNames, namesOfHost } from '../own-hosts.ts';
 import { parseDate } from '../units.ts';
+import { isLongerThan } from '../unicode.ts';
 
 export interface Annotation {
   readonly atMs: Millis;

@@ -11,7 +11,6 @@
 //   2. Agents that lose the brokers together, or come back together, never leave one of them to decide alone. On the way out, all have lost
 //      their votes before the first is replaced. On the way in, the first says how large its team was, and the others are awaited.
 // Times are monotonic, except `now`.
-import { cutText } from '../alerts/text.ts';
 import { cached } from '../cached.ts';
 import { VedetteError } from '../errors.ts';
 import { hash32 } from '../hash.ts';
@@ -25,6 +24,7 @@ import { type Candidate, chooseAgents, zoneOf } from './choose.ts';
 import { PHASES } from './probe.ts';
 import type { StoredCheck } from './stored-check.ts';
 import { countVotes, NO_FIGURES, undecided, type Verdict, type Vote, waitingFor } from './vote.ts';
+import { cutText } from '../cut-text.ts';
 
 type Checks = ReadonlyMap<string, StoredCheck>;
 type Reports = ReadonlyMap<string, vedette.v1.ICheckReport>;

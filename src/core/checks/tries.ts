@@ -6,7 +6,6 @@
 // Invariant: repeating never hides a service that fails again and again, such as a site with one dead server of two.
 import { invalidArgument } from '../errors.ts';
 import { limits } from '../limits.ts';
-import type { ProbeResult } from './probe.ts';
 
 const { unsteadyFailures, steadyRuns, recoveryRuns, retriesMax } = limits.checks;
 
@@ -41,7 +40,7 @@ export class Tries {
   }
 
   /** Returns the result that counts, or null if the try must be repeated. */
-  judge<Try extends Pick<ProbeResult, 'up' | 'reason'>>(result: Try): Try | null {
+  judge<Try extends { readonly up: boolean; readonly reason: string }>(result: Try): Try | null {
     if (this.retries === 0) return result;
     if (result.up) {
       const needed = this.isUnsteady() ? recoveryRuns : steadyRuns;

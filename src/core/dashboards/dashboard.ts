@@ -5,7 +5,6 @@
 import { documentKind } from '../control/document-kind.ts';
 import { invalidArgument, VedetteError } from '../errors.ts';
 import { limits } from '../limits.ts';
-import { isLongerThan, isUnicode } from '../names.ts';
 import { countText } from '../units.ts';
 import type { Work } from '../work.ts';
 import { checkPanel, queryCheck, regexCheck } from './check-panel.ts';
@@ -13,6 +12,7 @@ import type { Dashboard, Panel } from './model.ts';
 import { parseDashboard } from './parse.ts';
 import { mistakeAt, wrong } from './readers.ts';
 import { promqlIn } from './variable-syntax.ts';
+import { isLongerThan, isUnicode } from '../unicode.ts';
 
 export const panelCount = (panels: readonly Panel[]): number => panels.filter(({ kind }) => kind !== 'row').length;
 

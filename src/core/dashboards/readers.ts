@@ -2,7 +2,7 @@
 import { checkFields } from '../alerts/fields.ts';
 import { didYouMean } from '../did-you-mean.ts';
 import { invalidArgument, VedetteError } from '../errors.ts';
-import { isLongerThan } from '../names.ts';
+import { isLongerThan } from '../unicode.ts';
 
 /** Returns undefined for a default, which is not stored. @param path such as `panels[2].unit`. @throws VedetteError INVALID_ARGUMENT */
 export type Reader<T> = (value: unknown, path: string) => T | undefined;

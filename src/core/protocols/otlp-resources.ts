@@ -9,9 +9,10 @@ import { cached } from '../cached.ts';
 import { hash32 } from '../hash.ts';
 import { isInstance, UNNAMED_RESOURCE } from '../instances.ts';
 import { limits } from '../limits.ts';
-import { isLabelName, isUnicode, labelOf, sortedLabels } from '../names.ts';
+import { isLabelName, labelOf, sortedLabels } from '../names.ts';
 import { opentelemetry } from '../proto.ts';
 import { each, mapped, type Work } from '../work.ts';
+import { isUnicode } from '../unicode.ts';
 
 const { AnyValue } = opentelemetry.proto.collector.metrics.v1;
 type ResourceMetrics = opentelemetry.proto.collector.metrics.v1.IResourceMetrics;

@@ -5,7 +5,6 @@
 //
 // Invariant: an agent hears that a peer has a target only if that peer is alive, and has listed the target with the same `instance`.
 // Times are monotonic.
-import { cutText } from '../alerts/text.ts';
 import { cached } from '../cached.ts';
 import { VedetteError } from '../errors.ts';
 import type { Millis } from '../ids.ts';
@@ -14,6 +13,7 @@ import { vedette } from '../proto.ts';
 import { createSpareRoom, type TokenHosts, withSpare } from '../spare-room.ts';
 import { sizeText } from '../units.ts';
 import { splitProblems } from './problem-lines.ts';
+import { cutText } from '../cut-text.ts';
 
 type Call = vedette.v1.SyncTargetsRequest;
 

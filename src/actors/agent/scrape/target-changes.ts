@@ -1,6 +1,5 @@
 // Remembers what the leader knows of this agent's targets, so that a call has only the changes (targets.proto).
 import { createHash } from 'node:crypto';
-import { cutText } from '../../../core/alerts/text.ts';
 import { cached } from '../../../core/cached.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
@@ -12,6 +11,7 @@ import type {
   TargetLabels,
   TargetState,
 } from '../../../core/scrape-targets/target-state.ts';
+import { cutText } from '../../../core/cut-text.ts';
 
 export interface Offered {
   readonly id: number;

@@ -1,5 +1,4 @@
 // Fetches in advance what a message would need from the disk: addresses, because a look-up reads /etc; the host's authorities; the code for mail.
-import type { Receiver } from '../../../core/alerts/receiver.ts';
 import { kindOf } from '../../../core/alerts/receivers/all.ts';
 import { parseUrl } from '../../../core/url.ts';
 import { systemAuthorities, versionOfSystemAuthorities } from '../outgoing/authorities.ts';
@@ -8,6 +7,7 @@ import { blocksIn } from '../outgoing/trust.ts';
 import { hostOf } from '../outgoing/url-parts.ts';
 import { proxyFor } from './proxy.ts';
 import { loadMailer } from './send-mail.ts';
+import type { Receiver } from '../../../core/alerts/receivers/receiver.ts';
 
 export interface Preparation {
   /** A new object after each change. */

@@ -1,9 +1,10 @@
 // Chooses the proxy for a receiver, or for the provider of single sign-on: its field `proxy`, or the usual variables of the environment.
 import { BlockList, isIP } from 'node:net';
-import { NO_PROXY, type Receiver } from '../../../core/alerts/receiver.ts';
+import { NO_PROXY } from '../../../core/alerts/receiver.ts';
 import { toUrl } from '../../../core/url.ts';
 import { isLoopback } from '../loopback.ts';
 import { hostOf, portOf } from '../outgoing/url-parts.ts';
+import type { Receiver } from '../../../core/alerts/receivers/receiver.ts';
 
 export const isThisHost = (host: string): boolean => host === 'localhost' || (isIP(host) !== 0 && isLoopback(host));
 

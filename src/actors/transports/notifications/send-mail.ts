@@ -2,9 +2,6 @@
 import { TLSSocket } from 'node:tls';
 import type Composer from 'nodemailer/lib/mail-composer';
 import type SMTPConnection from 'nodemailer/lib/smtp-connection';
-import type { Fault } from '../../../core/alerts/messages/answers.ts';
-import type { Payload } from '../../../core/alerts/messages/payloads.ts';
-import type { Receiver } from '../../../core/alerts/receiver.ts';
 import { mailAddresses } from '../../../core/alerts/receivers/email.ts';
 import { describeError } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
@@ -16,6 +13,8 @@ import { openTcp, type Route } from '../outgoing/open-socket.ts';
 import { acceptsAnyCertificate, trustOf } from '../outgoing/trust.ts';
 import { hostOf } from '../outgoing/url-parts.ts';
 import { isThisHost } from './proxy.ts';
+import type { Receiver } from '../../../core/alerts/receivers/receiver.ts';
+import type { Fault, Payload } from '../../../core/alerts/receivers/kind.ts';
 
 /** The fields that nodemailer adds to its errors. */
 interface MailError {

@@ -1,11 +1,10 @@
 // Sends messages about alerts over HTTP and SMTP.
 import { createHash, createHmac } from 'node:crypto';
-import { type Answer, failureOf } from '../../../core/alerts/messages/answers.ts';
-import type { Payload } from '../../../core/alerts/messages/payloads.ts';
-import { type Receiver, withoutSecrets } from '../../../core/alerts/receiver.ts';
+import { failureOf } from '../../../core/alerts/messages/answers.ts';
+import { withoutSecrets } from '../../../core/alerts/receiver.ts';
 import { bearerTokenOf } from '../../../core/alerts/receiver-fields.ts';
 import { kindOf } from '../../../core/alerts/receivers/all.ts';
-import type { Digests } from '../../../core/alerts/receivers/kind.ts';
+import type { Answer, Digests, Payload } from '../../../core/alerts/receivers/kind.ts';
 import { describeError } from '../../../core/errors.ts';
 import { isProxyUrl } from '../../../core/http-url.ts';
 import { limits } from '../../../core/limits.ts';
@@ -17,6 +16,7 @@ import type { Prepared, Route } from '../outgoing/open-socket.ts';
 import { encodedWord } from './encoded-word.ts';
 import { proxyFor } from './proxy.ts';
 import { sendMail } from './send-mail.ts';
+import type { Receiver } from '../../../core/alerts/receivers/receiver.ts';
 
 /** The maximum number of characters to show of an error message. */
 const REASON_MAX = 250;

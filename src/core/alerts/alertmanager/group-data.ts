@@ -6,7 +6,6 @@ import { managerAnnotations, pageOf } from '../messages/facts.ts';
 import { heldDetail } from '../messages/held.ts';
 import { alike, TAG } from '../messages/markup.ts';
 import type { NotifiedAlert } from '../notification.ts';
-import type { Receiver } from '../receiver.ts';
 import type { Labels } from '../selection.ts';
 import { labelMapOf } from './dialect.ts';
 import { formatTime, RFC_3339, timeOf, ZERO_TIME } from './go-time.ts';
@@ -14,6 +13,7 @@ import { mapTexts } from './hidden-settings.ts';
 import type { Integration } from './integration.ts';
 import { cleaned, commonOf, compareLabels, fingerprintOf, managerLabels } from './labels.ts';
 import { groupAt, type GroupName, routesTo } from './routed.ts';
+import type { Receiver } from '../receivers/receiver.ts';
 
 type Status = 'firing' | 'resolved';
 

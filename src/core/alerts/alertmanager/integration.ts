@@ -4,9 +4,9 @@
 //   { "receiver": "team X", "type": "slack", "send_resolved": true, "channel": "#ops", "title": "{{ .CommonLabels.alertname }}" }
 import { didYouMean } from '../../did-you-mean.ts';
 import { invalidArgument } from '../../errors.ts';
-import type { ReceiverKind } from '../receivers/all.ts';
 import { checkFields, inside } from '../fields.ts';
 import { countIn, fieldsIn, flagIn, itemsIn, type Json, mapIn, pairsIn, textIn, within } from './fields.ts';
+import type { ReceiverKind } from '../receivers/kind-names.ts';
 
 /** A `text` is a template, and `texts` are templates by name, which a `tree` may nest. An array is a list of such items. */
 type Shape = 'text' | 'texts' | 'tree' | 'flag' | 'count' | Shapes | readonly ['text' | Shapes];

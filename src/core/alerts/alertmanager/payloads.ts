@@ -3,9 +3,7 @@ import { isObject } from '../../is-object.ts';
 import { toUrl } from '../../url.ts';
 import { heldLines } from '../messages/held.ts';
 import { clip, html, markdown, oneLine } from '../messages/markup.ts';
-import type { Payload } from '../messages/payloads.ts';
 import type { NotifiedAlert } from '../notification.ts';
-import type { Receiver } from '../receiver.ts';
 import { routingKeyOf } from '../receivers/pagerduty.ts';
 import { slackMarkup } from '../receivers/slack.ts';
 import { card, cardMessage } from '../receivers/teams.ts';
@@ -15,6 +13,8 @@ import { createFiller, type Filler, type Filling } from './filler.ts';
 import { groupData, templateData, webhookJson } from './group-data.ts';
 import type { Integration, IntegrationType } from './integration.ts';
 import { unsaidIn } from './unsaid.ts';
+import type { Receiver } from '../receivers/receiver.ts';
+import type { Payload } from '../receivers/kind.ts';
 
 interface Message {
   readonly receiver: Receiver;

@@ -4,10 +4,10 @@
 import { remembered } from '../../cached.ts';
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
-import { sentLabels } from '../notification.ts';
 import type { Labels, Selectable } from '../selection.ts';
 import { cleaned, labelsText, managerLabels } from './labels.ts';
 import { allRoutes, isMuted, type RouteTree, routesFor, type TreeRoute } from './route-tree.ts';
+import { sentLabels } from '../sent-labels.ts';
 
 export interface Routed {
   readonly tree: RouteTree;

@@ -16,24 +16,34 @@ import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
 import { type AgreedAlert, alertId, alertKey, type Delivery } from '../alert-log.ts';
 import { keepsUp } from '../alertmanager/routed.ts';
-import type { DispatchState } from '../dispatch.ts';
-import type { Duty } from '../on-call/duty.ts';
+import type { Duty, Handled } from '../on-call/duty.ts';
 import { kindOf } from '../receivers/all.ts';
 import type { Selectable } from '../selection.ts';
 import { isCritical, rankOf } from '../severity.ts';
-import type { Routable } from '../stages.ts';
 import { awaitedRule, awaitsOwnEnd, type Timed } from '../stand-ins.ts';
 import { isSameOutage } from './built-in.ts';
-import type { Hold, Inhibitor } from './inhibitor.ts';
+import type { Hold, Inhibitor, InhibitorState } from './inhibitor.ts';
 import { type Naming, namingOf } from './naming.ts';
 import { unheardBy } from './unheard.ts';
+import type { Silence } from '../silence.ts';
+import type { Receiver } from '../receivers/receiver.ts';
 
 export type Told = Timed & Pick<AgreedAlert, 'notified'>;
+
+/** An alert need not be recorded yet. */
+export type Routable = Told & Handled & Pick<AgreedAlert, 'state' | 'sinceMs' | 'raisedMs'>;
 
 /** Whether a receiver does without an alert. */
 type Answer = 'yes' | 'for now' | 'no';
 
-export interface AudienceState extends DispatchState {
+export interface RoutingState extends InhibitorState {
+  readonly receivers: ReadonlyMap<string, Receiver>;
+  readonly silences: ReadonlyMap<string, Silence>;
+  /** The version of a stored receiver. */
+  readonly versionOf: (receiver: string) => number;
+}
+
+export interface AudienceState extends RoutingState {
   readonly inhibitor: Inhibitor;
   readonly duty: Duty;
   readonly isSilenced: (alert: Selectable) => boolean;

@@ -1,23 +1,9 @@
 // What the answer of a service means: has the message arrived, and if not, is another attempt worth it?
 import type { Millis } from '../../ids.ts';
 import { MINUTE_MS } from '../../units.ts';
-import { kindOf, type ReceiverKind } from '../receivers/all.ts';
-import { faultOfStatus } from '../receivers/kind.ts';
-
-/**
- * `passing`: the service is down or busy.
- * `receiver`: its address, its key or its settings are wrong. The message is kept until somebody repairs them.
- * `message`: the service will never accept this message.
- */
-export type Fault = 'passing' | 'receiver' | 'message';
-
-export interface Answer {
-  readonly status: number;
-  /** The names are in lower case. */
-  readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
-  /** The start of the body. */
-  readonly text: string;
-}
+import { kindOf } from '../receivers/all.ts';
+import { type Answer, type Fault, faultOfStatus } from '../receivers/kind.ts';
+import type { ReceiverKind } from '../receivers/kind-names.ts';
 
 export interface Failure {
   readonly fault: Fault;
@@ -33,13 +19,6 @@ interface Report {
   readonly code?: unknown;
   readonly retry_after?: unknown;
   readonly parameters?: { readonly retry_after?: unknown } | null;
-}
-
-/** An answer as the kind of a receiver sees it. */
-export interface Reply extends Pick<Answer, 'status' | 'text'> {
-  readonly code: number | undefined;
-  /** True if the status says success, and the body has `ok: false`. */
-  readonly isDenied: boolean;
 }
 
 function reportIn(text: string): Report {

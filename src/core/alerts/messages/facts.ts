@@ -6,10 +6,10 @@ import { ageText } from '../../units.ts';
 import { isFromPrometheus } from '../alert-log.ts';
 import { linkMark } from '../link-mark.ts';
 import type { NotifiedAlert } from '../notification.ts';
-import type { Receiver } from '../receiver.ts';
 import { heldDetail } from './held.ts';
 import { clip } from './markup.ts';
 import { isUrl, toUrl } from '../../url.ts';
+import type { Receiver } from '../receivers/receiver.ts';
 
 /** A longer link would leave no room for the text. */
 const LINK_LENGTH_MAX = 600;

@@ -10,7 +10,6 @@ import { limits } from '../../limits.ts';
 import { shownName } from '../../own-hosts.ts';
 import { ageText } from '../../units.ts';
 import { nameAt, type NotifiedAlert, oldestFirst } from '../notification.ts';
-import type { Receiver } from '../receiver.ts';
 import { DEFAULT_SEVERITY } from '../rule.ts';
 import {
   acknowledgementOf,
@@ -27,6 +26,7 @@ import {
 import { rankOf, URGENCIES } from '../severity.ts';
 import { heldLines, symptomLines } from './held.ts';
 import { clip, cut, type Markup, oneLine } from './markup.ts';
+import type { Receiver } from '../receivers/receiver.ts';
 
 export interface Entry {
   /** The oldest of its alerts. */

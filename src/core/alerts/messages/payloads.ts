@@ -2,27 +2,10 @@
 import type { Millis } from '../../ids.ts';
 import { integrationPayload } from '../alertmanager/payloads.ts';
 import type { NotifiedAlert } from '../notification.ts';
-import type { Receiver } from '../receiver.ts';
 import { kindOf } from '../receivers/all.ts';
 import { entriesOf, messageText, titleOf } from './message-text.ts';
-
-export interface Payload {
-  readonly url: string;
-  /** JSON, unless `headers` has another type; the text of an e-mail. */
-  readonly body: string;
-  /** The subject of an e-mail. */
-  readonly subject: string;
-  /** The values may have any characters. */
-  readonly headers?: Readonly<Record<string, string>>;
-  /** If an e-mail is only for some recipients, because the others have it already. */
-  readonly recipients?: readonly string[];
-  /** For an e-mail of alertmanager.yml. Its subject gets no prefix, and `html` may be ''. */
-  readonly mail?: {
-    readonly html: string;
-    readonly headers: Readonly<Record<string, string>>;
-    readonly requiresTls: boolean;
-  };
-}
+import type { Receiver } from '../receivers/receiver.ts';
+import type { Payload } from '../receivers/kind.ts';
 
 const TITLE_LENGTH_MAX = 200;
 

@@ -9,10 +9,10 @@
 import { cached, remembered } from '../../cached.ts';
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
-import type { Receiver } from '../receiver.ts';
 import { routeOf, type Routing } from '../routing.ts';
 import { isDuring, nextEdge } from './hours.ts';
 import { membersOf, turnAt } from './rotation.ts';
+import type { Receiver } from '../receivers/receiver.ts';
 
 export type Receivers = ReadonlyMap<string, Receiver>;
 export type Routings = ReadonlyMap<string, Routing & Pick<Receiver, 'rotation'>>;

@@ -13,8 +13,9 @@ import { teams } from './teams.ts';
 import { telegram } from './telegram.ts';
 import { webhook } from './webhook.ts';
 import { wecom } from './wecom.ts';
+import type { ReceiverKind } from './kind-names.ts';
 
-const KINDS = {
+const KINDS: Readonly<Record<ReceiverKind, Kind>> = {
   webhook,
   slack,
   telegram,
@@ -32,7 +33,6 @@ const KINDS = {
   rotation: webhook,
 };
 
-export type ReceiverKind = keyof typeof KINDS;
 export const RECEIVER_KINDS = Object.keys(KINDS) as ReceiverKind[];
 
 /** A command may get a kind that it does not know from a newer broker. */

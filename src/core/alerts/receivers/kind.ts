@@ -1,10 +1,8 @@
 // What a kind of receiver declares. Each kind is a file in this folder, and all.ts lists them.
 import type { Millis } from '../../ids.ts';
-import type { Fault, Reply } from '../messages/answers.ts';
 import type { Entry, TextFormat } from '../messages/message-text.ts';
-import type { Payload } from '../messages/payloads.ts';
 import type { NotifiedAlert } from '../notification.ts';
-import type { Receiver } from '../receiver.ts';
+import type { Receiver } from './receiver.ts';
 
 export interface Message {
   readonly receiver: Receiver;
@@ -77,3 +75,43 @@ export const requestBytesOf = (text: string): number => bytesOf(JSON.stringify(t
 /** An update should wake nobody. */
 export const isQuiet = (alerts: readonly NotifiedAlert[]): boolean =>
   alerts.every(({ occasion }) => occasion === 'update');
+
+/**
+ * `passing`: the service is down or busy.
+ * `receiver`: its address, its key or its settings are wrong. The message is kept until somebody repairs them.
+ * `message`: the service will never accept this message.
+ */
+export type Fault = 'passing' | 'receiver' | 'message';
+
+export interface Answer {
+  readonly status: number;
+  /** The names are in lower case. */
+  readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
+  /** The start of the body. */
+  readonly text: string;
+}
+
+/** An answer as the kind of a receiver sees it. */
+export interface Reply extends Pick<Answer, 'status' | 'text'> {
+  readonly code: number | undefined;
+  /** True if the status says success, and the body has `ok: false`. */
+  readonly isDenied: boolean;
+}
+
+export interface Payload {
+  readonly url: string;
+  /** JSON, unless `headers` has another type; the text of an e-mail. */
+  readonly body: string;
+  /** The subject of an e-mail. */
+  readonly subject: string;
+  /** The values may have any characters. */
+  readonly headers?: Readonly<Record<string, string>>;
+  /** If an e-mail is only for some recipients, because the others have it already. */
+  readonly recipients?: readonly string[];
+  /** For an e-mail of alertmanager.yml. Its subject gets no prefix, and `html` may be ''. */
+  readonly mail?: {
+    readonly html: string;
+    readonly headers: Readonly<Record<string, string>>;
+    readonly requiresTls: boolean;
+  };
+}

@@ -9,9 +9,9 @@ import { causeText, descriptionOf, lineOf, logTextsOf, pageOf, runbookOf, safeLi
 import { heldDetail, symptomLines } from '../messages/held.ts';
 import { clip, cut, oneLine } from '../messages/markup.ts';
 import type { NotifiedAlert } from '../notification.ts';
-import type { Receiver } from '../receiver.ts';
 import { urgencyOf } from '../severity.ts';
 import { bytesOf, type Kind } from './kind.ts';
+import type { Receiver } from './receiver.ts';
 
 /** PagerDuty's limits on a summary, and on a key or a name. */
 const SUMMARY_LENGTH_MAX = 1_024;

@@ -5,8 +5,8 @@ import { hostOrSubject } from '../alert-log.ts';
 import { explainedText, linkOf, pageOf } from '../messages/facts.ts';
 import { heldFields } from '../messages/held.ts';
 import { type NotifiedAlert, oldestFirst } from '../notification.ts';
-import type { Receiver } from '../receiver.ts';
 import type { Kind } from './kind.ts';
+import type { Receiver } from './receiver.ts';
 
 /** Equal for equal alerts, so that a receiver can recognize a repeated message. A reminder is a new message, and so is one about a further series. */
 const markOf = ({ id, endedMs, lastSentMs, series = [] }: NotifiedAlert): string =>

@@ -1,0 +1,26 @@
+// What a rule has read in one round. readings.ts says where it comes from.
+import type { SeriesValue } from '../../core/alerts/findings.ts';
+import type { Observation } from '../../core/alerts/verdict.ts';
+import type { Check } from '../../core/checks/check.ts';
+import type { Labels } from '../../core/labels.ts';
+
+export interface Reading {
+  /** The value of each subject. A subject is what an alert is about: a host, a broker, a receiver, a set of labels, or `cluster`. */
+  readonly values: ReadonlyMap<string, number>;
+  /** Known reasons, for the placeholder {reason} of messages. */
+  readonly reasons?: ReadonlyMap<string, string>;
+  /** Only for subjects that are checks. */
+  readonly checkOf?: (subject: string) => Check | undefined;
+  /** The series behind the value of a subject. They may be missing if the value is normal. */
+  readonly series?: ReadonlyMap<string, readonly SeriesValue[]>;
+  /** Further labels of the alerts of a subject, for silences and receivers. */
+  readonly labels?: ReadonlyMap<string, Labels>;
+  /** True if the rows of some shards are missing from the values. */
+  readonly isPartial?: boolean;
+  /** The rule fails for this reason, but the values count. */
+  readonly problem?: string;
+  /** True if the alert of a subject without a value is over: the host or the series no longer exists. */
+  isGone(subject: string): boolean;
+  /** Readings that do not depend on rows leave this out. */
+  readonly arrivedUntil?: (subject: string) => Observation['arrivedUntil'];
+}
